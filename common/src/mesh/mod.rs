@@ -209,7 +209,7 @@ impl Mesh {
         }
         match arrival {
             Arrival::Relayed(relay) => peer.handle_relay(node, relay),
-            Arrival::Direct(from) => peer.path = Some(from),
+            Arrival::Direct(from) => peer.handle_direct(now, self.pace, from),
         }
         true
     }

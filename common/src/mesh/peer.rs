@@ -21,13 +21,23 @@ const ANSWERS_MAX: u32 = 4;
 const PROBE_FIRST: Duration = Duration::from_millis(50);
 /// Number of heartbeats for which the address of a datagram is pinged each time.
 const PINGED_FOR: u32 = 16;
+/// Number of heartbeats for which all datagrams must come from a new address before it replaces one that works.
+const MOVES_AFTER: u32 = 2;
+
+/// Another address than a peer's path, from which all of its latest datagrams have come.
+#[derive(Clone, Copy, Debug)]
+struct NewPath {
+    address: SocketAddr,
+    since: Instant,
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     /// Addresses at which it may be, as it or others say.
     pub(super) addresses: Addresses,
-    /// The address that its newest direct datagram came from. This is where it can be reached directly.
+    /// The address that its direct datagrams come from. This is where it can be reached directly.
     pub(super) path: Option<SocketAddr>,
+    new_path: Option<NewPath>,
     /// The relay's address from which its newest relayed datagram came.
     pub(super) relayed_by: Option<SocketAddr>,
     /// The address of an outside relay that reaches it, once one was needed.
@@ -93,6 +103,7 @@ impl Peer {
         Peer {
             addresses: Addresses::new(),
             path: None,
+            new_path: None,
             relayed_by: None,
             outside: None,
             prefers_outside: false,
@@ -170,9 +181,24 @@ impl Peer {
         self.prefers_outside = self.outside_way().is_none();
     }
 
+    /// Notes the address that a direct datagram came from.
+    ///
+    /// No seal covers a datagram's source or its count of hops, so an attacker's copy can arrive first from anywhere.
+    /// A single datagram therefore does not replace a path that works.
+    pub(super) fn handle_direct(&mut self, now: Instant, pace: Duration, address: SocketAddr) {
+        let since = self.new_path.take().filter(|new| new.address == address).map_or(now, |new| new.since);
+        let works = self.is_in_touch() && self.is_direct() && !self.doubted;
+        if works && self.path != Some(address) && now.since(since) < pace * MOVES_AFTER {
+            self.new_path = Some(NewPath { address, since });
+        } else {
+            self.path = Some(address);
+        }
+    }
+
     /// Notes the relay that a datagram came over. An outside relay counts only if it names the peer itself as the
     /// sender, since other nodes could repeat the peer's datagrams there.
     pub(super) fn handle_relay(&mut self, node: Incarnation, relay: SocketAddr) {
+        self.new_path = None;
         match outside_node(&relay) {
             None => self.relayed_by = Some(relay),
             Some(sender) if sender == node => self.allow_outside(relay),

@@ -505,3 +505,27 @@ fn an_outside_relay_that_fails_is_no_reason_for_suspicion() {
         assert_eq!((net.events.len(), net.all_reach_all()), (0, true), "{cut:?}");
     }
 }
+
+#[test]
+fn copies_from_other_addresses_do_not_replace_a_path_that_works() {
+    // A gets nothing directly from B, so no true datagram would correct a wrong path.
+    let mut net = MeshNet::new(3, ms(2000), &[(2, 1)]);
+    net.run(ms(3_000));
+    for source in [3, 3, 9, 9].map(Incarnation) {
+        let now = net.now;
+        net.a().handle_heard(now, B, Arrival::Direct(address(source)));
+        assert_eq!(net.a().next_hop(B), Some(address(B)));
+        net.run(ms(300));
+    }
+}
+
+#[test]
+fn a_peer_that_has_moved_is_followed_after_two_heartbeats() {
+    let mut net = MeshNet::pair();
+    net.run(ms(1_000));
+    let (moved_at, new) = (net.now, address(Incarnation(9)));
+    for (after, path) in [(0, address(B)), (125, address(B)), (250, new)] {
+        net.a().handle_heard(moved_at + ms(after), B, Arrival::Direct(new));
+        assert_eq!(net.a().next_hop(B), Some(path));
+    }
+}
