@@ -114,6 +114,9 @@ impl Channel {
         from: SocketAddr,
         datagram: &'a mut [u8],
     ) -> Result<Opened<'a>, OpenError> {
+        if let Some(sessions) = self.sessions.as_mut().filter(|_| Header::is_older(datagram)) {
+            sessions.show_version(from);
+        }
         let (kind, header) = Header::decode(datagram)?;
         if header.from == self.me {
             return Err(OpenError::FromMe);

@@ -130,6 +130,13 @@ impl Sessions {
         handled.is_some()
     }
 
+    /// Answers a node of an earlier version with a bare header, from which it learns that it is too old.
+    ///
+    /// Later versions get no answer, so two nodes never answer each other without end.
+    pub(super) fn show_version(&mut self, to: SocketAddr) {
+        self.answer(to, self.header(DatagramKind::Here, None));
+    }
+
     /// Forgets all peers that are neither known to the rest of this node nor in the middle of a handshake.
     pub(super) fn retain(&mut self, now: Instant, is_known: impl Fn(Incarnation) -> bool) {
         self.peers.retain(|&node, peer| is_known(node) || now.since(peer.used_at) < UNKNOWN_KEPT);

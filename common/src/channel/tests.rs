@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::*;
 use crate::base::limits::{HANDSHAKES_OF_ADDRESS, SESSIONS_MAX};
 use crate::identity::{KeyPair, UserSecret};
-use crate::wire::{Frame, Unpacker, mesh::Ping};
+use crate::wire::{Frame, Unpacker, VERSION, mesh::Ping};
 
 fn address(n: u8) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, n], 7_401))
@@ -326,4 +326,17 @@ fn a_peer_that_slept_is_back_soon_although_a_datagram_of_the_handshake_is_lost()
     assert!(wire.channels[0].poll_transmit().is_some(), "this one is lost");
     wire.after(Duration::from_secs(3));
     wire.open(0, 1);
+}
+
+#[test]
+fn only_an_earlier_version_is_answered_and_with_no_more_bytes_than_it_sent() {
+    let answer = |version: u8, length: usize| {
+        let (mut channel, mut datagram) = (channel(0), vec![0; length]);
+        datagram[0] = version;
+        assert!(channel.open(Instant::ZERO, address(1), &mut datagram).is_err());
+        channel.poll_transmit().map(|answer| (answer.to, answer.bytes[0], answer.bytes.len()))
+    };
+    assert_eq!(answer(VERSION - 1, Header::LEN), Some((address(1), VERSION, Header::LEN)));
+    assert_eq!(answer(VERSION - 1, Header::LEN - 1), None);
+    assert_eq!(answer(VERSION + 1, Header::LEN), None);
 }

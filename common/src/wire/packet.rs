@@ -1,6 +1,7 @@
 //! A datagram: a header followed by frames.
 
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 
 use super::{DecodeError, Frame, Section, VERSION};
 use crate::base::id::Incarnation;
@@ -86,8 +87,16 @@ impl Header {
 
     /// Whether these bytes look like a datagram of a later version.
     pub fn is_newer(bytes: &[u8]) -> bool {
-        let later = VERSION + 1..=VERSION + LATER_VERSIONS;
-        bytes.len() >= Header::LEN && later.contains(&bytes[0]) && bytes[Header::HOPS] <= HOPS_MAX
+        Header::has_version(bytes, VERSION + 1..=VERSION + LATER_VERSIONS)
+    }
+
+    /// Whether these bytes look like a datagram of an earlier version.
+    pub(crate) fn is_older(bytes: &[u8]) -> bool {
+        Header::has_version(bytes, 1..=VERSION - 1)
+    }
+
+    fn has_version(bytes: &[u8], versions: RangeInclusive<u8>) -> bool {
+        bytes.len() >= Header::LEN && versions.contains(&bytes[0]) && bytes[Header::HOPS] <= HOPS_MAX
     }
 
     /// Marks an encoded header as that of a sealed datagram.
