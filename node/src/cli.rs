@@ -212,6 +212,12 @@ impl FromStr for JoinArg {
 }
 
 impl NodeArgs {
+    /// Returns the only tracker key to accept, if an option or the invitation names one.
+    pub fn only_tracker_key(&self) -> Option<TrackerKey> {
+        let invitation = self.invitation.as_ref().filter(|_| self.tracker.is_empty());
+        self.tracker_key.or_else(|| invitation?.tracker_key)
+    }
+
     /// Returns the trackers to use.
     ///
     /// With `--no-tracker` there are none, nor with an invitation without one: the inviter's address is enough.
@@ -373,10 +379,13 @@ mod tests {
 
     #[test]
     fn an_invitation_names_the_tracker_unless_an_option_does() {
+        let key = Some(TrackerKey([7; 32]));
         let invitation = |tracker: Option<&str>| {
             let (group, order) = ("lobby".parse().unwrap(), Order::Causal);
             let tracker = tracker.map(|tracker| tracker.parse().unwrap());
-            Invitation::new(Incarnation(1), (group, order, None), &[], tracker).to_string()
+            Invitation::new(Incarnation(1), (group, order, None), &[], tracker)
+                .with_tracker_key(key)
+                .to_string()
         };
         let (with, without) = (invitation(Some("192.0.2.1:7400")), invitation(None));
         let trackers = |arguments: &[&str]| {
@@ -388,6 +397,9 @@ mod tests {
         assert_eq!(trackers(&["--join", "attic", &without]), [""; 0]);
         assert_eq!(trackers(&["--tracker", "x:1", &with]), ["x:1"]);
         assert_eq!(trackers(&["--no-tracker", &with]), [""; 0]);
+        let only_key = |arguments: &[&str]| parse(arguments).unwrap().only_tracker_key();
+        assert_eq!(only_key(&[&with]), key);
+        assert_eq!((only_key(&[&without]), only_key(&["--tracker", "x:1", &with])), (None, None));
     }
 
     #[test]

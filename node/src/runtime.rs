@@ -113,7 +113,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         name,
         protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
         is_guest: data.path().is_none(),
-        tracker_key: args.tracker_key,
+        tracker_key: args.only_tracker_key(),
         addresses: network.addresses().clone(),
         trackers: trackers.clone(),
         port: network.port(),

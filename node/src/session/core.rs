@@ -200,6 +200,7 @@ impl Core {
     pub(super) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
         let (me, tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
         Invitation::new(me, (group, order, self.secrets.key(group)), &self.config.addresses, tracker)
+            .with_tracker_key(self.tracker.pinned_key())
     }
 
     /// Returns what peers say about a group. They say nothing about a secret one.

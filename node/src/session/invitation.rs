@@ -14,6 +14,7 @@ use decury::base::id::{GroupName, Incarnation};
 use decury::base::list::List;
 use decury::identity::GroupKey;
 use decury::order::Order;
+use decury_tracker::protocol::tracker_key::TrackerKey;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -24,7 +25,7 @@ pub const INVITATION_MAX: usize = 195;
 /// The number of the inviter's addresses. Most computers have fewer that others can use.
 const ADDRESSES: usize = 3;
 /// The version of the fields.
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
 
 /// An invitation to a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +40,8 @@ pub struct Invitation {
     pub key: Option<GroupKey>,
     /// The inviter's tracker, if others can reach it.
     pub tracker: Option<SocketAddr>,
+    /// That tracker's key, if it is a lasting one and there is room for it.
+    pub tracker_key: Option<TrackerKey>,
     /// The inviter's addresses, the most useful first.
     pub addresses: List<SocketAddr, ADDRESSES>,
 }
@@ -69,8 +72,8 @@ impl Invitation {
     ) -> Invitation {
         let tracker = tracker.filter(|tracker| is_usable(tracker) && !tracker.ip().is_loopback());
         let addresses = most_useful(addresses);
-        let mut invitation = Invitation { inviter, group, order, key, tracker, addresses };
-        while invitation.to_string().len() > INVITATION_MAX {
+        let mut invitation = Invitation { inviter, group, order, key, tracker, tracker_key: None, addresses };
+        while !invitation.fits() {
             let fewer = invitation.addresses.len().saturating_sub(1);
             if fewer == 0 && invitation.tracker.take().is_some() {
                 continue;
@@ -78,6 +81,17 @@ impl Invitation {
             invitation.addresses = invitation.addresses.iter().take(fewer).copied().collect();
         }
         invitation
+    }
+
+    /// Adds the tracker's key, so that invited users need not take it on trust. Addresses matter more if room is short.
+    #[must_use]
+    pub fn with_tracker_key(self, key: Option<TrackerKey>) -> Invitation {
+        let longer = Invitation { tracker_key: self.tracker.and(key), ..self.clone() };
+        if longer.fits() { longer } else { self }
+    }
+
+    fn fits(&self) -> bool {
+        self.to_string().len() <= INVITATION_MAX
     }
 
     /// Whether a text is meant as an invitation, however damaged it is.
@@ -208,7 +222,7 @@ mod tests {
         let text = longest.to_string();
         assert!(text.len() <= INVITATION_MAX, "{} characters", text.len());
         assert_eq!(longest.addresses[..], addresses(&own[..1]));
-        assert_eq!(text.parse(), Ok(longest));
+        assert_eq!(text.parse(), Ok(longest.with_tracker_key(Some(TrackerKey([7; 32])))), "no room for it");
         assert_eq!(to_lobby(&own, None).addresses.len(), 3);
         let (group, key) = ("x".repeat(SECRET_NAME_MAX).parse().unwrap(), GroupKey::from_bytes([255; 32]));
         let secret = Invitation::new(INVITER, (group, Order::Safe, Some(key)), &addresses(&own), tracker);
@@ -258,7 +272,7 @@ mod tests {
 
     #[test]
     fn other_versions_and_useless_addresses_are_refused() {
-        assert_eq!(sealed(vec![2, 7, 7]).parse::<Invitation>(), Err(BadInvitation::Version));
+        assert_eq!(sealed(vec![VERSION + 1, 7, 7]).parse::<Invitation>(), Err(BadInvitation::Version));
         for useless in ["224.0.0.1:9", "0.0.0.0:9", "10.0.0.1:0", "[ff02::1]:9"] {
             let invitation =
                 Invitation { addresses: addresses(&[useless]).into_iter().collect(), ..to_lobby(&[], None) };

@@ -25,10 +25,14 @@ impl KnownTrackers {
         KnownTrackers { only, keys: keys.into_iter().collect() }
     }
 
+    /// Returns the key that the tracker at this address must have, if it is known.
+    pub(super) fn expected(&self, tracker: SocketAddr) -> Option<TrackerKey> {
+        self.only.or_else(|| self.keys.get(&tracker).copied())
+    }
+
     /// Returns the key that the tracker at this address must have, if another one is expected.
     pub(super) fn conflict(&self, tracker: SocketAddr, key: TrackerKey) -> Option<TrackerKey> {
-        let expected = self.only.or_else(|| self.keys.get(&tracker).copied());
-        expected.filter(|expected| *expected != key)
+        self.expected(tracker).filter(|expected| *expected != key)
     }
 
     /// Remembers a tracker's key. Returns false if that changes nothing.

@@ -150,6 +150,11 @@ impl TrackerClient {
         }
     }
 
+    /// Returns the key that this tracker must have, unless it gets a new one at each start.
+    pub fn pinned_key(&self) -> Option<TrackerKey> {
+        self.config.known_trackers.expected(self.tracker()?)
+    }
+
     /// Sends a question to the tracker. [`TrackerClientEvent::Answer`] with the returned number always follows within a
     /// few seconds.
     pub fn ask(&mut self, now: Instant, question: TrackerQuestion) -> u32 {
