@@ -7,12 +7,14 @@ mod conductor;
 mod event;
 mod figures;
 mod file_transfer;
+mod flood;
 mod library;
 mod listener;
 mod membership;
 mod options;
 mod process;
 mod programs;
+mod talk;
 mod tracker_load;
 mod witness;
 mod workload;
@@ -41,6 +43,7 @@ fn main() -> ExitCode {
         Some(Measure::File(options)) => {
             Programs::find().and_then(|programs| file_transfer::measure(&programs, options)).map(|()| 0)
         }
+        Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         None => measure(&args),
     };
     match failed {

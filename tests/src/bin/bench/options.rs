@@ -65,6 +65,8 @@ pub(crate) enum Measure {
     Tracker(TrackerBench),
     /// The speed of a file between two nodes, and the latency of messages meanwhile
     File(FileBench),
+    /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
+    Flood,
 }
 
 /// The options for measuring a file.
