@@ -324,7 +324,7 @@ impl Deliveries {
         for entry in entries {
             self.history.push(now, entry.clone());
             if self.former.get(&entry.id.sender).is_none_or(|&known| known < entry.id.count) {
-                self.ready.push(entry.into_event(self.group, view));
+                self.ready.push(Event::Message(entry.caught_up(self.group, view)));
             }
         }
         let is_news =

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Event, Message, VectorClock};
+use super::{Message, VectorClock};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{HISTORY_MAX, MEMBERS_MAX, PAST_BYTES, STORE_BYTES, STORE_MESSAGES};
 use crate::base::list::List;
@@ -334,9 +334,9 @@ impl StoredMessage {
         }
     }
 
-    /// Converts the message into the event that delivers it as history.
-    pub(super) fn into_event(self, group: GroupName, view: ViewId) -> Event {
-        Event::Message(Message {
+    /// Converts the message into its delivery as history, before `view`.
+    pub fn caught_up(self, group: GroupName, view: ViewId) -> Message {
+        Message {
             group,
             view,
             from: self.from,
@@ -350,7 +350,7 @@ impl StoredMessage {
             payload: self.payload,
             proven: self.proven,
             proof: self.proof,
-        })
+        }
     }
 
     /// Converts a message that another member has sent as history. Nothing proves it yet.

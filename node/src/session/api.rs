@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, Reached, Spread, VectorClock, ViewInfo};
+use decury::endpoint::{Cause, HeldMessage, Message, Reached, Spread, ViewInfo};
 use decury::identity::UserKey;
-use decury::order::{Order, Placed};
+use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
 
 use super::alerts::Alerts;
@@ -345,30 +345,11 @@ pub enum SessionEvent {
     },
     /// A message is delivered in a group. This includes the node's own messages.
     Message {
-        /// The group.
-        group: GroupName,
+        /// The message, as the group has delivered it.
+        message: Message,
         /// The group's order.
         order: Order,
-        /// The sender.
-        from: UserName,
-        /// The message's id. `id.count` is its sequence number among the sender's messages in the group.
-        id: MessageId,
-        /// The number of messages from each member that the sender had delivered, this one included. Empty in `fifo`.
-        clock: VectorClock,
-        /// `total` and `safe`: position in the group's sequence, starting at 1.
-        position: Option<u64>,
-        /// `safe`: false if other members may have delivered the message in another position or not at all. `None`
-        /// for earlier messages that this node has caught up on.
-        uniform: Option<bool>,
-        /// `total` and `safe`: the step that fixed the message's position. Meant for debugging the protocol; front
-        /// ends don't show it.
-        placed: Option<Placed>,
-        /// Whether the message was sent before this node joined, or while it was disconnected.
-        caught_up: bool,
-        /// Whether the sender itself has sent the message to this node, or has signed it. Otherwise another member
-        /// could have changed or invented it.
-        proven: bool,
-        /// The message's text.
+        /// The decoded content of the message.
         text: Text,
         /// Whether the former run may have shown the message just before its end.
         again: bool,

@@ -74,7 +74,7 @@ impl Session {
     /// Handles a delivery in a group.
     fn deliver(&mut self, now: Instant, message: endpoint::Message) -> SessionEvent {
         let stored = StoredMessage::of(&message);
-        let endpoint::Message { group, from, id, clock, caught_up, payload, proven, .. } = message;
+        let endpoint::Message { group, from, id, caught_up, .. } = message;
         self.core.note_received(now, Some(group), id, message.sent_at);
         if caught_up {
             self.core.note_seen(from);
@@ -83,20 +83,8 @@ impl Session {
         if self.groups.record_delivery(&mut self.core, group, stored, caught_up) {
             self.retry_waiting(now);
         }
-        SessionEvent::Message {
-            group,
-            order: self.groups.order(&self.core, group),
-            from,
-            id,
-            clock,
-            position: message.position,
-            uniform: message.uniform,
-            placed: message.placed,
-            caught_up,
-            proven,
-            text: group_codec::decode(&payload),
-            again: false,
-        }
+        let (order, text) = (self.groups.order(&self.core, group), group_codec::decode(&message.payload));
+        SessionEvent::Message { message, order, text, again: false }
     }
 
     /// Handles this node's first view of a group.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use decury::base::time::Instant;
+use decury::endpoint::Message;
 
 use super::files::{FileReply, FileTask, NewOffer};
 use super::{Chat, Session, SessionEvent, group_codec};
@@ -20,9 +21,9 @@ impl Session {
     /// Makes the files known that an event offers.
     pub(super) fn note_offer(&mut self, event: &SessionEvent) {
         let (from, to, text, is_old) = match event {
-            SessionEvent::Message { from, group, text, caught_up, again, .. } => {
-                (*from, Chat::Group(*group), text, *caught_up || *again)
-            }
+            SessionEvent::Message {
+                message: Message { from, group, caught_up, .. }, text, again, ..
+            } => (*from, Chat::Group(*group), text, *caught_up || *again),
             SessionEvent::Private { from, to, text, again, .. } => (*from, Chat::User(*to), text, *again),
             _ => return,
         };

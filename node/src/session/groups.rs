@@ -6,7 +6,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NamedNode;
 use decury::base::time::Instant;
-use decury::endpoint::{SendError, StoredMessage, ViewInfo};
+use decury::endpoint::{Message, SendError, StoredMessage, ViewInfo};
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
@@ -147,7 +147,9 @@ impl Groups {
             SessionEvent::Private { from, .. } if self.private.len() < LATEST_MAX => {
                 self.private.insert(*from);
             }
-            SessionEvent::Message { from, .. } if !self.private.is_empty() => _ = self.private.remove(from),
+            SessionEvent::Message { message: Message { from, .. }, .. } if !self.private.is_empty() => {
+                _ = self.private.remove(from)
+            }
             _ => {}
         }
     }

@@ -66,10 +66,12 @@ mod peers;
 mod phase;
 mod posted_letters;
 mod private;
-mod private_codec;
+pub mod private_codec;
 mod private_queue;
 mod progress;
 mod reachability;
+#[cfg(test)]
+pub(crate) mod sample;
 mod sanitise;
 mod secret_groups;
 mod shared_errors;

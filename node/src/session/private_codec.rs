@@ -58,7 +58,7 @@ pub(super) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], 
 }
 
 /// Returns a letter's ticket, the messages before it, and its own ones, if they are a group's.
-pub(super) fn group_letter(payload: &[u8]) -> Option<(Ticket, Vec<MessageId>, &[u8])> {
+pub fn group_letter(payload: &[u8]) -> Option<(Ticket, Vec<MessageId>, &[u8])> {
     let [OF_GROUP, rest @ ..] = payload else { return None };
     let (&ticket, rest) = rest.split_first_chunk()?;
     let (&count, rest) = rest.split_first()?;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::Spread;
+use decury::endpoint::{Message, Spread};
 use decury::machine::Wakeup;
 
 use super::core::Core;
@@ -43,7 +43,10 @@ impl Progress {
 
     /// Notes that the front end gets this event. Messages are watched from then on.
     pub(super) fn report(&mut self, now: Instant, event: &SessionEvent) {
-        let &SessionEvent::Message { group, id, caught_up: false, .. } = event else { return };
+        let &SessionEvent::Message { message: Message { group, id, caught_up: false, .. }, .. } = event
+        else {
+            return;
+        };
         if self.is_on {
             self.watched.truncate(WATCHED_MAX - 1);
             self.watched.push_front(WatchedMessage { group, id, reported: Vec::new() });

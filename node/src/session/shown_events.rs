@@ -10,8 +10,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, ViewId};
 use decury::base::time::Instant;
+use decury::endpoint::Message;
 use decury::machine::Wakeup;
 
 use super::core::Core;
@@ -47,7 +48,9 @@ impl ShownEvents {
     pub(super) fn report(&mut self, now: Instant, event: &SessionEvent) {
         self.reported += 1;
         let record = match *event {
-            SessionEvent::Message { group, id, .. } => JournalRecord::Shown { chat: Chat::Group(group), id },
+            SessionEvent::Message { message: Message { group, id, .. }, .. } => {
+                JournalRecord::Shown { chat: Chat::Group(group), id }
+            }
             SessionEvent::Private { from, id, .. } => JournalRecord::Shown { chat: Chat::User(from), id },
             SessionEvent::Receipt { id, .. } => JournalRecord::Settled { id },
             _ => return,
@@ -118,20 +121,12 @@ impl ShownEvents {
                             again: true,
                         }
                     }
-                    Chat::Group(group) => SessionEvent::Message {
-                        group,
-                        order,
-                        from,
-                        id,
-                        clock: message.clock,
-                        position: None,
-                        uniform: None,
-                        placed: None,
-                        caught_up: true,
-                        proven: message.proven,
-                        text: group_codec::decode(&message.payload),
-                        again: true,
-                    },
+                    Chat::Group(group) => {
+                        // This run has no view yet.
+                        let message = message.caught_up(group, ViewId { number: 0, coordinator: id.sender });
+                        let text = group_codec::decode(&message.payload);
+                        SessionEvent::Message { message, order, text, again: true }
+                    }
                 });
             }
         }

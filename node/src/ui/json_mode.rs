@@ -7,7 +7,7 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, Reached, Spread, VectorClock, ViewInfo};
+use decury::endpoint::{Cause, HeldMessage, Message, Reached, Spread, VectorClock, ViewInfo};
 use decury_tracker::protocol::figures::{Figures, Readable};
 use serde::{Serialize, Serializer};
 
@@ -340,19 +340,8 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         }
         SessionEvent::Stored { id, to, .. } => ("receipt", None, receipt(*id, "stored", *to)),
         SessionEvent::Receipt { id, by, .. } => ("receipt", None, receipt(*id, "delivered", *by)),
-        &SessionEvent::Message {
-            group,
-            order,
-            from,
-            id,
-            ref clock,
-            position,
-            uniform,
-            caught_up,
-            proven,
-            ref text,
-            ..
-        } => {
+        SessionEvent::Message { message, order, text, .. } => {
+            let Message { group, from, id, ref clock, position, uniform, caught_up, proven, .. } = *message;
             let fields = Fields::Message {
                 group,
                 from,

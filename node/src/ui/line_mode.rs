@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
+use decury::endpoint::{Cause, HeldMessage, Message, MissingNumber, Reached, Spread, WaitsFor};
 
 use super::file_lines::{self, FileLines};
 use super::mentions::mentions;
@@ -227,7 +227,11 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// Formats a message. A message that the user has just typed is already on the screen.
     fn message(&self, event: &SessionEvent) -> Option<String> {
         match event {
-            SessionEvent::Message { group, from, id, text, caught_up, uniform, proven, .. } => {
+            SessionEvent::Message {
+                message: Message { group, from, id, caught_up, uniform, proven, .. },
+                text,
+                ..
+            } => {
                 let marks = marks(*caught_up, *uniform == Some(false), *proven);
                 let is_mine = self.me() == Some(*from) && !self.typed_elsewhere.contains(id);
                 let typed_here = marks.is_empty() && self.settings.interactive && is_mine;
@@ -262,8 +266,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
         let LineSettings { interactive, alerts, .. } = self.settings;
         let is_wanted = match event {
             SessionEvent::Private { .. } => alerts != Alerts::Off,
-            SessionEvent::Message { caught_up: true, .. } => false,
-            SessionEvent::Message { from, text, .. } => match alerts {
+            SessionEvent::Message { message: Message { caught_up: true, .. }, .. } => false,
+            SessionEvent::Message { message: Message { from, .. }, text, .. } => match alerts {
                 Alerts::Off => false,
                 Alerts::Mentions => self.is_mentioned(*from, text),
                 Alerts::All => self.me() != Some(*from),
@@ -318,7 +322,7 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
             return Ok(());
         }
         if let SessionEvent::Notice { notice: Notice::Settled, .. }
-        | SessionEvent::Message { caught_up: true, .. }
+        | SessionEvent::Message { message: Message { caught_up: true, .. }, .. }
         | SessionEvent::Bye { .. } = event
             && let Some(absence) = self.absence.take()
             && let Some(summary) = self.model.read(|model| absence.summary(model))
@@ -333,7 +337,7 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
         match event {
             SessionEvent::Notice { notice: Notice::Alerts { of }, .. } => self.settings.alerts = *of,
             SessionEvent::Sent { re: None, id, .. } => _ = self.typed_elsewhere.insert(*id),
-            SessionEvent::Message { id, from, text, .. } => {
+            SessionEvent::Message { message: Message { id, from, .. }, text, .. } => {
                 self.typed_elsewhere.remove(id);
                 self.quotes.add(*id, *from, text);
             }

@@ -118,7 +118,10 @@ fn an_answer_that_arrives_before_its_question_is_held_with_the_reason() {
     let SessionEvent::Held { waiting, .. } = world.answer(cid, "!why lobby") else { panic!() };
     let words: Vec<_> = waiting.iter().map(|held| (held.id, held.waits_for.to_string())).collect();
     assert_eq!(words, [(id, "ann-1".to_owned())]);
-    world.wait(cid, |event| matches!(event, SessionEvent::Message { from, .. } if from.as_str() == "bob"));
+    world.wait(
+        cid,
+        |event| matches!(event, SessionEvent::Message { message, .. } if message.from.as_str() == "bob"),
+    );
     assert_eq!(world.nodes[cid].texts(), ["anybody there?", "yes, me"]);
     assert!(
         !world.nodes.iter().flat_map(|node| &node.events).any(|event| is_notice(event, "peer_suspected"))

@@ -15,7 +15,10 @@ fn members_of_a_group_exchange_messages() {
     world.join(1, "!j lobby");
     world.wait(0, |event| matches!(event, SessionEvent::View { cause: Cause::Join, .. }));
     let sent = world.type_line(0, "hello");
-    world.wait(1, |event| matches!(event, SessionEvent::Message { from, .. } if from.as_str() == "ann"));
+    world.wait(
+        1,
+        |event| matches!(event, SessionEvent::Message { message, .. } if message.from.as_str() == "ann"),
+    );
     let place = |is_it: &dyn Fn(&SessionEvent) -> bool| world.nodes[0].events.iter().position(is_it).unwrap();
     let reported = place(&|event| matches!(event, SessionEvent::Sent { re, .. } if *re == Some(sent)));
     assert!(reported < place(&|event| matches!(event, SessionEvent::Message { .. })));

@@ -126,7 +126,7 @@ fn a_returning_member_gets_only_the_messages_that_it_missed() {
     let ann = start_again(&mut world, 0);
     world.wait(ann, |event| is_joined(event, "lobby"));
     world.type_line(1, "live");
-    world.wait(ann, |event| matches!(event, SessionEvent::Message { caught_up: false, .. }));
+    world.wait(ann, |event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up));
     assert_eq!(world.nodes[ann].texts(), ["missed", "live"]);
     let all = history(&world.answer(ann, "!h"));
     assert_eq!(all, [&known[..], &["missed".to_owned(), "live".to_owned()]].concat());
@@ -152,10 +152,13 @@ fn a_returning_member_gets_missed_messages_although_their_sender_has_restarted()
             world.wait(again[node], |event| is_joined(event, "lobby"));
         }
         let [ann, bob] = again;
-        world.wait(ann, |event| matches!(event, SessionEvent::Message { caught_up: true, .. }));
+        world.wait(ann, |event| matches!(event, SessionEvent::Message { message, .. } if message.caught_up));
         world.type_line(bob, "live");
         for (node, texts) in [(ann, &["missed", "live"][..]), (bob, &["live"])] {
-            world.wait(node, |event| matches!(event, SessionEvent::Message { caught_up: false, .. }));
+            world.wait(
+                node,
+                |event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up),
+            );
             assert_eq!(world.nodes[node].texts(), texts);
         }
     }

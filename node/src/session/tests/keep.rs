@@ -63,7 +63,11 @@ fn check(world: &SessionWorld, node: usize, expected: &[&str]) {
     assert_eq!(world.nodes[node].texts(), expected);
     let events = &world.nodes[node].events;
     assert!(!events.iter().any(|event| is_notice(event, "history_gap")));
-    assert!(!events.iter().any(|event| matches!(event, SessionEvent::Message { caught_up: false, .. })));
+    assert!(
+        !events
+            .iter()
+            .any(|event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up))
+    );
 }
 
 #[test]
@@ -275,7 +279,8 @@ fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
         write_letter(&mut world, eve, ticket, &[forged]);
         let bob = returns(&mut world, 1);
         assert_eq!(world.nodes[bob].texts(), if knows_ticket { &["forged"][..] } else { &[] });
-        let is_unproven = |event: &SessionEvent| matches!(event, SessionEvent::Message { proven: false, .. });
+        let is_unproven =
+            |event: &SessionEvent| matches!(event, SessionEvent::Message { message, .. } if !message.proven);
         assert_eq!(world.nodes[bob].events.iter().any(is_unproven), knows_ticket);
     }
 }

@@ -1,5 +1,7 @@
 //! Tests of users who are recognised by their keys.
 
+use decury::endpoint::Message;
+
 use super::world::{SessionWorld, address};
 use super::{SECOND, code, is_notice};
 use crate::session::{ErrorCode, Notice, SessionEvent};
@@ -86,7 +88,7 @@ fn another_user_with_a_known_name_has_a_marked_name_in_all_output_and_commands()
 
     world.type_line(other, "hello");
     let hello = world.wait(ann, |event| matches!(event, SessionEvent::Message { .. }));
-    let SessionEvent::Message { from, clock, .. } = hello else { unreachable!() };
+    let SessionEvent::Message { message: Message { from, clock, .. }, .. } = hello else { unreachable!() };
     assert_eq!((from.to_string(), clock.to_string()), (other_bob.clone(), format!("ann:0 {other_bob}:1")));
     world.type_line(other, "!p ann psst");
     let private = world.wait(ann, |event| matches!(event, SessionEvent::Private { .. }));

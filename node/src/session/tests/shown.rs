@@ -1,7 +1,7 @@
 //! Tests of messages and receipts that are on the disk when the program ends, and not on the screen.
 
 use decury::base::id::MessageId;
-use decury::endpoint::StoredMessage;
+use decury::endpoint::{Message, StoredMessage};
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
@@ -53,8 +53,11 @@ fn messages_that_a_killed_node_did_not_show_come_first_in_its_next_run() {
     world.pass(SECOND);
     assert_eq!(messages(&world, bob), [("hello".to_owned(), true), ("psst".to_owned(), true)]);
     let events = &world.nodes[bob].events;
-    let [SessionEvent::Ready { .. }, SessionEvent::Message { caught_up: true, group: lobby, .. }, ..] =
-        events[..]
+    let [
+        SessionEvent::Ready { .. },
+        SessionEvent::Message { message: Message { caught_up: true, group: lobby, .. }, .. },
+        ..,
+    ] = events[..]
     else {
         panic!("{events:?}")
     };
@@ -112,7 +115,7 @@ fn messages_without_room_in_the_output_are_shown_by_the_next_run() {
 #[test]
 fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
     let mut world = with_a_stalled_reader();
-    let SessionEvent::Message { group, from, id, .. } =
+    let SessionEvent::Message { message: Message { group, from, id, .. }, .. } =
         world.wait(1, |event| matches!(event, SessionEvent::Message { .. }))
     else {
         panic!()

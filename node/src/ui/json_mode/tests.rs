@@ -10,7 +10,7 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::{Percentiles, Tally};
 
 use super::*;
-use crate::session::{ErrorCode, FileOffer, Notice, Obstacle, Text};
+use crate::session::{ErrorCode, FileOffer, Notice, Obstacle, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
@@ -59,20 +59,10 @@ fn views_have_their_names_and_causes() {
 #[test]
 fn a_message_has_its_sender_text_and_order() {
     let message = |order, entries: &[(&str, u64)], position, uniform| {
-        line(&SessionEvent::Message {
-            group: name("lobby"),
-            order,
-            from: name("ann"),
-            id: MessageId { sender: ANN, count: 5 },
-            clock: entries.iter().map(|&(member, count)| (name(member), count)).collect(),
-            position,
-            uniform,
-            placed: None,
-            caught_up: false,
-            proven: true,
-            text: Text::new(Bytes::from_static("gr\u{fc}\"\u{1b}".as_bytes())),
-            again: false,
-        })
+        let id = MessageId { sender: ANN, count: 5 };
+        let clock = entries.iter().map(|&(member, count)| (name(member), count)).collect();
+        let message = sample::message("ann", "gr\u{fc}\"\u{1b}");
+        line(&sample::delivery(Message { id, clock, position, uniform, ..message }, order))
     };
     assert_eq!(
         message(Order::Causal, &[("ann", 5), ("bob", 2)], None, None),

@@ -11,7 +11,7 @@ use decury::order::Order;
 
 use super::*;
 use crate::session::journal_record::FoundMessage;
-use crate::session::{ErrorCode, Text};
+use crate::session::{ErrorCode, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
@@ -31,24 +31,8 @@ fn joined(members: &[&str], current: bool) -> SessionEvent {
     SessionEvent::Joined { re: Some(1), group: name("lobby"), view, current }
 }
 
-fn message(from: &str, text: &'static str) -> SessionEvent {
-    let text = Text::new(Bytes::from_static(text.as_bytes()));
-    let id = MessageId { sender: ANN, count: 1 };
-    let (group, from) = (name("lobby"), name(from));
-    SessionEvent::Message {
-        group,
-        order: Order::Causal,
-        from,
-        id,
-        clock: Default::default(),
-        position: None,
-        uniform: None,
-        placed: None,
-        caught_up: false,
-        proven: true,
-        text,
-        again: false,
-    }
+fn message(from: &str, text: &str) -> SessionEvent {
+    sample::delivery(sample::message(from, text), Order::Causal)
 }
 
 /// Returns the output for `events`: messages, and everything else.
@@ -140,7 +124,7 @@ fn own_messages_are_shown_unless_their_author_has_just_typed_them() {
 fn earlier_messages_are_marked_and_shown_for_all_senders() {
     let earlier = |from| {
         let mut event = message(from, "hello");
-        if let SessionEvent::Message { caught_up, .. } = &mut event {
+        if let SessionEvent::Message { message: Message { caught_up, .. }, .. } = &mut event {
             *caught_up = true;
         }
         event
@@ -155,11 +139,11 @@ fn earlier_messages_are_marked_and_shown_for_all_senders() {
 #[test]
 fn messages_without_a_uniform_position_or_a_proof_are_marked() {
     let mut marked = message("bob", "last words");
-    if let SessionEvent::Message { uniform, .. } = &mut marked {
+    if let SessionEvent::Message { message: Message { uniform, .. }, .. } = &mut marked {
         *uniform = Some(false);
     }
     let mut forged = marked.clone();
-    if let SessionEvent::Message { proven, .. } = &mut forged {
+    if let SessionEvent::Message { message: Message { proven, .. }, .. } = &mut forged {
         *proven = false;
     }
     let events = [ready(None), message("bob", "hello"), marked, forged];
@@ -421,35 +405,9 @@ fn lists_and_notices_are_shown_one_item_a_line() {
 #[test]
 fn a_reply_shows_what_it_answers_and_further_lines_are_indented() {
     let answer = |event: SessionEvent, to: u64| match event {
-        SessionEvent::Message {
-            group,
-            order,
-            from,
-            id,
-            clock,
-            position,
-            uniform,
-            placed,
-            caught_up,
-            proven,
-            text,
-            again,
-        } => {
-            let text = text.answering(MessageId { count: to, ..id });
-            SessionEvent::Message {
-                group,
-                order,
-                from,
-                id,
-                clock,
-                position,
-                uniform,
-                placed,
-                caught_up,
-                proven,
-                text,
-                again,
-            }
+        SessionEvent::Message { message, order, text, again } => {
+            let text = text.answering(MessageId { count: to, ..message.id });
+            SessionEvent::Message { message, order, text, again }
         }
         _ => unreachable!(),
     };

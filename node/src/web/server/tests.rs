@@ -9,7 +9,7 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 
 use super::*;
-use crate::session::{Chat, Command, Text};
+use crate::session::{Chat, Command, Text, sample};
 use crate::web::page_socket::PAGE_MESSAGE_MAX;
 use crate::web::request::REQUEST_MAX;
 
@@ -154,20 +154,7 @@ fn joined(re: Option<u64>, group: &str) -> SessionEvent {
 }
 
 fn message(text: &str) -> SessionEvent {
-    SessionEvent::Message {
-        group: name("lobby"),
-        order: Order::Fifo,
-        from: name("ann"),
-        id: MessageId { sender: ANN, count: 1 },
-        clock: std::iter::empty().collect(),
-        position: None,
-        uniform: None,
-        placed: None,
-        caught_up: false,
-        proven: true,
-        text: Text::new(Bytes::copy_from_slice(text.as_bytes())),
-        again: false,
-    }
+    sample::delivery(sample::message("ann", text), Order::Fifo)
 }
 
 fn names(events: &[Value]) -> Vec<&str> {

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId};
-use decury::endpoint::ViewInfo;
-use decury_node::session::{Notice, SessionEvent};
+use decury::endpoint::{Message, ViewInfo};
+use decury_node::session::{Notice, SessionEvent, Text};
 
 use super::{SessionHost, TRY_AGAIN, TypedLine};
 use crate::sim::host_event::{Delivery, HostEvent, Noticed, ViewDifference};
@@ -37,7 +37,7 @@ impl SessionHost {
                     context.record(HostEvent::Sent { group, id, payload });
                 }
             }
-            event @ SessionEvent::Message { .. } => self.on_message(event, context),
+            SessionEvent::Message { message, text, .. } => self.on_message(message, &text, context),
             SessionEvent::Notice { re, notice } => self.on_notice(re, notice, context),
             SessionEvent::Error { re, id, .. } => self.on_error(re, id, context),
             SessionEvent::Groups { re, groups } => {
@@ -94,23 +94,8 @@ impl SessionHost {
         }
     }
 
-    fn on_message(&mut self, event: SessionEvent, context: &mut HostContext<'_>) {
-        let SessionEvent::Message {
-            group,
-            from,
-            id,
-            clock,
-            position,
-            uniform,
-            placed,
-            caught_up,
-            proven,
-            text,
-            ..
-        } = event
-        else {
-            return;
-        };
+    fn on_message(&mut self, message: Message, text: &Text, context: &mut HostContext<'_>) {
+        let Message { group, from, id, clock, position, uniform, placed, caught_up, proven, .. } = message;
         let Some((member, view)) = self.intents.get(&group).and_then(|intent| intent.member) else {
             return;
         };
