@@ -207,6 +207,10 @@ pub enum HostEvent {
     },
     /// The host's process is stopped until this time.
     Stopped(Instant),
+    /// The host's disk commits nothing until this time. A session's events may wait as long.
+    DiskStalled(Instant),
+    /// The host's user asks for this group's messages while away.
+    Keeps(GroupName),
     /// Exactly these links are disturbed from now on, each in one direction. This event belongs to no host.
     Disturbed(BTreeSet<(HostId, HostId)>),
     /// The program is about to end and leaves its groups first.

@@ -134,6 +134,8 @@ impl SimMembers {
             | HostEvent::Ending
             | HostEvent::Restored { .. }
             | HostEvent::Stopped(_)
+            | HostEvent::DiskStalled(_)
+            | HostEvent::Keeps(_)
             | HostEvent::Disturbed(_)
             | HostEvent::CaughtUp { .. }
             | HostEvent::Gap { .. }

@@ -120,7 +120,8 @@ impl Trace {
                 );
             }
             HostEvent::Ending => self.line(record.at, format_args!("{host} is about to end")),
-            HostEvent::Stopped(_) | HostEvent::Disturbed(_) => {}
+            HostEvent::Keeps(group) => self.line(record.at, format_args!("{host} wants mail of {group}")),
+            HostEvent::Stopped(_) | HostEvent::DiskStalled(_) | HostEvent::Disturbed(_) => {}
             _ => {
                 self.record_group(record);
                 self.record_private(record);

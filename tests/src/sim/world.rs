@@ -239,6 +239,7 @@ impl World {
         let host = &mut self.hosts[id.0];
         if let Some(program) = &mut host.program {
             program.stall_disk(host.habits.clock.local(self.now + duration));
+            self.history.record(self.now, id, HostEvent::DiskStalled(self.now + duration));
         }
     }
 

@@ -1,12 +1,13 @@
 //! FIFO order: each sender's messages are delivered in the order of sending.
 //!
-//! Within the view of sending there are no gaps. A member that was told of a gap in the history may get the missing messages
-//! late.
+//! Within the view of sending there are no gaps. In a group with mailboxes, a member that has reported a gap in the
+//! history may get the missing messages late.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MemberId, MessageId, ViewId};
 
+use super::mail_readers::MailReaders;
 use super::{Check, Verdict};
 use crate::sim::host_event::{HistoryRecord, HostEvent};
 use crate::sim::members::SimMembers;
@@ -19,6 +20,7 @@ pub(super) struct FifoOrder {
     first: BTreeMap<(ViewId, MemberId), (u64, MemberId)>,
     /// The members that were told of a gap.
     told: BTreeSet<MemberId>,
+    mail: MailReaders,
 }
 
 impl Check for FifoOrder {
@@ -27,10 +29,11 @@ impl Check for FifoOrder {
     }
 
     fn observe(&mut self, record: &HistoryRecord, _before: &SimMembers) -> Verdict {
+        self.mail.observe(record);
         let (member, delivery) = match &record.event {
             HostEvent::Delivered { member, delivery, .. } => (member, delivery),
             HostEvent::CaughtUp { member, delivery, .. } => return self.caught_up(*member, delivery.id),
-            HostEvent::Gap { member, .. } => {
+            HostEvent::Gap { group, member } if self.mail.are_in(*group) => {
                 self.told.insert(*member);
                 return Ok(());
             }
@@ -122,11 +125,15 @@ mod tests {
         story.deliver(1, 0, 2);
         story.breaks(PROMISE);
     }
+
     #[test]
-    fn history_may_come_late_only_after_a_gap_was_reported() {
-        for is_told in [false, true] {
+    fn history_may_come_late_only_with_mail_and_after_a_reported_gap() {
+        for (is_told, has_mail) in [(false, true), (true, false), (true, true)] {
             let mut story = beginning();
             story.view(2, &[0, 1, 2]);
+            if has_mail {
+                story.tell(1, HostEvent::Keeps("g".parse().unwrap()));
+            }
             if is_told {
                 story.tell(1, HostEvent::Gap { group: "g".parse().unwrap(), member: member(1) });
             }
@@ -135,7 +142,7 @@ mod tests {
                 let HostEvent::Delivered { group, member, delivery } = event else { panic!() };
                 story.tell(1, HostEvent::CaughtUp { group, member, delivery });
             }
-            if is_told { story.holds() } else { story.breaks(PROMISE) }
+            if is_told && has_mail { story.holds() } else { story.breaks(PROMISE) }
         }
     }
 }

@@ -17,6 +17,7 @@ use decury::base::limits::{STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::ViewMember;
 
 use super::disks::Disks;
+use super::mail_readers::MailReaders;
 use super::{Check, Verdict};
 use crate::sim::host_event::{HistoryRecord, HostEvent};
 use crate::sim::members::{SimMembers, Stay};
@@ -28,6 +29,7 @@ pub(super) struct MergeCheck {
     sent: BTreeMap<MessageId, (u64, GroupName)>,
     records: u64,
     disks: Disks,
+    mail: MailReaders,
 }
 
 /// The history of one member.
@@ -64,6 +66,7 @@ impl Check for MergeCheck {
     }
 
     fn observe(&mut self, record: &HistoryRecord, _before: &SimMembers) -> Verdict {
+        self.mail.observe(record);
         self.records += 1;
         self.disks.observe(record);
         match &record.event {
@@ -84,19 +87,19 @@ impl Check for MergeCheck {
                 seen.hear(delivery.id, delivery.payload.len());
                 seen.is_live = true;
             }
-            HostEvent::CaughtUp { member, delivery, .. } => {
+            HostEvent::CaughtUp { group, member, delivery } => {
                 let seen = self.members.entry(*member).or_default();
                 seen.hear(delivery.id, delivery.payload.len());
-                if seen.is_live {
+                if seen.is_live && !self.mail.contains(*group, record.host) {
                     return Err(format!("{member} catches up on {} after live messages", delivery.id));
                 }
-                if let Some(view) = seen.views.last_mut() {
+                if let Some(view) = seen.views.last_mut().filter(|_| !seen.is_live) {
                     view.told += 1;
                 }
             }
-            HostEvent::Gap { member, .. } => {
+            HostEvent::Gap { group, member } => {
                 let seen = self.members.entry(*member).or_default();
-                if seen.is_live {
+                if seen.is_live && !self.mail.contains(*group, record.host) {
                     return Err(format!("{member} reports a gap after live messages"));
                 }
                 if let Some(view) = seen.views.last_mut() {
@@ -302,7 +305,10 @@ impl MergeCheck {
         if later.iter().any(loses) || (later.is_empty() && seen.has_left) {
             return Ok(());
         }
-        let heard: BTreeSet<&MessageId> = seen.heard.iter().collect();
+        // A later view may fill a gap in letters.
+        let next = later.first().filter(|_| self.mail.are_in(group));
+        let heard: BTreeSet<&MessageId> =
+            seen.heard.iter().take(next.map_or(usize::MAX, |next| next.heard)).collect();
         let mut said = self.sent.iter().filter(|&(_, &(sent, of))| of == group && sent < gap);
         match said.all(|(id, _)| heard.contains(id)) {
             true => Err(format!("{member} reports a gap in {view}, but has delivered every message")),

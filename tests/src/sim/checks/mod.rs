@@ -13,6 +13,7 @@ mod fifo;
 mod latency;
 mod leaving;
 mod listing;
+mod mail_readers;
 mod merges;
 mod newcomers;
 mod notices;

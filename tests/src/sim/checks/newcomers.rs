@@ -14,6 +14,7 @@ use decury::endpoint::{ViewInfo, ViewMember};
 use decury::order::Order;
 
 use super::disks::Disks;
+use super::mail_readers::MailReaders;
 use super::undisturbed::Calm;
 use super::{Check, Verdict};
 use crate::sim::host_event::{HistoryRecord, HostEvent};
@@ -36,6 +37,7 @@ pub(super) struct Newcomers {
     views: BTreeMap<(HostId, GroupName), Vec<ViewInfo>>,
     disks: Disks,
     calm: Calm,
+    mail: MailReaders,
 }
 
 #[derive(Clone, Debug)]
@@ -76,6 +78,7 @@ impl Check for Newcomers {
     }
 
     fn observe(&mut self, record: &HistoryRecord, _before: &SimMembers) -> Verdict {
+        self.mail.observe(record);
         self.calm.observe(record);
         self.disks.observe(record);
         if let HostEvent::View { group, view, .. } = &record.event {
@@ -106,7 +109,7 @@ impl Check for Newcomers {
             }
             HostEvent::Leaving { member, .. } => self.then(*member, Then::Leaving, record.at),
             HostEvent::Left { member, .. } => self.left(*member, record.at),
-            HostEvent::CaughtUp { member, delivery, .. } => {
+            HostEvent::CaughtUp { group, member, delivery } => {
                 let id = delivery.id;
                 let log = self.logs.entry(*member).or_default();
                 log.push(id);
@@ -121,11 +124,12 @@ impl Check for Newcomers {
                     {
                         told.push(id)
                     }
+                    _ if self.mail.contains(*group, record.host) => {}
                     _ => return Err(format!("{member} catches up on {id} too late")),
                 }
             }
             HostEvent::Gap { member, .. } if self.later.contains_key(member) => {}
-            HostEvent::Gap { member, .. } => match self.newcomers.get_mut(member) {
+            HostEvent::Gap { group, member } => match self.newcomers.get_mut(member) {
                 Some(newcomer) if self.calm.was_well_at(newcomer.at) && !newcomer.returns => {
                     return Err(format!("{member} reports a gap, although all has been well since it came"));
                 }
@@ -134,6 +138,7 @@ impl Check for Newcomers {
                 {
                     *gap = true;
                 }
+                _ if self.mail.contains(*group, record.host) => {}
                 _ => return Err(format!("{member} reports a gap too late")),
             },
             _ => {}

@@ -242,7 +242,7 @@ impl Check for NoticeCheck {
                 self.owed.remove(member);
                 return self.due(*member, record.at);
             }
-            HostEvent::Stopped(until) => {
+            HostEvent::Stopped(until) | HostEvent::DiskStalled(until) => {
                 self.stopped_until = self.stopped_until.max(*until);
                 self.disturb(record, before);
             }

@@ -19,8 +19,13 @@ impl SessionHost {
         match event {
             SessionEvent::Joined { re, group, view, .. } => {
                 self.answered(re);
-                // Every fourth user wants the group's messages while away.
-                if self.known.keeps_tracker && self.boot.seed.is_multiple_of(4) {
+                // Every fourth user wants the group's messages while away. The wish is a message, and the checks
+                // need a view without any to begin again after a forger.
+                if self.known.keeps_tracker
+                    && self.boot.seed.is_multiple_of(4)
+                    && !context.history.is_excused()
+                {
+                    context.record(HostEvent::Keeps(group));
                     self.type_line(TypedLine::Keep(group));
                 }
                 self.on_view(group, view, None, context);
