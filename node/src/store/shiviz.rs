@@ -2,8 +2,10 @@
 //!
 //! Each message is an event at its author: a line with the author and a vector clock, and a line with the text. ShiViz expects
 //! that an author's events have the numbers 1, 2, 3 and so on. So messages get new numbers, because older ones may be gone.
+//!
+//! A message's clock starts at zero in each view. The history has no views, so they are inferred from the clocks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs::File;
 use std::io::{ErrorKind, Write as _};
@@ -13,14 +15,15 @@ use decury::base::id::UserName;
 
 use crate::session::journal_record::HistoryEntry;
 
-/// An author, as far as the log has come.
-#[derive(Debug, Default)]
-struct LoggedAuthor {
-    /// How many messages the author has in the log so far, by the number that the last of them had in the group.
-    numbers: BTreeMap<u64, u64>,
-    last: u64,
-    /// The messages that it had read when it wrote the last one.
-    clock: BTreeMap<UserName, u64>,
+/// A message in the log.
+#[derive(Debug)]
+struct LoggedMessage {
+    /// The position of the first message of its view.
+    view: usize,
+    /// Sequence number among its author's messages in that view, starting at 1.
+    count: u64,
+    /// Its clock in the log.
+    clock: BTreeMap<UserName, usize>,
 }
 
 /// Writes the log to a new file. Returns the number of messages.
@@ -33,25 +36,28 @@ pub(super) fn export(path: &Path, messages: &[HistoryEntry]) -> Result<usize, St
 }
 
 fn log(messages: &[HistoryEntry]) -> String {
-    let (mut authors, mut log) = (BTreeMap::<UserName, LoggedAuthor>::new(), String::new());
-    for message in messages {
-        let known =
-            message.clock.iter().filter(|(name, _)| *name != message.from).filter_map(|(name, count)| {
-                let upto = authors.get(&name)?.numbers.range(..=count).next_back()?;
-                Some((name, *upto.1))
-            });
-        let known: Vec<(UserName, u64)> = known.collect();
-        let author = authors.entry(message.from).or_default();
-        // After a restart, an author counts from 1 again.
-        author.numbers.split_off(&message.id.count);
-        author.last += 1;
-        author.numbers.insert(message.id.count, author.last);
-        for (name, count) in known.into_iter().chain([(message.from, author.last)]) {
-            let former = author.clock.entry(name).or_default();
-            *former = count.max(*former);
+    let (mut authors, mut log) = (BTreeMap::<UserName, Vec<LoggedMessage>>::new(), String::new());
+    let mut views = BTreeMap::<BTreeSet<UserName>, usize>::new();
+    for (position, message) in messages.iter().enumerate() {
+        let counts: BTreeMap<UserName, u64> = message.clock.iter().collect();
+        let count = counts.get(&message.from).copied().unwrap_or_default();
+        let view = views.entry(counts.keys().copied().collect()).or_insert(position);
+        let previous = authors.get(&message.from).and_then(|own| own.last());
+        // If an author counts anew, the same members have a new view.
+        if previous.is_some_and(|previous| previous.view == *view && previous.count >= count) {
+            *view = position;
         }
-        let clock: Vec<String> =
-            author.clock.iter().map(|(name, count)| format!("\"{name}\":{count}")).collect();
+        let read = counts.iter().filter_map(|(name, &count)| {
+            authors.get(name)?.iter().rfind(|other| other.view != *view || other.count <= count)
+        });
+        let mut known = BTreeMap::<UserName, usize>::new();
+        for (&name, &number) in read.chain(previous).flat_map(|other| &other.clock) {
+            let highest = known.entry(name).or_default();
+            *highest = number.max(*highest);
+        }
+        *known.entry(message.from).or_default() += 1;
+        let clock: Vec<String> = known.iter().map(|(name, number)| format!("\"{name}\":{number}")).collect();
+        authors.entry(message.from).or_default().push(LoggedMessage { view: *view, count, clock: known });
         // Writing to a string cannot fail.
         _ = writeln!(
             log,
