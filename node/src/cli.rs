@@ -32,6 +32,7 @@ const PAGE_AT: &str = "127.0.0.1:0";
 
 const AFTER_HELP: &str = "\
 Examples:
+  node --web                            talk in your browser
   node --name ann --host --join lobby   start a tracker, and talk in the group lobby
   node --name bob --join lobby          join her on the same computer
   node 'decury:...'                     join with an invitation, which !invite shows
@@ -145,7 +146,8 @@ pub struct NodeArgs {
     pub config: Option<PathBuf>,
 
     /// Also serve a page for your browser, and print its address. Only this computer can open it, unless ADDR says
-    /// otherwise [default ADDR: 127.0.0.1:0]
+    /// otherwise. If you name no tracker or peer, this also runs a tracker when one is needed
+    /// [default ADDR: 127.0.0.1:0]
     #[arg(long, env = "DECURY_WEB", value_name = "ADDR", num_args = 0..=1,
         default_missing_value = PAGE_AT, value_parser = address)]
     pub web: Option<SocketAddr>,
@@ -222,6 +224,13 @@ impl NodeArgs {
             Some(invitation) => invitation.tracker.into_iter().map(HostName::from).collect(),
             None => tracker(HOSTED_AT).into_iter().collect(),
         }
+    }
+
+    /// Whether to run a tracker if this computer has none: with a page, unless an option says how to find others.
+    pub(crate) fn hosts_if_needed(&self) -> bool {
+        let names_tracker = self.no_tracker || !self.tracker.is_empty() || self.tracker_key.is_some();
+        let names_peers = self.invitation.is_some() || !self.peer.is_empty() || self.discover;
+        self.web.is_some() && !names_tracker && !names_peers
     }
 
     /// Returns the groups to join at the start. Typed text goes to the last one.

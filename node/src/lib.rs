@@ -3,7 +3,8 @@
 //! [`session`] is the engine, sans-IO. [`store`] persists the session's records. [`ui`] parses lines into commands
 //! and formats events as lines. The feature `io` adds the program's own parts: arguments (`cli`), the data
 //! directory (`data_dir`), the user's key (`identity`), the network access (`network`), the choice of the front end
-//! (`front_end`), the page for browsers (`web`), and the main loop (`runtime`).
+//! (`front_end`), the page for browsers (`web`), the tracker in this process (`own_tracker`), and the main loop
+//! (`runtime`).
 
 #[cfg(feature = "io")]
 pub mod cli;
@@ -18,6 +19,8 @@ pub mod identity_file;
 mod local_time;
 #[cfg(feature = "io")]
 mod network;
+#[cfg(feature = "io")]
+mod own_tracker;
 #[cfg(feature = "io")]
 pub mod pass_phrase;
 #[cfg(feature = "io")]

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::fs;
 use std::io::{self, IsTerminal as _};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -16,18 +16,18 @@ use decury::machine::{Machine as _, Wakeup};
 use decury_cli::data_dir::{DataDir, DataError};
 use decury_cli::database::DatabaseError;
 use decury_cli::signals;
-use decury_tracker::data::DataPlace;
-use decury_tracker::host::{Hosted, StartError, TrackerOptions};
+use decury_tracker::host::StartError;
 use decury_tracker::tcp::Streams;
 use mio::Interest;
 use signal_hook::consts::signal::{SIGINT, SIGXFSZ};
 use signal_hook_mio::v1_0::Signals;
 use thiserror::Error;
 
-use crate::cli::{HOSTED_AT, JoinArg, NodeArgs, Ui};
+use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::data_dir::default_path;
 use crate::front_end::{self, EditedTerminal, FrontEndHandles};
 use crate::network::{MachineNetwork, print_status};
+use crate::own_tracker::OwnTracker;
 use crate::session::{Command, Ending, InputLine, Notice, Restored, Session, SessionConfig, SessionEvent};
 use crate::store::{STORE_FILE, Store};
 use crate::ui::terminal_modes;
@@ -95,14 +95,11 @@ pub enum RunError {
 /// Runs a node until it is asked to end or cannot continue.
 pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
     let data = DataLocation::open(args, name)?;
-    let hosted = args.host.map(|listen| Hosted::start(data.of_tracker(listen))).transpose()?;
-    let trackers = match &hosted {
-        Some(hosted) => vec![hosted_at(hosted).into()],
-        None => args.trackers(),
-    };
     let mut driver = Driver::new()?;
     let streams = Streams::new(&driver)?;
     let (store, mut restored) = data.store(name, args.history, driver.waker())?;
+    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored.trackers)?;
+    let trackers = own_tracker.trackers(args);
     let network = MachineNetwork::open(&mut driver, args, restored.port);
     let network = network.map_err(|error| RunError::Bind(args.bind, error))?;
     // SIGXFSZ is caught so that a file-size limit becomes a disk error and does not kill the process.
@@ -153,6 +150,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         output,
         edited_terminal,
         pages,
+        own_tracker,
         stay,
         quit,
         why: None,
@@ -183,12 +181,6 @@ impl DataLocation {
             DataError::Taken(path) => RunError::DataTaken(path),
             other => RunError::Data(other),
         })
-    }
-
-    /// Returns the settings of the tracker in this process. It keeps its key if the node keeps its data.
-    fn of_tracker(&self, listen: SocketAddr) -> TrackerOptions {
-        let data = if self.path().is_some() { DataPlace::OfPort } else { DataPlace::Memory };
-        TrackerOptions { data, ..TrackerOptions::at(listen) }
     }
 
     fn path(&self) -> Option<&Path> {
@@ -225,23 +217,6 @@ impl Drop for DataLocation {
 
 fn input_ended() -> String {
     "end of input (use --stay to keep running)".to_owned()
-}
-
-/// Returns the address at which this process reaches its own tracker. If other nodes can use it too, prints its
-/// address.
-fn hosted_at(hosted: &Hosted) -> SocketAddr {
-    let mut addr = hosted.address();
-    // An explicit address is what the user wants.
-    if addr.to_string() == HOSTED_AT {
-        print_status("the tracker is for this computer only; --host=0.0.0.0:7400 lets others in");
-    }
-    if addr.ip().is_unspecified() {
-        for reachable in hosted.reachable_at() {
-            print_status(&format!("others can join with --tracker {reachable}"));
-        }
-        addr.set_ip(Ipv4Addr::LOCALHOST.into());
-    }
-    addr
 }
 
 /// Starts to serve the page if the user wants it, and prints its address.
@@ -298,6 +273,7 @@ struct Runtime {
     edited_terminal: Option<EditedTerminal>,
     /// The pages in browsers.
     pages: Option<Pages>,
+    own_tracker: OwnTracker,
     stay: bool,
     /// Whether the user has asked to end. The next signal then ends the process at once.
     quit: bool,
@@ -516,6 +492,7 @@ impl Runtime {
                     }
                     break;
                 };
+                self.own_tracker.handle_event(&event);
                 if self.offer_groups && knows_tracker(&event) {
                     self.offer_groups = false;
                     self.first.push_back(InputLine { re: None, command: Command::Groups });

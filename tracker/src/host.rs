@@ -206,6 +206,7 @@ fn open_store(
 pub struct Hosted {
     address: SocketAddr,
     bound: SocketAddr,
+    key: TrackerKey,
     stop: Arc<AtomicBool>,
     waker: decury::io::Waker,
     thread: Option<JoinHandle<()>>,
@@ -216,6 +217,7 @@ impl Hosted {
     pub fn start(options: TrackerOptions) -> Result<Hosted, StartError> {
         let mut tracker = Tracker::bind(options)?;
         let (address, bound, waker) = (tracker.address, tracker.bound, tracker.driver().waker());
+        let key = tracker.key();
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = Arc::clone(&stop);
         let serve = move || {
@@ -224,7 +226,12 @@ impl Hosted {
             }
         };
         let thread = Some(std::thread::Builder::new().name("tracker".to_owned()).spawn(serve)?);
-        Ok(Hosted { address, bound, stop, waker, thread })
+        Ok(Hosted { address, bound, key, stop, waker, thread })
+    }
+
+    /// The key by which nodes recognise it.
+    pub fn key(&self) -> TrackerKey {
+        self.key
     }
 
     /// The address that it listens on.

@@ -1,0 +1,104 @@
+//! The tracker inside a node's process.
+//!
+//! `--host` demands one. With `--web` and no option about trackers or peers, a node runs one whenever it needs a tracker
+//! and the default port is free. So a new user can start a group at once, and further nodes on this computer find it.
+//! The tracker's data directory belongs to the port, so its key is the same whichever node runs it.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use decury_tracker::data::DataPlace;
+use decury_tracker::host::{Hosted, StartError, TrackerOptions};
+use decury_tracker::protocol::tracker_key::TrackerKey;
+
+use crate::cli::{HOSTED_AT, NodeArgs};
+use crate::network::print_status;
+use crate::session::{HostName, Notice, SessionEvent, TRACKER_PORT};
+
+/// The state of the tracker in this process.
+pub(crate) enum OwnTracker {
+    /// This node runs none, and uses the trackers that its options name.
+    Unwanted,
+    /// It runs until this value is dropped.
+    Running(Hosted),
+    /// Another program has the port. This node takes over if that one has ended and a command needs a tracker.
+    Standby(TrackerOptions, Option<TrackerKey>),
+    /// No tracker runs, and this node cannot provide the right one. It works as with `--no-tracker`.
+    Unavailable,
+}
+
+impl OwnTracker {
+    /// Starts a tracker if the options call for one. `known` are the keys of the trackers that this node has met.
+    pub(crate) fn start(
+        args: &NodeArgs,
+        keeps_data: bool,
+        known: &[(SocketAddr, TrackerKey)],
+    ) -> Result<OwnTracker, StartError> {
+        let listen = args.host.unwrap_or((Ipv4Addr::LOCALHOST, TRACKER_PORT).into());
+        let data = if keeps_data { DataPlace::OfPort } else { DataPlace::Memory };
+        let options = TrackerOptions { data, ..TrackerOptions::at(listen) };
+        if args.host.is_some() {
+            return Hosted::start(options).inspect(announce).map(OwnTracker::Running);
+        }
+        if !args.hosts_if_needed() {
+            return Ok(OwnTracker::Unwanted);
+        }
+        let expected = known.iter().find(|(at, _)| *at == listen).map(|(_, key)| *key);
+        let own = OwnTracker::if_free(options, expected);
+        if matches!(own, OwnTracker::Unavailable) {
+            print_status(&format!("no tracker runs at {listen}; others can join with an invitation"));
+        }
+        Ok(own)
+    }
+
+    /// Runs a tracker if its port is free and nodes will accept its key: a lasting one, and the `expected` one if any.
+    fn if_free(options: TrackerOptions, expected: Option<TrackerKey>) -> OwnTracker {
+        let is_accepted =
+            |key| options.data != DataPlace::Memory && expected.is_none_or(|known| known == key);
+        match Hosted::start(options.clone()) {
+            Ok(hosted) if is_accepted(hosted.key()) => OwnTracker::Running(hosted),
+            Ok(_) => OwnTracker::Unavailable,
+            Err(StartError::InUse(_)) => OwnTracker::Standby(options, expected),
+            Err(error) => {
+                log::warn!("cannot run a tracker: {error}");
+                OwnTracker::Unavailable
+            }
+        }
+    }
+
+    /// Returns the trackers that the session uses.
+    pub(crate) fn trackers(&self, args: &NodeArgs) -> Vec<HostName> {
+        match self {
+            OwnTracker::Running(hosted) => {
+                let mut addr = hosted.address();
+                if addr.ip().is_unspecified() {
+                    addr.set_ip(Ipv4Addr::LOCALHOST.into());
+                }
+                vec![addr.into()]
+            }
+            OwnTracker::Unwanted | OwnTracker::Standby(..) => args.trackers(),
+            OwnTracker::Unavailable => Vec::new(),
+        }
+    }
+
+    /// Takes over if a command waits for a tracker. A lost connection is not enough: that tracker may be restarting.
+    pub(crate) fn handle_event(&mut self, event: &SessionEvent) {
+        if let OwnTracker::Standby(options, expected) = self
+            && matches!(event, SessionEvent::Notice { notice: Notice::TrackerAwaited { .. }, .. })
+        {
+            *self = OwnTracker::if_free(options.clone(), *expected);
+        }
+    }
+}
+
+/// Prints where other nodes find the tracker of `--host`.
+fn announce(hosted: &Hosted) {
+    // An explicit address is what the user wants.
+    if hosted.address().to_string() == HOSTED_AT {
+        print_status("the tracker is for this computer only; --host=0.0.0.0:7400 lets others in");
+    }
+    if hosted.address().ip().is_unspecified() {
+        for reachable in hosted.reachable_at() {
+            print_status(&format!("others can join with --tracker {reachable}"));
+        }
+    }
+}
