@@ -9,6 +9,23 @@ pub(super) struct PageFile {
     pub(super) text: &'static str,
 }
 
+impl PageFile {
+    /// Returns what browsers get: the text without indentation and lines of comment. Lines keep their numbers.
+    pub(super) fn served(&self) -> String {
+        let mut is_in_block = false;
+        let mut served = String::new();
+        for line in self.text.lines().map(str::trim_start) {
+            is_in_block |= line.starts_with("/*");
+            if !is_in_block && !line.starts_with("//") {
+                served.push_str(line);
+            }
+            is_in_block &= !line.ends_with("*/");
+            served.push('\n');
+        }
+        served
+    }
+}
+
 macro_rules! file {
     ($path:literal, $kind:literal, $name:literal) => {
         PageFile { path: $path, kind: $kind, text: include_str!(concat!("page/", $name)) }
@@ -42,9 +59,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_whole_page_takes_less_than_60_kilobytes() {
-        let total: usize = FILES.iter().map(|file| file.text.len()).sum();
+    fn a_browser_loads_less_than_60_kilobytes() {
+        let total: usize = FILES.iter().map(|file| file.served().len()).sum();
         assert!(total < 60_000, "{total} bytes");
+    }
+
+    #[test]
+    fn comments_stay_in_the_source() {
+        let text = "// a\n/**\n * b\n */\n  /* c */\n  * { d: 'ws://e' }\n";
+        assert_eq!(PageFile { path: "", kind: "", text }.served(), "\n\n\n\n\n* { d: 'ws://e' }\n");
     }
 
     #[test]

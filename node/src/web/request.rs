@@ -4,7 +4,7 @@ use tungstenite::handshake::machine::TryParse as _;
 use tungstenite::handshake::server::{Request, create_response, write_response};
 
 use super::access::Access;
-use super::files::{self, PageFile};
+use super::files;
 
 /// The longest request in bytes.
 pub(super) const REQUEST_MAX: usize = 16 * 1024;
@@ -63,18 +63,17 @@ pub(super) fn answer(access: &Access, request: &[u8]) -> HttpAnswer {
             }
         }
         path => match files::find(path) {
-            Some(file) => HttpAnswer::Whole(response("200 OK", file)),
+            Some(file) => HttpAnswer::Whole(response("200 OK", file.kind, &file.served())),
             None => refuse("404 Not Found", "There is nothing at this address."),
         },
     }
 }
 
-fn refuse(status: &str, text: &'static str) -> HttpAnswer {
-    HttpAnswer::Whole(response(status, &PageFile { path: "", kind: "text/plain; charset=utf-8", text }))
+fn refuse(status: &str, text: &str) -> HttpAnswer {
+    HttpAnswer::Whole(response(status, "text/plain; charset=utf-8", text))
 }
 
-fn response(status: &str, file: &PageFile) -> Vec<u8> {
-    let PageFile { kind, text, .. } = file;
+fn response(status: &str, kind: &str, text: &str) -> Vec<u8> {
     let len = text.len();
     format!("HTTP/1.1 {status}\r\nContent-Type: {kind}\r\nContent-Length: {len}\r\n{HEADERS}\r\n{text}")
         .into_bytes()
