@@ -2,82 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { after, afterEach, before, beforeEach, test } from 'node:test';
-import { World, startBrowser } from './world.js';
-
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-let browser;
-let world;
-
-before(async () => { browser = await startBrowser(); });
-after(() => browser?.close());
-beforeEach(() => { world = new World(browser); });
-afterEach(() => world.end());
-
-const button = (page, name) => page.getByRole('button', { name });
-const says = (page, text) => page.getByRole('log').getByText(text, { exact: true }).waitFor();
-/** Waits until these people are in the group. */
-const sees = (page, ...names) => page.locator('header').getByText(names.join(', ')).waitFor();
-const log = (page) => page.locator('#log .text').allTextContents();
-
-async function write(page, text) {
-  await page.locator('#line').fill(text);
-  await page.keyboard.press('Enter');
-}
-
-/** Starts nodes that are in the lobby, and opens their pages. */
-async function lobby(...names) {
-  const nodes = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby')));
-  const pages = await Promise.all(nodes.map((node) => world.page(node)));
-  for (const page of pages) await sees(page, ...names);
-  return [nodes, pages];
-}
-
-/** Checks the page as it is for people who cannot see well, or use no mouse. */
-async function isAccessible(page) {
-  // The page's own policy lets no foreign script in, so this one comes through the debugger.
-  const { violations } = await page.evaluate(`${axe}; axe.run()`);
-  const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).join('\n')}`);
-  assert.deepEqual(found, []);
-  assert.deepEqual(page.errors, []);
-}
-
-test('a newcomer starts a group, and a friend joins with the invitation', async () => {
-  const [ann, bob] = await Promise.all(['ann', 'bob'].map(async (name) => world.page(await world.node(name))));
-  await isAccessible(ann);
-  await ann.getByRole('log').getByRole('button').click();
-  await ann.keyboard.type('Boat trip');
-  await isAccessible(ann);
-  await ann.keyboard.press('Enter');
-  await ann.getByRole('heading', { name: '# boat-trip' }).first().waitFor();
-  await ann.getByRole('log').getByRole('button', { name: 'Invite' }).click();
-  const invitation = await ann.locator('#invitation', { hasText: 'decury:' }).textContent();
-  await isAccessible(ann);
-  await ann.keyboard.press('Escape');
-
-  await bob.locator('#join').click();
-  // Some programs break long lines.
-  await bob.keyboard.type(`${invitation.slice(0, 60)} ${invitation.slice(60)}`);
-  await bob.keyboard.press('Enter');
-  await sees(bob, 'ann', 'bob');
-  await write(bob, 'Is anybody at the mooring?');
-  await says(ann, 'Is anybody at the mooring?');
-  await write(ann, 'Yes, me.');
-  await says(bob, 'Yes, me.');
-  await isAccessible(bob);
-});
+import { test } from 'node:test';
+import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
 
 test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await button(ann, /^bob/).first().click();
   await write(ann, 'psst');
-  await ann.getByText('delivered').waitFor();
+  await ann.getByRole('log').getByText('delivered').waitFor();
   const conversation = bob.locator('#private').getByRole('button', { name: 'ann 1 new' });
   await conversation.waitFor();
   assert.match(await bob.title(), /^\(1\)/);
   await conversation.click();
   await says(bob, 'psst');
+  await says(bob, '1 new');
   assert.doesNotMatch(await bob.title(), /^\(/);
 });
 
@@ -105,7 +43,7 @@ test('a text that the node has not received is there after its restart', async (
   const node = await world.node('ann', '--join', 'lobby');
   const page = await world.page(node);
   await sees(page, 'ann');
-  node.kill();
+  await node.kill();
   await page.getByRole('status').getByText('Connecting to Decury').waitFor();
   await write(page, 'one');
   await write(page, 'two');
@@ -163,6 +101,8 @@ test('a reply shows what it answers', async () => {
   await write(bob, 'I do.\nTwo of them.');
   await ann.locator('#log q').getByText('ann: Who brings the ropes?').waitFor();
   assert.match((await log(ann))[1], /I do\.\nTwo of them\.$/);
+  await write(ann, '!re bob thanks');
+  await bob.locator('#log q').getByText('bob: I do.').waitFor();
   await isAccessible(ann);
 });
 
@@ -203,10 +143,11 @@ test('a hidden page notifies of mentions and private messages, and one switch tu
   await button(page, 'Notifications: off').click();
   await button(page, 'Notifications: on').waitFor();
   await page.evaluate(() => { window.isAway = true; });
+  let unread = 0;
   const say = async (...lines) => {
     lines.forEach((line) => bob.types(line));
-    await ann.says(new RegExp(`"private".*"${lines.at(-1).slice('!p ann '.length)}"`));
-    await page.waitForTimeout(200);
+    unread += lines.length;
+    await page.waitForFunction((count) => document.title.startsWith(`(${count})`), unread);
   };
   await say('Joann is late', 'tea, Ann?', '!p ann psst');
   const all = ['bob in #lobby: tea, Ann?', 'bob: psst'];
@@ -283,85 +224,6 @@ test('after a lost connection nothing is missing and nothing is twice', async ()
   assert.deepEqual((await log(page)).sort(), ['one', 'two', 'three', 'four', 'five'].sort());
 });
 
-test('a killed member is named, and the conversation continues', async () => {
-  const [[, bob], [ann]] = await lobby('ann', 'bob', 'cid');
-  bob.kill();
-  await ann.getByRole('log').getByText('bob is cut off').waitFor();
-  await sees(ann, 'ann', 'cid');
-  await write(ann, 'Where is bob?');
-  await says(ann, 'Where is bob?');
-});
-
-test('five people see who is cut off, and get what was said meanwhile', async () => {
-  const names = ['ann', 'bob', 'cid', 'dan', 'eve'];
-  const nodes = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby')));
-  const [ann, eve] = await Promise.all([nodes[0], nodes[4]].map((node) => world.page(node)));
-  await Promise.all([ann, eve].map((page) => sees(page, ...names)));
-  nodes[4].types('!fault cut');
-  await ann.getByRole('log').getByText('eve is cut off, and gets all messages when back').waitFor();
-  await sees(ann, 'ann', 'bob', 'cid', 'dan');
-  await button(ann, /^eve away/).waitFor();
-  await write(ann, 'Where is eve?');
-  await sees(eve, 'eve');
-  await write(eve, 'Is anybody there?');
-  nodes[4].types('!fault clear');
-  await Promise.all([says(ann, 'Is anybody there?'), says(eve, 'Where is eve?')]);
-  await sees(ann, ...names);
-  await button(ann, /^eve [\d.]+ ms/).waitFor();
-  await isAccessible(ann);
-});
-
-test('a message that waits is shown with the reason', async () => {
-  // Ann gets everything from cid late. Patience keeps the two from suspecting each other.
-  const options = ['--join', 'lobby', '--suspect-after', '30s'];
-  const ann = await world.node('ann', ...options, '--fault', 'from=cid,delay=2500ms');
-  const bob = await world.node('bob', ...options);
-  const cid = await world.node('cid', ...options);
-  const [page, other] = [await world.page(ann), await world.page(bob)];
-  await sees(page, 'ann', 'bob', 'cid');
-  cid.types('question');
-  await bob.says(/"message".*"question"/);
-  bob.types('answer');
-  // Both are there only until the question arrives.
-  await Promise.all([
-    page.getByText('A message from bob is waiting for cid’s message 1').waitFor(),
-    other.getByRole('img', { name: 'ann has received it, and it waits there' }).waitFor(),
-  ]);
-  await says(page, 'answer');
-  assert.deepEqual(await log(page), ['question', 'answer']);
-});
-
-test('a chosen message shows what its author had read', async () => {
-  const [[ann, bob], [page]] = await lobby('ann', 'bob');
-  ann.types('question');
-  await bob.says(/"message".*"question"/);
-  bob.types('answer');
-  await says(page, 'answer');
-  await button(page, 'Order').click();
-  await page.locator('.text').getByText('answer').click();
-  await page.getByText('bob had read everything above when writing this.').waitFor();
-  await page.locator('.past').getByText('question').waitFor();
-  await page.locator('.about').getByText('everyone has it').waitFor();
-  await isAccessible(page);
-});
-
-test('messages that crossed on the way are named', async () => {
-  const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '30s')));
-  const page = await world.page(ann);
-  await sees(page, 'ann', 'bob');
-  for (const node of [ann, bob]) {
-    node.types('!fault delay=1s');
-    await node.says(/"fault"/);
-  }
-  ann.types('tea?');
-  bob.types('coffee?');
-  await says(page, 'coffee?');
-  await button(page, 'Order').click();
-  await button(page.locator('#diagram'), 'bob: coffee?').press('Enter');
-  await page.getByText('It crossed a message from ann on the way').waitFor();
-  assert.equal(await page.locator('.past').count(), 0);
-});
-
 test('a long history is read in parts, and what came meanwhile is counted', async () => {
   const nodes = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   await nodes[1].says(/"members":\["\w+","\w+"\]/);
@@ -370,10 +232,10 @@ test('a long history is read in parts, and what came meanwhile is counted', asyn
   const page = await world.page(nodes[0]);
   await says(page, 'line 250');
   assert.ok((await log(page)).length <= 150);
-  for (let turn = 0; turn < 100 && (await log(page))[0] !== 'line 1'; turn++) {
-    await page.locator('#log').evaluate((box) => { box.scrollTop = 0; });
-    await page.waitForTimeout(50);
-  }
+  await page.waitForFunction(() => {
+    document.querySelector('#log').scrollTop = 0;
+    return document.querySelector('#log .text').textContent === 'line 1';
+  });
   const lines = await log(page);
   assert.deepEqual(lines, Array.from({ length: 250 }, (_, index) => `line ${index + 1}`));
 });
@@ -392,29 +254,34 @@ test('the page works on a phone and in the dark', async () => {
   await isAccessible(phone);
 });
 
-test('the lesson shows a late question, two orders, and one order', async () => {
-  const pages = await Promise.all((await world.lesson()).map((url) => world.page({ url })));
-  const [ann, bob, cid] = pages;
-  for (const page of pages) await button(page, '# lesson').click();
-  await write(bob, 'next');
-  await cid.getByText('A message from bob is waiting for ann').waitFor();
-  await says(cid, 'Yes, me!');
-  await write(bob, 'next');
-  for (const page of pages) await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
-  const drinks = async (page) => (await log(page)).filter((text) => text.endsWith('is ready.'));
-  assert.deepEqual(await drinks(cid), (await drinks(ann)).reverse());
-  await write(bob, 'next');
-  for (const page of pages) {
-    await button(page, /# sequence/).click();
-    await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
-  }
-  assert.deepEqual(await drinks(cid), await drinks(ann));
+test('the keyboard searches, chooses, replies, and switches conversations', async () => {
+  const [[, bob], [page]] = await lobby('ann', 'bob');
+  const press = async (...keys) => { for (const key of keys) await page.keyboard.press(key); };
+  const line = page.getByRole('textbox');
+  bob.types('one\ntwo\n!p ann psst');
+  await Promise.all([says(page, 'two'), button(page, 'bob 1 new').waitFor()]);
+  await press('/');
+  await page.getByRole('searchbox').waitFor();
+  await press('x', 'Escape');
+  await page.keyboard.type('//etc/hosts');
+  assert.equal(await line.inputValue(), '/etc/hosts');
+  await press('Shift+Tab', 'ArrowUp', 'ArrowUp');
+  await page.locator('.picked').getByText('one', { exact: true }).waitFor();
+  await press('Enter', 'Enter');
+  await page.locator('.msg:not(.sending) q').getByText('bob: one').waitFor();
+  await press('Escape', 'ArrowUp');
+  assert.deepEqual([await page.locator('.picked').count(), await line.inputValue()], [0, '/etc/hosts']);
+  await press('Alt+ArrowDown');
+  await says(page, 'psst');
 });
 
-test('an old address says what to do', async () => {
-  const node = await world.node('ann');
-  node.url = node.url.replace(/#.*/, '#old');
-  const page = await world.page(node);
-  await page.getByRole('heading', { name: 'Open this page at its new address' }).waitFor();
-  await isAccessible(page);
+test('the page fits a very wide screen, and 200 % zoom', async () => {
+  const [, [page]] = await lobby('ann');
+  await write(page, 'long'.repeat(100));
+  await says(page, 'long'.repeat(100));
+  for (const [width, height] of [[2560, 1440], [960, 540], [640, 400]]) {
+    await page.setViewportSize({ width, height });
+    assert.deepEqual(await page.locator('html').evaluate((all) => [all.scrollWidth, all.scrollHeight]), [width, height]);
+    await isAccessible(page);
+  }
 });

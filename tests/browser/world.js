@@ -35,14 +35,22 @@ export class World {
     this.#browser = browser;
   }
 
+  /** Returns the path of a file that is deleted after the test. */
+  path(name) {
+    return join(this.#directory, name);
+  }
+
   /** Starts a node with its page. Further arguments go to the node. */
   async node(name, ...options) {
     this.#tracker ??= this.#start(join(PROGRAMS, 'tracker'), ['--listen', '127.0.0.1:0', '--data', ':memory:']).says(/listening on (\S+)/);
     const [, tracker] = await this.#tracker;
-    const data = join(this.#directory, name);
-    const web = options.includes('--web') ? [] : ['--web', '127.0.0.1:0'];
-    const common = ['--name', name, '--data', data, '--tracker', tracker, '--bind', '127.0.0.1:0', ...web];
-    const node = this.#start(join(PROGRAMS, 'node'), [...common, '--ui', 'json', ...options]);
+    const usual = { '--data': this.path(name), '--tracker': tracker, '--web': '127.0.0.1:0', '--suspect-after': '30s' };
+    return this.bareNode(name, ...Object.entries(usual).filter(([option]) => !options.includes(option)).flat(), ...options);
+  }
+
+  /** Starts a node without a tracker or further settings. Its traffic stays on this computer. */
+  async bareNode(name, ...options) {
+    const node = this.#start(join(PROGRAMS, 'node'), ['--name', name, '--bind', '127.0.0.1:0', '--ui', 'json', ...options]);
     [, node.url] = await node.says(/open (\S+) in your browser/);
     await node.says(/"event":"ready"/);
     return node;
@@ -70,7 +78,7 @@ export class World {
 
   async end() {
     await Promise.all(this.#browser.contexts().map((context) => context.close()));
-    this.#processes.forEach((running) => running.kill());
+    await Promise.all(this.#processes.map((running) => running.kill()));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
@@ -90,13 +98,15 @@ async function fromDisk(route) {
 class Running {
   #child;
   #signal;
+  #ended;
   #lines = [];
   #waiting = new Set();
 
   constructor(path, options, { cwd, signal }) {
     this.#signal = signal;
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('DECURY_')));
-    this.#child = spawn(path, options, { cwd, env: { ...env, XDG_CONFIG_HOME: '/dev/null' } });
+    this.#child = spawn(path, options, { cwd, env: { ...env, XDG_CONFIG_HOME: '/dev/null', XDG_STATE_HOME: cwd } });
+    this.#ended = new Promise((resolve) => this.#child.on('exit', resolve).on('error', resolve));
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface(stream).on('line', (line) => {
         this.#lines.push(line);
@@ -130,7 +140,9 @@ class Running {
     return new Promise((resolve) => this.#child.stdin.write(`${line}\n`, resolve));
   }
 
+  /** Ends the program, and waits until it is gone. */
   kill() {
     this.#child.kill(this.#signal);
+    return this.#ended;
   }
 }

@@ -32,11 +32,12 @@ macro_rules! file {
     };
 }
 
-static FILES: [PageFile; 14] = [
+static FILES: [PageFile; 15] = [
     file!("/", "text/html; charset=utf-8", "index.html"),
     file!("/style.css", "text/css; charset=utf-8", "style.css"),
     file!("/icon.svg", "image/svg+xml", "icon.svg"),
     file!("/main.js", "text/javascript; charset=utf-8", "main.js"),
+    file!("/keys.js", "text/javascript; charset=utf-8", "keys.js"),
     file!("/dom.js", "text/javascript; charset=utf-8", "dom.js"),
     file!("/markup.js", "text/javascript; charset=utf-8", "markup.js"),
     file!("/notices.js", "text/javascript; charset=utf-8", "notices.js"),

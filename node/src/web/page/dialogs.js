@@ -39,9 +39,8 @@ export async function askToJoin(model, open) {
   }));
 }
 
-export async function invite(chat) {
-  const { text, qr } = await ask(`!invite ${chat.key}`);
-  inviting.querySelector('h2 span').textContent = chat.key;
+/** Shows the answer to `!invite`. */
+export function invite({ text, qr }) {
   $('#invitation').textContent = text;
   // In the rows of the QR code, `#` is a dark square.
   const squares = qr.flatMap((row, y) => [...row].map((square, x) => (square === '#' ? `M${x + 4} ${y + 4}h1v1h-1z` : '')));
@@ -74,5 +73,7 @@ export function search(show) {
     }));
     if (!messages.length) list.append(make('li', {}, 'No message contains these words.'));
   };
+  searching.querySelector('form').reset();
+  list.replaceChildren();
   searching.showModal();
 }

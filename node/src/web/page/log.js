@@ -8,6 +8,12 @@ import { relate } from './order.js';
 /** A message that follows within this time belongs to the same block. */
 const BLOCK_US = 5 * 60 * 1e6;
 const STATES = { delivered: 'has it', held: 'has received it, and it waits there', sent: 'does not have it yet' };
+const RULES = {
+  fifo: 'each person’s messages appear in the sequence in which they were written',
+  causal: 'a message appears only after everything that its author had read. So no answer comes before its question',
+  total: 'all members agree on a message’s place before it appears',
+  safe: 'a message appears only once all members have it, and agree on its place',
+};
 
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
 const date = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
@@ -24,12 +30,23 @@ export function showLog(model, act, empty) {
   const content = chat ? items(chat, model, act) : [];
   update(box, chat?.messages.length || chat?.pending.length || chat?.isWhole.before === false ? content : [...content, empty]);
   showFiles(model);
+  box.querySelectorAll('.spread').forEach(showMarks);
   // Rows that came in above must not move what the user reads.
   const [row, y] = before.find(([row]) => row.isConnected) ?? [];
   box.scrollTop = row ? top + row.offsetTop - y : box.scrollHeight;
 }
 
-export const scrollToPicked = () => $('.picked')?.scrollIntoView({ block: 'center' });
+export const scrollToPicked = (block) => $('.picked')?.scrollIntoView({ block });
+
+/** Shows a dashed row for each message that has arrived and waits. */
+export function showHeld(chat) {
+  update($('#held'), (chat?.held ?? []).map(({ id, from, for: what }) => [id + what, () => {
+    // `ann-7` stands for ann's message 7.
+    const awaited = what.replace(/^(\S+)-(\d+)$/, '$1’s message $2');
+    const sentence = make('span', {}, 'A message from ', make('b', {}, from), ` is waiting for ${awaited}.`);
+    return make('details', {}, make('summary', {}, sentence, make('u', {}, 'Why?')), `In this group, ${RULES[chat.order]}.`);
+  }]));
+}
 
 function items(chat, { me, receipts }, act) {
   const found = [];
@@ -51,11 +68,14 @@ function items(chat, { me, receipts }, act) {
     showNotes(at);
     const today = new Date(at / 1000).toDateString();
     if (today !== day) line(day = today, dayName(at));
-    if (id === chat.firstNew) line(`new ${id}`, 'New', 'new');
-    const isFirst = previous?.from !== from || at - previous.at > BLOCK_US;
+    if (id === chat.firstNew) {
+      const count = chat.messages.slice(chat.messages.indexOf(message)).filter((other) => other.from !== me).length;
+      line(`new ${id} ${count}`, `${count} new`, 'new soft');
+    }
+    const isFirst = previous?.from !== from || at - previous.at > BLOCK_US || !previous.caught_up !== !message.caught_up;
     const states = { first: isFirst, picked: message === picked, past: past.has(message), sending: isPending, mention: message.isMention };
     const state = Object.keys(states).filter((name) => states[name]).join(' ');
-    found.push([`${id} ${state} ${mark} ${inWords(marks)}`, () => row(chat, message, state, mark, act)]);
+    found.push([`${id} ${state} ${mark} ${states.picked && inWords(marks)}`, () => row(chat, message, state, mark, act)]);
     previous = message;
   }
   if (chat.isWhole.after) showNotes(Infinity);
@@ -64,8 +84,10 @@ function items(chat, { me, receipts }, act) {
 
 function row(chat, message, state, mark, { writeTo, pick, reply }) {
   const { id, from, text, at, reply_to, file, marks, isPending } = message;
-  const about = message.caught_up ? ' · earlier' : message.uniform === false ? ' · others may lack this' : '';
-  const [time, spread] = [at / 1000, inWords(marks)];
+  // A message that was caught up does not say when it was written.
+  const when = message.caught_up ? 'written earlier' : clock.format(at / 1000);
+  const about = message.uniform === false ? ' · others may lack this' : '';
+  const spread = inWords(marks);
   const answered = chat.find(reply_to);
   const quote = answered ? `${answered.from}: ${answered.text.slice(0, 80)}` : 'an earlier message';
   // Selecting text is no choice of a message.
@@ -73,26 +95,29 @@ function row(chat, message, state, mark, { writeTo, pick, reply }) {
   return make(
     'div',
     { class: `msg ${state}`, onclick },
-    state.startsWith('first') && make('div', { class: 'name person', style: hue(from) }, make('button', { onclick: () => writeTo(from) }, from), make('small', {}, ` ${clock.format(time)}${about}`)),
+    state.startsWith('first') && make('div', { class: 'name person', style: hue(from) }, make('button', { onclick: () => writeTo(from) }, from), make('small', {}, ` ${when}${about}`)),
     make('div', { class: 'text' }, reply_to && make('q', {}, ...markup(quote)), ...(file ? [text.replace(/^file: /, '')] : withLinks(text))),
-    mark ? make('span', { class: 'mark soft' }, mark)
-      // One dot for each other member.
-      : spread && make('span', { class: 'marks', role: 'img', title: spread, 'aria-label': spread }, ...Object.values(marks).map((state) => make('i', { class: state }))),
+    mark ? make('span', { class: 'mark soft' }, mark) : Object.assign(make('span', { class: 'mark spread', 'aria-live': 'off' }), { message }),
     file && make('div', { class: 'file', 'data-file': `${from} ${file}` }),
     state.includes('picked') && make(
       'div',
       { class: 'about soft' },
-      `${new Date(time).toLocaleString()} · ${spread || (chat.isGroup ? 'everyone has it' : 'private')} `,
+      `${message.caught_up ? 'arrived ' : ''}${clock.format(at / 1000)} · ${spread || (chat.isGroup ? 'everyone here has it' : 'private')} `,
       chat.isGroup && make('button', { onclick: () => reply(message) }, 'Reply'),
     ),
   );
 }
 
-/** Says who has a message, unless everyone has it. */
-function inWords(marks = {}) {
-  const members = Object.entries(marks);
-  return members.some(([, state]) => state !== 'delivered') ? members.map(([name, state]) => `${name} ${STATES[state]}`).join(' · ') : '';
+/** Shows one dot for each other member. The row stays, so that a screen reader does not read it again. */
+function showMarks(place) {
+  const { marks } = place.message;
+  const title = inWords(marks);
+  const dots = () => Object.values(marks).map((state) => make('i', { class: state }));
+  if (title) update(place, [[title, () => make('span', { class: 'marks', role: 'img', title, 'aria-label': title }, ...dots())]]);
 }
+
+/** Says who has a message. */
+const inWords = (marks = {}) => Object.entries(marks).map(([name, state]) => `${name} ${STATES[state]}`).join(' · ');
 
 function dayName(at) {
   const days = Math.round((new Date().setHours(12, 0, 0, 0) - new Date(at / 1000).setHours(12, 0, 0, 0)) / 864e5);

@@ -1,10 +1,11 @@
 // The page: connects model and screen, and handles what the user does.
 
 import { askToJoin, invite, search } from './dialogs.js';
-import { $, make, update } from './dom.js';
+import { $, make } from './dom.js';
 import { offer } from './files.js';
+import { listen } from './keys.js';
 import { ask, connect, query } from './link.js';
-import { below, scrollToPicked, showLog } from './log.js';
+import { below, scrollToPicked, showHeld, showLog } from './log.js';
 import { mentions } from './markup.js';
 import { Model, PART } from './model.js';
 import { close, notice } from './notices.js';
@@ -13,12 +14,17 @@ import { showSidebar } from './sidebar.js';
 
 /** Lines that the terminal does not send to the group. `/etc/hosts` is text. */
 const COMMAND = /^(!(?!!)|\/(?!\/|\w+\/)|>>)/;
+/** The names of commands that name no group, and so mean the open one. */
+const IN_GROUP = /^[!/]((re|reply)(?=\s+[^#\s])|(e|leave|lm|members|why|invite)$)/;
 /** Pixels above and below the visible messages at which the page reads on. */
 const AHEAD = 1000;
+/** Pixels from the end within which the page follows new messages. */
+const NEAR_END = 40;
 
 const model = new Model();
 const [line, log] = [$('#line'), $('#log')];
 const narrow = matchMedia('(max-width: 680px)');
+const wide = matchMedia('(min-width: 1101px)');
 let [isConnected, typed, drawing, pause] = [false, 0, 0, 0];
 
 // --- events ---
@@ -43,8 +49,12 @@ const REACTIONS = {
     query(`!lm #${group}`);
     setTimeout(start);
   },
-  view({ group, joined, left }) {
+  view({ group, members, joined, left, cause }) {
     close(({ kind, user }) => (kind === 'alone' && joined.length) || joined.includes(user) || left.includes(user));
+    // A node that is left alone has one notice for that.
+    for (const user of cause === 'suspected' && members.length > 1 ? left : []) {
+      notice({ kind: 'cut_off', user, title: `${user} is cut off.`, text: 'Messages follow when the connection is back.' });
+    }
     query(`!lm #${group}`);
   },
   left({ group }) {
@@ -117,8 +127,9 @@ async function loadMore(chat, side) {
 
 // --- what the browser remembers ---
 
-const recall = () => ({ seen: {}, drafts: {}, ...JSON.parse(localStorage.getItem(`decury ${model.me}`)) });
-const remember = (news) => localStorage.setItem(`decury ${model.me}`, JSON.stringify({ ...recall(), ...news }));
+const stored = () => JSON.parse(localStorage.getItem(`decury ${model.me}`));
+const recall = () => ({ seen: {}, drafts: {}, showsOrder: wide.matches, ...stored() });
+const remember = (news) => localStorage.setItem(`decury ${model.me}`, JSON.stringify({ ...stored(), ...news }));
 
 const isSeen = (chat) => chat === model.current && !document.hidden && chat.isFollowed;
 
@@ -153,18 +164,17 @@ function draw() {
   if (chat) {
     $('#title').textContent = chat.title;
     $('header > span').textContent = chat.isGroup ? `${chat.members.toSorted().join(', ')} · ${chat.order} order` : 'private';
-    $('.tools').hidden = !chat.isGroup;
+    $('#invite').hidden = $('#leave').hidden = $('#order').hidden = !chat.isGroup;
     line.placeholder = chat.answers ? `Reply to ${chat.answers.from}` : `Message ${chat.isGroup ? chat.key : chat.name}`;
   }
-  showLog(model, { writeTo, pick, reply }, welcome(chat));
   const isOrderShown = Boolean(chat?.isGroup && showsOrder);
   document.body.classList.toggle('order', isOrderShown);
   $('#order').ariaPressed = isOrderShown;
   if (isOrderShown) showOrder(chat, pick);
   $('#latest').hidden = !chat || chat.isFollowed;
-  // `ann-7` stands for ann's message 7.
-  const inWords = (what) => what.replace(/^(\S+)-(\d+)$/, '$1’s message $2');
-  $('#held').replaceChildren(...(chat?.held ?? []).map(({ from, for: what }) => make('p', {}, `A message from ${from} is waiting for ${inWords(what)}.`)));
+  showHeld(chat);
+  // The log comes last, because it gets the room that is left.
+  showLog(model, { writeTo, pick, reply }, welcome(chat));
   pause = 3 * (performance.now() - began);
 }
 
@@ -180,7 +190,7 @@ function welcome(chat) {
   }
   if (!chat.isGroup) return empty(`You and ${chat.name}`, 'Only you two can read what you write here.');
   if (chat.members.length > 1) return empty(`This is ${chat.title}`, 'Say hello.');
-  return empty('You are the first here', 'Invite friends, and they can join at once.', 'Invite', () => invite(chat));
+  return empty('You are the first here', 'Invite friends, and they can join at once.', 'Invite', actions.invite);
 }
 
 // --- what the user does ---
@@ -221,7 +231,7 @@ async function show(key, message) {
   }
   [chat.picked, chat.isFollowed] = [message.id, false];
   draw();
-  scrollToPicked();
+  scrollToPicked('center');
 }
 
 /**
@@ -258,8 +268,10 @@ function sendText(chat, text) {
 /** Runs a command as the terminal does. */
 async function run(chat, typed) {
   try {
-    const { event, to, group } = await ask(typed);
-    if (/sent|joined/.test(event)) open(to ? `@${to}` : `#${group}`);
+    const answer = await ask(chat.isGroup ? typed.replace(IN_GROUP, `$& ${chat.key}`) : typed);
+    const { event, to, group } = answer;
+    if (event === 'invite') invite(answer);
+    else if (/sent|joined/.test(event)) open(to ? `@${to}` : `#${group}`);
     else if (!/help|notice|left|file$/.test(event)) notice({ text: 'Type this in the terminal to see the answer.' });
   } catch (error) {
     notice(error);
@@ -288,9 +300,16 @@ function reply(message) {
   line.focus();
 }
 
-function pick(id) {
-  model.current.picked = model.current.picked === id ? null : id;
-  changed();
+async function pick(id) {
+  const chat = model.current;
+  chat.picked = chat.picked === id ? null : id;
+  draw();
+  scrollToPicked('nearest');
+  chat.isFollowed &&= below() < NEAR_END;
+  if (!chat.picked || !chat.isGroup) return;
+  // The node reports by itself only on the latest messages.
+  const { members = [] } = await query(`!info ${id}`);
+  members.forEach(({ name, state }) => handle({ event: 'progress', group: chat.name, id, by: name, state }));
 }
 
 $('#write').onsubmit = (event) => {
@@ -304,17 +323,6 @@ $('#write').onsubmit = (event) => {
   line.focus();
 };
 line.oninput = () => setDraft(model.current, line.value);
-line.onkeydown = (event) => {
-  if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) {
-    event.preventDefault();
-    $('#write').requestSubmit();
-  }
-  if (event.key === 'Escape') reply(null);
-  if (event.key === 'ArrowUp' && !event.altKey && !line.value) {
-    event.preventDefault();
-    setDraft(model.current, model.current.messages.findLast(({ from }) => from === model.me)?.text ?? '');
-  }
-};
 // A copied table is a text and an image.
 line.onpaste = ({ clipboardData: copied }) => { if (!copied.getData('text')) sendFiles(copied.files); };
 document.ondragover = (event) => event.preventDefault();
@@ -322,23 +330,13 @@ document.ondrop = (event) => {
   event.preventDefault();
   if (model.current) sendFiles(event.dataTransfer.files);
 };
-document.onkeydown = (event) => {
-  const { key, altKey } = event;
-  if ($('dialog[open]') || event.ctrlKey || event.metaKey) return;
-  const step = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
-  if (step && model.current) {
-    event.preventDefault();
-    const all = [...model.sorted('#'), ...model.sorted('@')];
-    open(all.at((all.indexOf(model.current) + step) % all.length).key);
-  }
-  // Typing anywhere writes a message.
-  else if (key.length === 1 && !altKey && key !== ' ') line.focus();
-};
+listen(model, { open, pick, reply, setDraft });
 document.onvisibilitychange = changed;
+window.onresize = draw;
 log.onscroll = () => {
   const chat = model.current;
   if (!chat) return;
-  const isFollowed = chat.isWhole.after && below() < 40;
+  const isFollowed = chat.isWhole.after && below() < NEAR_END;
   if (isFollowed !== chat.isFollowed) {
     chat.isFollowed = isFollowed;
     changed();
@@ -351,7 +349,7 @@ const actions = {
   back: () => document.body.classList.add('list'),
   join,
   search: () => search(show),
-  invite: () => invite(model.current).catch(notice),
+  invite: () => ask(`!invite ${model.current.key}`).then(invite).catch(notice),
   leave() {
     const { key } = model.current;
     if (confirm(`Leave ${key}? The messages that you have stay on this computer.`)) ask(`!e ${key}`).catch(notice);

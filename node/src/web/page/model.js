@@ -1,4 +1,4 @@
-// What the page knows. Events change it, and nothing here touches the screen.
+// The state of the page. Events change it, and nothing here touches the screen.
 
 /** Messages to read from the history at once. */
 export const PART = 100;
@@ -39,7 +39,7 @@ export class Chat {
       this.messages = this.messages.slice(-PART);
       this.isWhole.before = false;
     }
-    // What the user reads far above stays, and what comes is read from the history later.
+    // Messages that the user reads far above stay. New ones are read from the history later.
     this.isWhole.after &&= this.messages.length < KEPT;
     if (this.isWhole.after) this.messages.push(message);
     return this;
@@ -103,8 +103,8 @@ const CHANGES = {
   view(model, { at, group, members, joined, left, cause }) {
     const chat = model.chat(`#${group}`);
     chat.members = members;
-    // Whoever stays has all earlier messages.
-    chat.messages.forEach((message) => { message.marks = {}; });
+    // The members of the new view have all earlier messages.
+    for (const { marks = {} } of chat.messages) members.filter((name) => Object.hasOwn(marks, name)).forEach((name) => { marks[name] = 'delivered'; });
     const isLost = cause === 'suspected';
     const parts = [...joined.map((name) => `${name} joined`), ...left.map((name) => `${name} ${isLost ? 'is cut off, and gets all messages when back' : 'left'}`)];
     if (parts.length) chat.notes = [...chat.notes, { at, text: parts.join(' · ') }].slice(-PART);
@@ -118,7 +118,7 @@ const CHANGES = {
   private: (model, event) => model.chat(`@${event.from}`).add(event),
   progress(model, { group, id, by, state }) {
     const message = model.chats.get(`#${group}`)?.find(id);
-    if (message) (message.marks ??= {})[by] = state;
+    if (message) (message.marks ??= message.from === model.me ? {} : { [message.from]: 'delivered' })[by] = state;
   },
   file(model, event) {
     const key = `${event.from} ${event.hash}`;

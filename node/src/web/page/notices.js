@@ -9,12 +9,14 @@ const STAYING = /^(help|key_changed|name_taken|store_trouble|unreachable|link)$/
 const QUIET = /_back$|^(peer_met|settled|address_changed|outbox|progress|tracker_awaited)$/;
 
 /** Shows a notice. A newer one of the same kind about the same user replaces it, and `peer_back` ends all `peer_...`. */
-export function notice({ event = 'error', kind = event, user, text }) {
+export function notice({ event = 'error', kind = event, user, title, text }) {
   const ended = kind.replace(/back$/, '');
   close((other) => other.user === user && other.kind.startsWith(ended));
   if (QUIET.test(kind)) return;
   const end = () => element.remove();
-  const element = make('div', {}, text[0].toUpperCase() + text.slice(1), make('button', { onclick: end, 'aria-label': 'Close' }, '✕'));
+  // Names keep their small letters.
+  const sentence = user && text.startsWith(user) ? text : text[0].toUpperCase() + text.slice(1);
+  const element = make('div', {}, make('p', {}, title && make('b', {}, `${title} `), sentence), make('button', { onclick: end, 'aria-label': 'Close' }, '✕'));
   $('#notices').append(Object.assign(element, { kind, user }));
   if (!STAYING.test(kind)) setTimeout(end, SHOWN_MS);
 }

@@ -3,21 +3,22 @@
 import { $, hue, make, shape, update } from './dom.js';
 
 /** Size of the diagram: its width, the room for the names, and from one message to the next. */
-const [WIDTH, TOP, STEP] = [288, 30, 28];
+const [WIDTH, TOP, STEP] = [288, 30, 40];
 /** Messages that were sent further apart did not cross. */
 const CROSSING_US = 60e6;
 
-/** The message's place among those of its sender. */
-const count = ({ id }) => Number(id.slice(id.lastIndexOf('-') + 1));
+/** A clock names the members of its view, and starts at zero in each view. */
+const members = ({ clock }) => Object.keys(clock).sort().join();
 
 /** Whether the author of `later` had read `earlier`, which stands above it. */
 function hasRead(chat, later, earlier) {
-  const read = later.clock[earlier.from];
-  if (later.from === earlier.from || read >= count(earlier)) return true;
-  if (later.caught_up) return read === undefined && Boolean(earlier.caught_up);
-  // A person who returns counts from 1 again. All had read what is from before a change of members.
+  // Members that were cut off from each other had read nothing of the other side.
+  if (members(later) !== members(earlier)) return !later.caught_up || earlier.caught_up || later.from in earlier.clock;
+  if (later.from === earlier.from || later.clock[earlier.from] >= earlier.clock[earlier.from]) return true;
+  if (later.caught_up) return false;
+  // The same members may have a new view.
   const isBetween = ({ at }) => earlier.at < at && at < later.at;
-  return read === undefined || later.at - earlier.at > CROSSING_US || chat.notes.some(isBetween);
+  return later.at - earlier.at > CROSSING_US || chat.notes.some(isBetween);
 }
 
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
@@ -44,7 +45,7 @@ export function showOrder(chat, pick) {
 /** Each person has a line, and time runs down. A message leads from its author to everyone who receives it. */
 function diagram(chat, messages, names, picked, pick) {
   const x = (name) => ((names.indexOf(name) + 0.5) * WIDTH) / names.length;
-  const y = (row) => TOP + (row + 0.4) * STEP;
+  const y = (row) => TOP + (row + 0.3) * STEP;
   const letters = Math.floor(WIDTH / names.length / 8);
   const people = names.flatMap((name) => [
     shape('path', { class: 'life', d: `M${x(name)} ${TOP - 8}v${messages.length * STEP + 10}` }),
@@ -57,7 +58,7 @@ function diagram(chat, messages, names, picked, pick) {
     const arrivals = names.filter((name) => name !== from && name in message.clock).flatMap((name) => {
       // It arrived after whatever this person wrote without having read it.
       const blind = messages.findLastIndex((other, index) => index > row && other.from === name && !hasRead(chat, other, message));
-      const [end, state] = [y(Math.max(row, blind) + 0.5), marks?.[name] ?? ''];
+      const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), marks?.[name] ?? ''];
       return [
         shape('path', { class: `way ${state}`, d: `M${x(from)} ${y(row)}L${x(name)} ${end}` }),
         shape('circle', { class: `end ${state}`, cx: x(name), cy: end, r: state === 'held' ? 4 : 2.5 }),

@@ -1,6 +1,6 @@
 // The left side: who is in reach, and the conversations.
 
-import { $, make, update } from './dom.js';
+import { $, hue, make, update } from './dom.js';
 
 /** Shows the lists. `open` is called with the key of a conversation. */
 export function showSidebar(model, open) {
@@ -19,7 +19,7 @@ export function showSidebar(model, open) {
       return item(`${key} ${unread} ${current}`, () => open(key), { 'aria-current': current }, () => [make('span', {}, title), count()]);
     }));
   }
-  $('#me').textContent = `You are ${model.me} · encrypted`;
+  Object.assign($('#me'), { textContent: model.me, style: hue(model.me) });
 }
 
 function item(key, onclick, attributes, content) {
@@ -30,5 +30,5 @@ function reach({ reached, rtt_us: rtt }) {
   if (reached === 'no') return 'away';
   if (reached === 'relay') return 'over the tracker';
   if (reached !== 'direct') return reached;
-  return rtt == null ? '' : `${Math.ceil(rtt / 1000)} ms`;
+  return rtt == null ? '' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
 }

@@ -1,0 +1,56 @@
+// The keyboard. It reaches everything that the mouse does.
+
+import { $ } from './dom.js';
+import { close } from './notices.js';
+
+const STEPS = { ArrowUp: -1, ArrowDown: 1 };
+const [line, log] = [$('#line'), $('#log')];
+
+/** Handles keys with these actions. */
+export function listen(model, { open, pick, reply, setDraft }) {
+  /** Returns what a key does, if anything. */
+  function action({ key, altKey, shiftKey, target }) {
+    const [chat, step] = [model.current, STEPS[key]];
+    if (key === '/' && !(target === line && line.value)) return () => $('#search').click();
+    if (key === 'Escape') return () => (chat?.answers ? reply(null) : chat?.picked ? pick(null) : close(({ kind }) => kind !== 'link'));
+    if (!chat) return null;
+    if (step && altKey) {
+      const all = [...model.sorted('#'), ...model.sorted('@')];
+      return () => open(all.at((all.indexOf(chat) + step) % all.length).key);
+    }
+    if (target === line) {
+      if (key === 'Enter' && !shiftKey) return () => $('#write').requestSubmit();
+      if (step < 0 && !line.value) return () => setDraft(chat, chat.messages.findLast(({ from }) => from === model.me)?.text ?? '');
+    }
+    if (log.contains(target)) {
+      const picked = chat.find(chat.picked);
+      const next = picked ? chat.messages[chat.messages.indexOf(picked) + step] : chat.messages.at(-1);
+      if (step && next) {
+        log.focus();
+        return () => pick(next.id);
+      }
+      if (key === 'Enter' && target === log && picked && chat.isGroup) return () => reply(picked);
+    }
+    // Typing anywhere writes a message.
+    if (key.length === 1 && !altKey && key !== ' ') line.focus();
+    return null;
+  }
+
+  document.onkeydown = (event) => {
+    if ($('dialog[open]') || event.ctrlKey || event.metaKey || event.isComposing) return;
+    const act = action(event);
+    if (!act) return;
+    event.preventDefault();
+    act();
+  };
+
+  // Escape closes the search at once. So does a second slash, which begins a command or a path in the line.
+  $('#search-dialog input').onkeydown = (event) => {
+    if (event.key !== 'Escape' && (event.key !== '/' || event.target.value)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    $('#search-dialog').close();
+    if (event.key === '/' && model.current) setDraft(model.current, `${line.value}/`);
+    line.focus();
+  };
+}

@@ -1,0 +1,132 @@
+// Tests of how the page shows waiting messages, their order, and members that are cut off.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+
+test('a killed member is named, and the conversation continues', async () => {
+  const nodes = await Promise.all(['ann', 'bob', 'cid'].map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '4s')));
+  const ann = await world.page(nodes[0]);
+  await sees(ann, 'ann', 'bob', 'cid');
+  await nodes[1].kill();
+  await ann.getByRole('status').getByText('bob is cut off.').waitFor();
+  await ann.getByRole('log').getByText('bob is cut off').waitFor();
+  await sees(ann, 'ann', 'cid');
+  await write(ann, 'Where is bob?');
+  await says(ann, 'Where is bob?');
+});
+
+test('five people see who is cut off, and get what was said meanwhile', async () => {
+  const names = ['ann', 'bob', 'cid', 'dan', 'eve'];
+  const nodes = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '4s')));
+  const [ann, eve] = await Promise.all([nodes[0], nodes[4]].map((node) => world.page(node)));
+  await Promise.all([ann, eve].map((page) => sees(page, ...names)));
+  nodes[4].types('!fault cut');
+  await ann.getByRole('log').getByText('eve is cut off, and gets all messages when back').waitFor();
+  await sees(ann, 'ann', 'bob', 'cid', 'dan');
+  await button(ann, /^eve away/).waitFor();
+  await write(ann, 'Where is eve?');
+  await sees(eve, 'eve');
+  await write(eve, 'Is anybody there?');
+  nodes[4].types('!fault clear');
+  await Promise.all([says(ann, 'Is anybody there?'), says(eve, 'Where is eve?')]);
+  await sees(ann, ...names);
+  await button(ann, /^eve [\d.]+ ms/).waitFor();
+  await isAccessible(ann);
+});
+
+test('a message that waits is shown with the reason', async () => {
+  const [[ann, bob, cid], [page, other]] = await lobby('ann', 'bob', 'cid');
+  ann.types('!fault from=cid,delay=8s');
+  await ann.says(/"fault"/);
+  cid.types('question');
+  await bob.says(/"message".*"question"/);
+  bob.types('answer');
+  // Both are there only until the question arrives.
+  await Promise.all([
+    page.getByText('A message from bob is waiting for cid’s message 1').waitFor(),
+    other.getByRole('img', { name: 'ann has received it, and it waits there' }).waitFor(),
+  ]);
+  await page.getByText('Why?').click();
+  await page.getByText('no answer comes before its question').waitFor();
+  await isAccessible(page);
+  await says(page, 'answer');
+  await other.locator('.msg', { hasText: 'answer' }).getByRole('img', { name: 'ann has it' }).waitFor();
+  assert.deepEqual(await log(page), ['question', 'answer']);
+});
+
+test('a chosen message shows what its author had read', async () => {
+  const [[ann, bob], [page]] = await lobby('ann', 'bob');
+  ann.types('question');
+  await bob.says(/"message".*"question"/);
+  bob.types('answer');
+  await says(page, 'answer');
+  await page.locator('.text').getByText('answer').click();
+  await page.getByText('bob had read everything above when writing this.').waitFor();
+  await page.locator('.past').getByText('question').waitFor();
+  await page.locator('.about').getByText('everyone here has it').waitFor();
+  await isAccessible(page);
+  await button(page, 'Order').click();
+  await page.locator('#diagram').waitFor({ state: 'hidden' });
+});
+
+test('the page and the log for ShiViz know what was read, also after a change of members', async () => {
+  const [[ann, bob], [page]] = await lobby('ann', 'bob');
+  bob.types('hello');
+  await says(page, 'hello');
+  await world.node('cid', '--join', 'lobby');
+  await bob.says(/"view".*"cid"/);
+  bob.types('question');
+  await says(page, 'question');
+  ann.types('answer');
+  await page.locator('.text').getByText('answer').click();
+  await page.getByText('ann had read everything above when writing this.').waitFor();
+  ann.types(`!export shiviz ${world.path('log')}`);
+  await ann.says(/"exported"/);
+  assert.match(readFileSync(world.path('log'), 'utf8'), /^ann {"ann":1,"bob":2}\nanswer$/m);
+});
+
+test('messages that crossed on the way are named', async () => {
+  const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
+  const page = await world.page(ann);
+  await sees(page, 'ann', 'bob');
+  for (const node of [ann, bob]) {
+    node.types('!fault delay=4s');
+    await node.says(/"fault"/);
+  }
+  ann.types('tea?');
+  bob.types('coffee?');
+  await says(page, 'coffee?');
+  await button(page.locator('#diagram'), 'bob: coffee?').press('Enter');
+  await page.getByText('It crossed a message from ann on the way').waitFor();
+  assert.equal(await page.locator('.past').count(), 0);
+});
+
+test('the lesson shows a late question, two orders, one order, and a partition that ends', async () => {
+  const pages = await Promise.all((await world.lesson()).map((url) => world.page({ url })));
+  const [ann, bob, cid] = pages;
+  for (const page of pages) await button(page, '# lesson').click();
+  // The row is there for a short time, so each frame is checked.
+  const waits = cid.waitForFunction(() => document.querySelector('#held').textContent.includes('A message from bob is waiting for ann'));
+  await Promise.all([waits, write(bob, 'next')]);
+  await says(cid, 'Yes, me!');
+  await write(bob, 'next');
+  for (const page of pages) await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
+  const drinks = async (page) => (await log(page)).filter((text) => text.endsWith('is ready.'));
+  assert.deepEqual(await drinks(cid), (await drinks(ann)).reverse());
+  await write(bob, 'next');
+  for (const page of pages) {
+    await button(page, /# sequence/).click();
+    await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
+  }
+  assert.deepEqual(await drinks(cid), await drinks(ann));
+  for (const page of pages) await button(page, /# lesson/).click();
+  await write(bob, 'next');
+  await ann.getByRole('log').getByText('cid is cut off').waitFor();
+  for (const page of pages) {
+    await Promise.all(['Where is cid?', 'Is anybody there?'].map((text) => says(page, text)));
+    await sees(page, 'ann', 'bob', 'cid');
+  }
+  await cid.locator('.msg', { hasText: 'Where is cid?' }).getByText('written earlier').waitFor();
+});
