@@ -79,6 +79,8 @@ pub struct Arrived {
 pub enum Spread {
     /// The message is on its way.
     Sent,
+    /// The member is away, and the application has stored the message for it. The protocol never reports this.
+    Stored,
     /// The member has received the message and not delivered it yet.
     Held,
     /// The member's application has the message.

@@ -16,7 +16,7 @@ use super::private::WriteOutcome;
 use super::secret_groups::SECRET_NAME_MAX;
 use super::{
     Chat, Command, ErrorCode, FaultChange, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice,
-    Session, SessionEvent,
+    Session, SessionEvent, progress,
 };
 use super::{group_codec, groups};
 
@@ -102,7 +102,7 @@ impl Session {
                 let Some(id) = self.groups.resolve(None, message) else {
                     return core.error(re, ErrorCode::BadCommand, groups::unknown(message));
                 };
-                let of = |group| core.endpoint.spread(group, id);
+                let of = |group| progress::spread(core, &self.keeper, group, id);
                 let members =
                     self.groups.joined().map(of).find(|found| !found.is_empty()).unwrap_or_default();
                 core.emit(SessionEvent::Info { re, id, members });

@@ -107,7 +107,7 @@ impl Machine for Session {
         self.sleep.handle_timeout(&mut self.core, now);
         self.shown.handle_timeout(&mut self.core, now);
         self.files.handle_timeout(&mut self.core, now);
-        self.progress.handle_timeout(&mut self.core, now);
+        self.progress.handle_timeout(&mut self.core, &self.keeper, now);
         self.keeper_due(now);
         self.phase_due(now);
     }

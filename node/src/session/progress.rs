@@ -9,6 +9,7 @@ use decury::endpoint::{Message, Spread};
 use decury::machine::Wakeup;
 
 use super::core::Core;
+use super::keeper::Keeper;
 use super::{Notice, SessionEvent};
 
 /// The number of messages to watch. A newer one takes the place of the oldest.
@@ -58,9 +59,9 @@ impl Progress {
         self.look_at.map(|at| Wakeup { at, reason: "session: see how far messages have come" })
     }
 
-    pub(super) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    pub(super) fn handle_timeout(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
         if self.look_at.is_some_and(|at| at <= now) {
-            self.watched.retain_mut(|message| message.look(core));
+            self.watched.retain_mut(|message| message.look(core, keeper));
             self.look_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
         }
     }
@@ -68,13 +69,23 @@ impl Progress {
 
 impl WatchedMessage {
     /// Reports what has changed. Returns whether more may follow.
-    fn look(&mut self, core: &mut Core) -> bool {
+    fn look(&mut self, core: &mut Core, keeper: &Keeper) -> bool {
         // A message from before the last change of members is everywhere, and has no states any more.
-        let states = core.endpoint.spread(self.group, self.id);
+        let states = spread(core, keeper, self.group, self.id);
         for &(by, state) in states.iter().filter(|state| !self.reported.contains(state)) {
             core.emit(SessionEvent::Progress { group: self.group, id: self.id, by, state });
         }
         self.reported = states;
-        self.reported.iter().any(|(_, state)| *state != Spread::Delivered)
+        self.reported.iter().any(|(_, state)| matches!(state, Spread::Sent | Spread::Held))
     }
+}
+
+/// Returns how far a message has come at the other members, and then for those who are away.
+pub(super) fn spread(
+    core: &Core,
+    keeper: &Keeper,
+    group: GroupName,
+    id: MessageId,
+) -> Vec<(UserName, Spread)> {
+    core.endpoint.spread(group, id).into_iter().chain(keeper.spread(group, id)).collect()
 }

@@ -527,6 +527,7 @@ fn spread(&(name, spread): &(UserName, Spread)) -> JsonSpread {
 fn spread_name(spread: Spread) -> &'static str {
     match spread {
         Spread::Sent => "sent",
+        Spread::Stored => "stored",
         Spread::Held => "held",
         Spread::Delivered => "delivered",
     }

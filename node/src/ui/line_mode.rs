@@ -444,6 +444,7 @@ fn spread_listed(members: &[(UserName, Spread)]) -> String {
     }
     let line = |&(name, spread): &(UserName, Spread)| match spread {
         Spread::Sent => format!("{name} does not have it yet"),
+        Spread::Stored => format!("{name} is away, and it is stored"),
         Spread::Held => format!("{name} has received it, and it waits there"),
         Spread::Delivered => format!("{name} has it"),
     };

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury::base::limits::STORE_MESSAGES;
 use decury::base::time::Instant;
+use decury::endpoint::Spread;
 use decury::noise::LETTER_OVERHEAD;
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
 
@@ -73,9 +74,22 @@ impl AbsentMember {
         AbsentMember { before, stored, queue: VecDeque::new(), bytes: 0, stage }
     }
 
+    fn is_stored(&self, id: MessageId) -> bool {
+        self.stored.iter().any(|range| range.contains(id))
+    }
+
+    /// Returns whether a message is in the mailbox or on its way there. `None` if it is neither.
+    pub(super) fn spread(&self, id: MessageId) -> Option<Spread> {
+        if self.is_stored(id) {
+            return Some(Spread::Stored);
+        }
+        let is_queued = self.queue.iter().rev().any(|message| message.id == id);
+        (is_queued && !matches!(self.stage, KeeperStage::Refused)).then_some(Spread::Sent)
+    }
+
     /// Adds a message, unless it is stored or too many wait.
     pub(super) fn push(&mut self, message: KeptMessage) {
-        let is_stored = self.stored.iter().any(|range| range.contains(message.id));
+        let is_stored = self.is_stored(message.id);
         let has_room = self.queue.len() < STORE_MESSAGES && self.bytes + message.bytes.len() <= MAILBOX_BYTES;
         if !is_stored && has_room && !matches!(self.stage, KeeperStage::Refused) {
             self.bytes += message.bytes.len();

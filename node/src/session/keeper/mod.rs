@@ -16,7 +16,7 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
-use decury::endpoint::{Former, ReceivedDatagram, StoredMessage, ViewInfo};
+use decury::endpoint::{Former, ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -96,6 +96,12 @@ impl Keeper {
     /// Returns the groups whose messages this node's user wants while away.
     pub(super) fn wished(&self, core: &Core) -> Vec<GroupName> {
         self.groups.keys().copied().filter(|group| self.is_wished(core, *group)).collect()
+    }
+
+    /// Returns how far a message has come for each member who is away.
+    pub(super) fn spread(&self, group: GroupName, id: MessageId) -> impl Iterator<Item = (UserName, Spread)> {
+        let absent = self.groups.get(&group).into_iter().flat_map(|kept| &kept.absent);
+        absent.filter_map(move |(&user, absent)| Some((user, absent.spread(id)?)))
     }
 
     /// Forgets a group that the user has left.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use decury::base::id::{GroupId, MessageId};
 use decury::base::rng::Rng;
-use decury::endpoint::StoredMessage;
+use decury::endpoint::{Spread, StoredMessage};
 use decury::order::Order;
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
@@ -372,4 +372,14 @@ fn nothing_is_stored_without_a_wish() {
     quit(&mut world, 0);
     let bob = returns(&mut world, 1);
     check(&world, bob, &[]);
+}
+
+#[test]
+fn progress_says_when_a_message_is_stored_for_a_member_who_is_away() {
+    let mut world = with_wish(&["ann", "bob", "cid"], "causal");
+    quit(&mut world, 2);
+    // Ann stores it, and Bob learns that from her report.
+    say(&mut world, 1, &["!progress on", "hello"]);
+    let event = world.wait(1, |event| matches!(event, SessionEvent::Progress { state: Spread::Stored, .. }));
+    assert!(matches!(event, SessionEvent::Progress { by, .. } if by.as_str() == "cid"));
 }

@@ -7,7 +7,7 @@ import { relate } from './order.js';
 
 /** A message that follows within this time belongs to the same block. */
 const BLOCK_US = 5 * 60 * 1e6;
-const STATES = { delivered: 'has it', held: 'has received it, and it waits there', sent: 'does not have it yet' };
+const STATES = { delivered: 'has it', held: 'has received it, and it waits there', stored: 'is away, and it is stored', sent: 'does not have it yet' };
 const RULES = {
   fifo: 'each person’s messages appear in the sequence in which they were written',
   causal: 'a message appears only after everything that its author had read. So no answer comes before its question',

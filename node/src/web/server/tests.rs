@@ -1,7 +1,6 @@
 //! Tests of the page's server: each rule of its security, and what pages get.
 
-use bytes::Bytes;
-use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
+use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::UserSecret;
 use decury::order::Order;
@@ -9,7 +8,7 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 
 use super::*;
-use crate::session::{Chat, Command, Text, sample};
+use crate::session::{Chat, Command, sample};
 use crate::web::page_socket::PAGE_MESSAGE_MAX;
 use crate::web::request::REQUEST_MAX;
 

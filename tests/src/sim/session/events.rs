@@ -19,15 +19,7 @@ impl SessionHost {
         match event {
             SessionEvent::Joined { re, group, view, .. } => {
                 self.answered(re);
-                // Every fourth user wants the group's messages while away. The wish is a message, and the checks
-                // need a view without any to begin again after a forger.
-                if self.known.keeps_tracker
-                    && self.boot.seed.is_multiple_of(4)
-                    && !context.history.is_excused()
-                {
-                    context.record(HostEvent::Keeps(group));
-                    self.type_line(TypedLine::Keep(group));
-                }
+                self.maybe_keep(group, context);
                 self.on_view(group, view, None, context);
             }
             SessionEvent::View { group, view, joined, left, cause } => {
@@ -86,6 +78,16 @@ impl SessionHost {
             | SessionEvent::Stored { .. }
             | SessionEvent::Progress { .. }
             | SessionEvent::Bye { .. } => {}
+        }
+    }
+
+    /// Lets every fourth user ask for the group's messages while away.
+    ///
+    /// The wish is a message, and after a forger the checks need a view without any to begin again.
+    fn maybe_keep(&mut self, group: GroupName, context: &mut HostContext<'_>) {
+        if self.known.keeps_tracker && self.boot.seed.is_multiple_of(4) && !context.history.is_excused() {
+            context.record(HostEvent::Keeps(group));
+            self.type_line(TypedLine::Keep(group));
         }
     }
 
