@@ -7,12 +7,12 @@ use std::str::FromStr;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::VectorClock;
+use decury::endpoint::{StoredMessage, VectorClock};
 use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
 use decury_node::identity_file::IdentityFile;
-use decury_node::session::{Invitation, Text};
+use decury_node::session::{Invitation, Text, private_codec};
 use decury_tracker::protocol::frame_stream::{StreamItem, StreamProtection};
 use decury_tracker::protocol::messages::{TrackerFrame, TrackerRequestFrame};
 use decury_tracker::protocol::stream;
@@ -23,6 +23,15 @@ pub(super) fn frames(bytes: &[u8]) {
     while let Ok(Some(_)) = frames.next_frame() {}
     if let Ok(message) = BulkMessage::decode(bytes) {
         assert_eq!(BulkMessage::decode(&message.encode()).ok(), Some(message));
+    }
+}
+
+/// Decodes the content of a letter from a mailbox, and the messages of a group in it.
+pub(super) fn letter(bytes: &[u8]) {
+    let Some((.., bytes)) = private_codec::group_letter(bytes) else { return };
+    if let Some(messages) = StoredMessage::decode_all(bytes) {
+        let encoded: Vec<u8> = messages.iter().flat_map(StoredMessage::encode).collect();
+        assert_eq!(StoredMessage::decode_all(&encoded), Some(messages));
     }
 }
 

@@ -37,11 +37,12 @@ enum PayloadKind {
 }
 
 /// Sends a node messages with this content: a byte with the length of each, whose lowest two bits say how it is sent.
-/// The node accepts every file that it is offered.
+/// The highest length stands for all remaining bytes. The node accepts every file that it is offered.
 pub(super) fn hostile_messages(mut bytes: &[u8]) {
     let mut members = TOGETHER.clone();
     while let [length, rest @ ..] = bytes {
-        let (payload, rest) = rest.split_at(rest.len().min(usize::from(length / 4)));
+        let size = if length / 4 == u8::MAX / 4 { rest.len() } else { usize::from(length / 4) };
+        let (payload, rest) = rest.split_at(rest.len().min(size));
         let channel = match length % 4 {
             0 => PayloadKind::Group,
             1 => PayloadKind::Private,

@@ -16,11 +16,12 @@ use std::str::FromStr;
 pub type FuzzTarget = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. `fuzz/` has a program and a corpus for each.
-pub const TARGETS: [FuzzTarget; 12] = [
+pub const TARGETS: [FuzzTarget; 13] = [
     ("frames", decoders::frames),
     ("announcement", decoders::announcement),
     ("tracker_messages", decoders::tracker_messages),
     ("tracker_stream", decoders::tracker_stream),
+    ("letter", decoders::letter),
     ("invitation", decoders::invitation),
     ("identity_file", decoders::identity_file),
     ("stored_text", decoders::stored_text),
