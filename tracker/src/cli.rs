@@ -28,10 +28,6 @@ pub struct Cli {
     #[arg(long, value_name = "DUR", env = "DECURY_TRACKER_LEASE", default_value = "15s", value_parser = parse_duration)]
     lease: Duration,
 
-    /// Largest number of nodes that are connected at a time. One network can have a quarter of them
-    #[arg(long, value_name = "N", env = "DECURY_TRACKER_CONNECTIONS", default_value = "16384")]
-    connections: usize,
-
     /// Directory for accounts and for the key by which nodes recognise the tracker; ':memory:' keeps nothing
     /// [default: ~/.local/state/decury-tracker/PORT]
     #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA")]
@@ -44,6 +40,9 @@ pub struct Cli {
     /// Configuration file to use instead of ~/.config/decury/tracker.toml
     #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_CONFIG")]
     config: Option<PathBuf>,
+
+    #[command(flatten)]
+    limits: crate::limit_args::LimitArgs,
 
     #[command(flatten)]
     etcd: crate::etcd_args::EtcdArgs,
@@ -197,7 +196,8 @@ impl Cli {
     }
 
     fn options(self) -> Result<TrackerOptions, clap::Error> {
-        let Cli { listen, heartbeat, lease, connections, data, metrics, .. } = self;
+        let Cli { listen, heartbeat, lease, data, metrics, .. } = self;
+        let limits = self.limits.limits();
         let data = DataPlace::of_option(data);
         if heartbeat < Duration::from_millis(10) {
             return Err(refused("--heartbeat must be at least 10ms"));
@@ -205,11 +205,11 @@ impl Cli {
         if lease < 2 * heartbeat {
             return Err(refused("--lease must be at least twice as long as --heartbeat"));
         }
-        if connections == 0 {
+        if limits.connections == 0 {
             return Err(refused("--connections must be at least 1"));
         }
         let etcd = self.etcd.options();
-        Ok(TrackerOptions { listen, heartbeat, lease, connections, data, metrics, etcd })
+        Ok(TrackerOptions { listen, heartbeat, lease, limits, data, metrics, etcd })
     }
 }
 
@@ -242,7 +242,7 @@ fn address(text: &str) -> Result<SocketAddr, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::limits::{CONNECTIONS, HEARTBEAT, LEASE};
+    use crate::limits::{HEARTBEAT, LEASE, TrackerLimits};
 
     fn task(arguments: &[&str]) -> Result<TrackerTask, String> {
         let arguments = std::iter::once("tracker").chain(arguments.iter().copied());
@@ -256,7 +256,10 @@ mod tests {
     fn the_defaults_are_those_of_the_manual() {
         let Ok(TrackerTask::Serve(options)) = task(&[]) else { panic!() };
         assert_eq!(options.listen, "127.0.0.1:7400".parse().unwrap());
-        assert_eq!((options.heartbeat, options.lease, options.connections), (HEARTBEAT, LEASE, CONNECTIONS));
+        assert_eq!(
+            (options.heartbeat, options.lease, options.limits),
+            (HEARTBEAT, LEASE, TrackerLimits::default())
+        );
     }
 
     #[test]
@@ -267,6 +270,8 @@ mod tests {
             (&["--lease", "15"], "a number and a unit"),
             (&["--lease", "5s"], "twice as long"),
             (&["--heartbeat", "1us"], "10ms"),
+            (&["--request-rate", "0"], "--request-rate"),
+            (&["--relay-rate", "65"], "1..=64"),
             (&["dance"], "unknown command `dance`"),
             (&["reports", "--tracker", "nonsense"], "HOST:PORT"),
             (&["reports", "ann"], "unexpected argument 'ann'"),

@@ -12,7 +12,7 @@ use decury_cli::database::DatabaseError;
 use thiserror::Error;
 
 use crate::data::{DataPlace, KeyError, TrackerData};
-use crate::limits::{CONNECTIONS, CONNECTIONS_CLOSING, HEARTBEAT, LEASE};
+use crate::limits::{CONNECTIONS_CLOSING, HEARTBEAT, LEASE, TrackerLimits};
 use crate::metrics;
 use crate::protocol::frame_stream::StreamProtection;
 use crate::protocol::tracker_key::TrackerKey;
@@ -33,8 +33,8 @@ pub struct TrackerOptions {
     pub heartbeat: Duration,
     /// Silence after which a client counts as gone. It must be longer than `heartbeat`.
     pub lease: Duration,
-    /// The largest number of connections.
-    pub connections: usize,
+    /// The limits for clients.
+    pub limits: TrackerLimits,
     /// The place of the tracker's key and accounts.
     pub data: DataPlace,
     /// The address at which to serve metrics, if any.
@@ -50,7 +50,7 @@ impl TrackerOptions {
             listen,
             heartbeat: HEARTBEAT,
             lease: LEASE,
-            connections: CONNECTIONS,
+            limits: TrackerLimits::default(),
             data: DataPlace::Memory,
             metrics: None,
             etcd: None,
@@ -106,10 +106,10 @@ pub struct Tracker {
 impl Tracker {
     /// Starts to listen. A wildcard address covers both IP families.
     pub fn bind(options: TrackerOptions) -> Result<Tracker, StartError> {
-        let TrackerOptions { listen, heartbeat, lease, connections, ref data, metrics, .. } = options;
+        let TrackerOptions { listen, heartbeat, lease, limits, ref data, metrics, .. } = options;
         let driver = Driver::new()?;
         let mut streams = Streams::new(&driver)?;
-        streams.set_accepted_max(connections.saturating_add(CONNECTIONS_CLOSING));
+        streams.set_accepted_max(limits.connections.saturating_add(CONNECTIONS_CLOSING));
         let everywhere = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), listen.port());
         let wanted = if listen.ip().is_unspecified() { everywhere } else { listen };
         let bound = streams.listen(wanted).map_err(|source| match source.kind() {
@@ -121,7 +121,7 @@ impl Tracker {
         let protection = StreamProtection::sealed(data.pair.clone(), random_bytes().map_err(KeyError::from)?);
         let keeps_key = data.directory.is_some();
         let (store, entries) = open_store(&options, &data, &driver)?;
-        let config = ServerConfig { heartbeat, lease, keeps_key, connections };
+        let config = ServerConfig { heartbeat, lease, keeps_key, limits };
         let server = Server::with_store(config, protection, store, entries);
         let address = if bound.is_ipv4() { bound } else { SocketAddr::new(listen.ip(), bound.port()) };
         let mut metrics = metrics;

@@ -19,9 +19,12 @@ pub mod directory;
 mod etcd_args;
 #[cfg(feature = "io")]
 pub mod host;
+#[cfg(feature = "io")]
+mod limit_args;
 pub mod limits;
 #[cfg(feature = "io")]
 mod metrics;
+mod network;
 pub mod protocol;
 pub mod query;
 #[cfg(feature = "io")]

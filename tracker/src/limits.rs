@@ -50,7 +50,17 @@ pub const UNHANDLED_MAX: usize = 256 * 1024;
 pub const MAILBOX_MESSAGES: usize = 1_000;
 /// Sealed bytes that wait in one user's mailbox.
 pub const MAILBOX_BYTES: usize = 8 * 1024 * 1024;
-/// Sealed bytes that wait in all mailboxes together.
+/// Parts of letters that each user with an account may have in a mailbox, although others have filled it.
+pub const MAILBOX_RESERVED_PARTS: usize = 32;
+/// The factor by which these parts may make a mailbox exceed its limits.
+pub const MAILBOX_RESERVE_FACTOR: usize = 2;
+/// Receipts that wait in one user's mailbox. Further ones are dropped.
+pub const MAILBOX_RECEIPTS: usize = 4 * MAILBOX_MESSAGES;
+/// Time for which the parts of an incomplete letter wait at least for the others.
+pub const LETTER_COMPLETE_WITHIN: Duration = Duration::from_secs(60 * 60);
+/// Bytes that each item counts in addition to its sealed ones, for its keys and its head.
+pub const MAIL_ITEM_COST: usize = 512;
+/// Bytes that wait in all mailboxes together.
 pub const ALL_MAILBOXES_BYTES: usize = 1024 * 1024 * 1024;
 /// Sealed bytes in one part of a letter.
 pub const LETTER_PART_MAX: usize = 8 * 1024 + 64;
@@ -60,6 +70,17 @@ pub const LETTER_PARTS_MAX: usize = 9;
 pub const MAIL_PAGE_MAX: usize = 32;
 /// Sealed bytes in one part of a mailbox's content. The rest of the frame is for 128 bytes beside each item.
 pub const MAIL_PAGE_BYTES: usize = STREAM_FRAME_MAX - 128 * MAIL_PAGE_MAX;
+
+/// Groups that one network has created, and that still exist.
+pub const NETWORK_GROUPS: usize = ALL_GROUPS_MAX / NETWORK_SHARE;
+/// Accounts that one network may create in a day: one for each of its connections.
+pub const NETWORK_ACCOUNTS: usize = CONNECTIONS / NETWORK_SHARE;
+/// Bytes that one network may put into mailboxes in a day.
+pub const NETWORK_MAIL_BYTES: usize = ALL_MAILBOXES_BYTES / NETWORK_SHARE;
+/// Time after which the accounts and letters of each network are counted from zero.
+pub const QUOTA_PERIOD: Duration = Duration::from_secs(24 * 60 * 60);
+/// Networks whose accounts and letters are counted. A further one begins a new period.
+pub const QUOTA_NETWORKS_MAX: usize = 65_536;
 
 /// Bytes of the path of a backup.
 pub const PATH_MAX: usize = 4_096;
@@ -71,6 +92,39 @@ pub const LISTING_MAX: usize = 200;
 
 /// Run reports that a tracker keeps. New reports replace the oldest ones.
 pub const RUNS_MAX: usize = 1_000;
+
+/// The limits that an operator can set. The defaults are the constants above.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TrackerLimits {
+    /// Simultaneous connections.
+    pub connections: usize,
+    /// Average number of requests per second that a connection may send.
+    pub requests_per_second: u32,
+    /// Average number of bytes per second that a connection may relay.
+    pub relayed_per_second: u32,
+    /// Bytes that wait in all mailboxes together.
+    pub mail_bytes: usize,
+    /// Groups that one network has created, and that still exist.
+    pub network_groups: usize,
+    /// Accounts that one network may create in a day.
+    pub network_accounts: usize,
+    /// Bytes that one network may put into mailboxes in a day.
+    pub network_mail_bytes: usize,
+}
+
+impl Default for TrackerLimits {
+    fn default() -> TrackerLimits {
+        TrackerLimits {
+            connections: CONNECTIONS,
+            requests_per_second: REQUESTS_PER_SECOND,
+            relayed_per_second: RELAYED_PER_SECOND,
+            mail_bytes: ALL_MAILBOXES_BYTES,
+            network_groups: NETWORK_GROUPS,
+            network_accounts: NETWORK_ACCOUNTS,
+            network_mail_bytes: NETWORK_MAIL_BYTES,
+        }
+    }
+}
 
 const _: () = assert!(STREAM_FRAME_MAX <= u16::MAX as usize);
 const _: () = assert!(LETTER_PART_MAX <= MAIL_PAGE_BYTES);

@@ -8,6 +8,8 @@ use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::order::Order;
 
+use crate::network::ClientNetwork;
+
 /// The members of a node's view, by its last report. Empty while the node is joining.
 type ReportedView = List<NamedNode, MEMBERS_MAX>;
 
@@ -16,6 +18,8 @@ type ReportedView = List<NamedNode, MEMBERS_MAX>;
 pub(super) struct TrackedGroup {
     pub(super) id: GroupId,
     pub(super) order: Order,
+    /// The network of the first client here that had a place in the group.
+    pub(super) creator: Option<ClientNetwork>,
     /// The signed-in nodes that are in the group or joining it.
     places: BTreeMap<UserName, ReportedView>,
 }
@@ -23,7 +27,7 @@ pub(super) struct TrackedGroup {
 impl TrackedGroup {
     /// Creates a group without nodes.
     pub(super) fn new(id: GroupId, order: Order) -> TrackedGroup {
-        TrackedGroup { id, order, places: BTreeMap::new() }
+        TrackedGroup { id, order, creator: None, places: BTreeMap::new() }
     }
 
     /// Adds a node that is joining. Returns false if it was known already.

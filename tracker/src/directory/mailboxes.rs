@@ -4,15 +4,14 @@
 //! only with the store's entries.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{AddAssign, Bound, SubAssign};
+use std::time::Duration;
 
-use decury::base::id::{MessageId, UserName};
-use decury::identity::UserKey;
-use serde::{Deserialize, Serialize};
+use decury::base::id::UserName;
 
+use super::mailbox::{LetterHead, MailHead, MailSize, Mailbox};
 use super::{Directory, SessionId};
 use crate::limits::{
-    ALL_MAILBOXES_BYTES, LETTER_PARTS_MAX, MAIL_PAGE_BYTES, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
+    LETTER_COMPLETE_WITHIN, LETTER_PARTS_MAX, MAIL_PAGE_BYTES, MAIL_PAGE_MAX, MAILBOX_RECEIPTS,
 };
 use crate::protocol::mail::{LetterPart, MailContent, MailItem, MailPage};
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal};
@@ -23,43 +22,6 @@ use crate::store::{KeyValue, SEALED, StoreChange};
 /// Numbers rise over all mailboxes, so new items are neighbours in the store and share its pages.
 pub(super) const MAIL: &str = "mail/";
 
-/// An item without its sealed bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct MailHead {
-    /// The other user.
-    from: UserName,
-    id: MessageId,
-    /// The letter's part, or `None` for a receipt.
-    letter: Option<LetterHead>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct LetterHead {
-    /// The sender's key.
-    key: UserKey,
-    part: u8,
-    parts: u8,
-    /// Length of the sealed bytes.
-    len: u16,
-}
-
-/// The size of what waits.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct MailSize {
-    pub(super) messages: usize,
-    /// Length of the sealed bytes.
-    pub(super) bytes: usize,
-}
-
-/// The mailbox of a user.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Mailbox {
-    items: BTreeMap<u64, MailHead>,
-    /// The parts of letters, so that a repeated one is found.
-    parts: BTreeSet<(UserName, MessageId, u8)>,
-    size: MailSize,
-}
-
 /// All mailboxes that are not empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Mailboxes {
@@ -69,40 +31,6 @@ pub(super) struct Mailboxes {
     size: MailSize,
 }
 
-impl AddAssign for MailSize {
-    fn add_assign(&mut self, other: MailSize) {
-        self.messages += other.messages;
-        self.bytes += other.bytes;
-    }
-}
-
-impl SubAssign for MailSize {
-    fn sub_assign(&mut self, other: MailSize) {
-        self.messages -= other.messages;
-        self.bytes -= other.bytes;
-    }
-}
-
-impl MailHead {
-    /// Returns the size of this item. The first part of a letter counts as its message.
-    fn size(&self) -> MailSize {
-        self.letter.map_or(MailSize::default(), |letter| MailSize {
-            messages: usize::from(letter.part == 0),
-            bytes: usize::from(letter.len),
-        })
-    }
-
-    /// Returns what identifies a part of a letter.
-    fn part(&self) -> Option<(UserName, MessageId, u8)> {
-        self.letter.map(|letter| (self.from, self.id, letter.part))
-    }
-
-    /// Whether this is the last part of a letter.
-    fn ends_letter(&self) -> bool {
-        self.letter.is_some_and(|letter| letter.part + 1 == letter.parts)
-    }
-}
-
 impl Mailboxes {
     /// Handles an entry of the store, whose key goes on with `rest`. Returns false if it is invalid.
     pub(super) fn handle_stored(&mut self, rest: &str, value: Option<&[u8]>) -> bool {
@@ -110,28 +38,31 @@ impl Mailboxes {
         let (Some((number, name)), Ok(head)) = (place(rest), head) else { return false };
         self.last = self.last.max(number);
         let mailbox = self.of.entry(name).or_default();
-        if let Some(former) = mailbox.items.remove(&number) {
-            mailbox.size -= former.size();
-            self.size -= former.size();
-            former.part().iter().for_each(|part| _ = mailbox.parts.remove(part));
-        }
+        self.size -= mailbox.size();
+        mailbox.remove(number);
         if let Some(head) = head {
-            mailbox.size += head.size();
-            self.size += head.size();
-            mailbox.parts.extend(head.part());
-            mailbox.items.insert(number, head);
+            mailbox.insert(number, head);
         }
-        if mailbox.items.is_empty() {
+        self.size += mailbox.size();
+        if mailbox.items().is_empty() {
             self.of.remove(&name);
         }
         true
+    }
+
+    /// Reserves the number of a new item: the time in microseconds, unless a known number is as large.
+    ///
+    /// So a restarted tracker uses no number again, and a repeated request to take an item cannot remove a newer one.
+    fn next_number(&mut self, at_us: u64) -> u64 {
+        self.last = at_us.max(self.last + 1);
+        self.last
     }
 
     /// Returns the keys of all items in the store.
     pub(super) fn keys(&self) -> impl Iterator<Item = String> {
         self.of
             .iter()
-            .flat_map(|(name, mailbox)| mailbox.items.keys().map(|number| key(MAIL, *name, *number)))
+            .flat_map(|(name, mailbox)| mailbox.items().keys().map(|number| key(MAIL, *name, *number)))
     }
 
     /// Returns the size of all mailboxes together.
@@ -141,7 +72,7 @@ impl Mailboxes {
 
     /// Returns the writes that empty a mailbox.
     pub(super) fn clear(&self, name: UserName) -> impl Iterator<Item = KeyValue> {
-        let items = self.of.get(&name).into_iter().flat_map(|mailbox| mailbox.items.keys());
+        let items = self.of.get(&name).into_iter().flat_map(|mailbox| mailbox.items().keys());
         items.flat_map(move |number| removed(name, *number))
     }
 }
@@ -160,6 +91,12 @@ fn removed(name: UserName, number: u64) -> [KeyValue; 2] {
     [MAIL, SEALED].map(|kind| (key(kind, name, number), None))
 }
 
+/// Returns the change that removes these items, if there are any.
+fn removal(name: UserName, numbers: impl IntoIterator<Item = u64>) -> Option<StoreChange> {
+    let writes: Vec<KeyValue> = numbers.into_iter().flat_map(|number| removed(name, number)).collect();
+    (!writes.is_empty()).then(|| StoreChange { writes, ..StoreChange::default() })
+}
+
 /// Adds an item to a change, on the condition that its number is free.
 fn add(change: &mut StoreChange, name: UserName, number: u64, head: &MailHead) {
     let key = key(MAIL, name, number);
@@ -169,11 +106,15 @@ fn add(change: &mut StoreChange, name: UserName, number: u64, head: &MailHead) {
 
 impl Directory {
     /// Returns the change that puts a part of a letter into a user's mailbox; `None` if it is there already.
+    ///
+    /// `budget` is the limit for all mailboxes together, in bytes.
     pub fn posting(
         &mut self,
         session: SessionId,
+        at_us: u64,
         to: UserName,
         part: &LetterPart,
+        budget: usize,
     ) -> Result<Option<StoreChange>, TrackerRefusal> {
         let sender = self.sessions.get(&session).and_then(|name| Some((*name, self.users.get(name)?)));
         let (from, sender) = sender.ok_or(TrackerRefusal::NotSignedIn)?;
@@ -183,19 +124,15 @@ impl Directory {
         let len = u16::try_from(part.sealed.len()).unwrap_or(u16::MAX);
         let letter = Some(LetterHead { key: sender.key, part: part.part, parts: part.parts, len });
         let head = MailHead { from, id: part.id, letter };
-        let mut size = head.size();
-        if let Some(mailbox) = self.mailboxes.of.get(&to) {
-            if head.part().is_some_and(|part| mailbox.parts.contains(&part)) {
-                return Ok(None);
-            }
-            size += mailbox.size;
+        let mailbox = self.mailboxes.of.get(&to);
+        if mailbox.is_some_and(|mailbox| mailbox.copies(&head).next().is_some()) {
+            return Ok(None);
         }
-        let all = self.mailboxes.size.bytes + head.size().bytes;
-        if size.messages > MAILBOX_MESSAGES || size.bytes > MAILBOX_BYTES || all > ALL_MAILBOXES_BYTES {
+        let has_room = mailbox.is_none_or(|mailbox| mailbox.has_room(&head, self.has_account(from)));
+        if !has_room || self.mailboxes.size.cost + head.cost() > budget {
             return Err(TrackerRefusal::MailboxFull);
         }
-        self.mailboxes.last += 1;
-        let (mut change, number) = (StoreChange::default(), self.mailboxes.last);
+        let (mut change, number) = (StoreChange::default(), self.mailboxes.next_number(at_us));
         add(&mut change, to, number, &head);
         change.writes.push((key(SEALED, to, number), Some(part.sealed.to_vec())));
         Ok(Some(change))
@@ -203,7 +140,7 @@ impl Directory {
 
     /// Returns the number of messages that wait for a user; `None` if the mailbox is empty. It may have receipts only.
     pub fn waiting_mail(&self, name: UserName) -> Option<usize> {
-        self.mailboxes.of.get(&name).map(|mailbox| mailbox.size.messages)
+        self.mailboxes.of.get(&name).map(|mailbox| mailbox.size().messages)
     }
 
     /// Returns the change that reads the next items in the client's mailbox, and changes nothing.
@@ -221,13 +158,12 @@ impl Directory {
         let name = self.sessions.get(&session);
         let mailbox = name.and_then(|name| Some((*name, self.mailboxes.of.get(name)?)));
         let items = mailbox.into_iter().flat_map(move |(name, mailbox)| {
-            let behind = mailbox.items.range((Bound::Excluded(after), Bound::Unbounded));
-            behind.map(move |(number, head)| (name, *number, head))
+            mailbox.after(after).map(move |(number, head)| (name, *number, head))
         });
         let mut room = MAIL_PAGE_BYTES;
         items.take(MAIL_PAGE_MAX).take_while(move |(_, _, head)| {
-            let fits = head.size().bytes <= room;
-            room = room.saturating_sub(head.size().bytes);
+            let fits = head.bytes() <= room;
+            room = room.saturating_sub(head.bytes());
             fits
         })
     }
@@ -254,26 +190,47 @@ impl Directory {
 
     /// Returns the change that removes items from the client's mailbox, and sends their senders receipts.
     ///
-    /// A full store may accept it only without the receipts.
+    /// A full store may accept it only without the receipts. A receipt costs no more than its letter, so the budget holds.
     pub fn taking(
         &mut self,
         session: SessionId,
+        at_us: u64,
         numbers: &[u64],
         sends_receipts: bool,
     ) -> Option<StoreChange> {
         let name = *self.sessions.get(&session)?;
         let mailbox = self.mailboxes.of.get(&name)?;
-        let mut change = StoreChange::default();
-        let mut last = self.mailboxes.last;
-        for (number, head) in mailbox.items.iter().filter(|(number, _)| numbers.contains(number)) {
-            change.writes.extend(removed(name, *number));
-            if sends_receipts && head.ends_letter() && self.has_account(head.from) {
-                last += 1;
-                add(&mut change, head.from, last, &MailHead { from: name, id: head.id, letter: None });
+        let (mut taken, mut read) = (BTreeSet::new(), Vec::new());
+        for (number, head) in numbers.iter().filter_map(|number| mailbox.items().get_key_value(number)) {
+            if taken.insert(*number) && sends_receipts && head.ends_letter() && self.has_account(head.from) {
+                read.push(*head);
+            }
+            taken.extend(mailbox.copies(head));
+        }
+        let mut change = removal(name, taken)?;
+        let mut receipts = BTreeMap::new();
+        for MailHead { from, id, .. } in read {
+            let waiting = self.mailboxes.of.get(&from).map_or(0, |mailbox| mailbox.size().receipts);
+            let receipts = receipts.entry(from).or_insert(waiting);
+            if *receipts < MAILBOX_RECEIPTS {
+                *receipts += 1;
+                let number = self.mailboxes.next_number(at_us);
+                add(&mut change, from, number, &MailHead { from: name, id, letter: None });
             }
         }
-        self.mailboxes.last = last;
-        (!change.writes.is_empty()).then_some(change)
+        Some(change)
+    }
+
+    /// Returns the change that removes old, incomplete letters whose senders are gone. No node would take them.
+    pub fn tidying(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
+        let mailbox = self.mailboxes.of.get(&name)?;
+        let abandoned = mailbox.items().iter().filter(|(number, head)| {
+            let age = Duration::from_micros(at_us.saturating_sub(**number));
+            age > LETTER_COMPLETE_WITHIN
+                && !self.users.contains_key(&head.from)
+                && mailbox.is_incomplete(head)
+        });
+        removal(name, abandoned.map(|(number, _)| *number))
     }
 
     /// Returns the connections of the users for whom these entries, which come next, bring something.
@@ -281,7 +238,7 @@ impl Directory {
         let new = writes.iter().filter(|(_, value)| value.is_some());
         let places = new.filter_map(|(key, _)| place(key.strip_prefix(MAIL)?));
         let is_known = |(number, name): &(u64, UserName)| {
-            self.mailboxes.of.get(name).is_some_and(|mailbox| mailbox.items.contains_key(number))
+            self.mailboxes.of.get(name).is_some_and(|mailbox| mailbox.items().contains_key(number))
         };
         let mut names: Vec<UserName> =
             places.filter(|place| !is_known(place)).map(|(_, name)| name).collect();

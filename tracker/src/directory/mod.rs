@@ -12,7 +12,9 @@
 
 mod accounts;
 mod command;
+mod creators;
 mod group;
+mod mailbox;
 mod mailboxes;
 mod runs;
 mod shared_users;
@@ -37,9 +39,11 @@ use decury::identity::{Certificate, UserKey};
 use decury::order::Order;
 
 use crate::limits::{ALL_GROUPS_MAX, NAMES_MAX, USERS_MAX};
+use crate::network::ClientNetwork;
 use accounts::Accounts;
 use group::TrackedGroup;
-use mailboxes::{MailSize, Mailboxes};
+use mailbox::MailSize;
+use mailboxes::Mailboxes;
 use runs::ReportedRuns;
 use shared_users::SharedUsers;
 
@@ -75,6 +79,8 @@ pub struct Directory {
     /// The newest connection of each user.
     sessions: BTreeMap<SessionId, UserName>,
     groups: BTreeMap<GroupName, TrackedGroup>,
+    /// The number of these groups that each network has created.
+    created: BTreeMap<ClientNetwork, usize>,
     accounts: Accounts,
     mailboxes: Mailboxes,
     /// Users who have signed in since the start without getting an account. When it is full, new ones are not
@@ -131,7 +137,7 @@ impl Directory {
 
     /// Returns what the directory contributes to the tracker's status.
     pub fn status(&self) -> TrackerStatus {
-        let (MailSize { messages, bytes }, accounts) =
+        let (MailSize { messages, bytes, .. }, accounts) =
             (self.mailboxes.size(), self.accounts.after(None).count());
         TrackerStatus {
             users: self.users.len() as u64,
@@ -511,13 +517,14 @@ impl Directory {
         if let Some(known) = self.groups.get_mut(&group) {
             known.remove(name);
             if known.is_empty() {
-                self.groups.remove(&group);
+                self.remove_group(group);
             }
         }
     }
 
     fn remove_group(&mut self, group: GroupName) {
         let Some(known) = self.groups.remove(&group) else { return };
+        self.forget_creator(&known);
         for name in known.names() {
             self.shared.note_change(name);
             if let Some(user) = self.users.get_mut(&name) {

@@ -36,6 +36,11 @@ impl Allowance {
         Allowance::new(now, RELAYED_BURST + in_advance, RELAYED_PER_SECOND)
     }
 
+    /// Returns this bucket with another rate, of at least one token a second.
+    pub(crate) fn with_rate(self, per_second: u32) -> Allowance {
+        Allowance { per_second: per_second.max(1), ..self }
+    }
+
     /// Takes this many tokens. Takes none and returns false if fewer are left.
     pub fn take(&mut self, now: Instant, count: u32) -> bool {
         const SECOND: u64 = Duration::from_secs(1).as_micros() as u64;

@@ -5,15 +5,11 @@
 //! once. Every step takes logarithmic time in the number of connections, and an idle connection costs nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 
 use crate::stream_machine::StreamId;
 
 use crate::limits::NETWORK_SHARE;
-
-/// A client's network: an IPv4 address, or the 64-bit prefix of an IPv6 address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct ClientNetwork(u64, bool);
+use crate::network::ClientNetwork;
 
 /// The connections of one network.
 #[derive(Clone, Debug, Default)]
@@ -42,15 +38,6 @@ pub(super) enum AdmissionVerdict {
     InPlaceOf(StreamId),
     /// The connection is not admitted, because all others have signed in.
     Full,
-}
-
-impl ClientNetwork {
-    pub(super) fn of(ip: IpAddr) -> ClientNetwork {
-        match ip.to_canonical() {
-            IpAddr::V4(v4) => ClientNetwork(u64::from(v4.to_bits()), false),
-            IpAddr::V6(v6) => ClientNetwork((v6.to_bits() >> 64) as u64, true),
-        }
-    }
 }
 
 impl Admission {
@@ -134,7 +121,7 @@ mod tests {
     #[test]
     fn a_full_tracker_gives_the_oldest_place_without_a_sign_in_to_a_new_one() {
         let mut admission = Admission::new(LIMIT as usize);
-        let of = |n: u64| ClientNetwork(n % 10, false);
+        let of = |n: u64| network(&format!("10.0.0.{}", n % 10));
         for n in 0..LIMIT {
             assert_eq!(admission.admit(StreamId(n), of(n)), AdmissionVerdict::Admitted);
         }

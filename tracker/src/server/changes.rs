@@ -12,6 +12,7 @@ use decury::base::time::Instant;
 use super::{Server, session};
 use crate::directory::{DirectoryChange, SessionId};
 use crate::limits::{UNHANDLED_MAX, UNSTORED_MAX};
+use crate::protocol::mail::LetterPart;
 use crate::protocol::messages::{
     Closing, SignIn, TrackerAnswer, TrackerContact, TrackerFrame, TrackerNotice, TrackerRefusal,
     TrackerRequest, TrackerRequestFrame,
@@ -39,6 +40,8 @@ enum Purpose {
     Removal { stream: StreamId, asked: Box<TrackerRequestFrame> },
     /// A user was seen. Nothing waits for this.
     Sighting(UserName),
+    /// Letters were never completed. Nothing waits for their removal.
+    Tidying,
     /// Other trackers are to know what has changed about a user.
     Sharing(UserName),
     /// Another tracker is to know that a node looks for this user there.
@@ -88,7 +91,8 @@ impl<S: DirectoryStore> Server<S> {
         }
         if let (Purpose::Request { stream, asked }, ChangeResult::Failed) = (&purpose, &result)
             && let TrackerRequest::TakeMail { numbers } = &asked.body
-            && let Some(change) = self.directory.taking(session(*stream), numbers, false)
+            && let Some(change) =
+                self.directory.taking(session(*stream), self.time_of_day(now), numbers, false)
         {
             let (stream, asked) = (*stream, asked.clone());
             return self.changes.add(Purpose::Removal { stream, asked }, change);
@@ -102,7 +106,7 @@ impl<S: DirectoryStore> Server<S> {
                 self.directory.end_sharing(name, matches!(result, ChangeResult::Done(_)));
             }
             (Purpose::Seeking(user), _) => _ = self.changes.sought.remove(&user),
-            (Purpose::Sighting(_), _) => {}
+            (Purpose::Sighting(_) | Purpose::Tidying, _) => {}
         }
     }
 
@@ -135,6 +139,27 @@ impl<S: DirectoryStore> Server<S> {
         }
     }
 
+    /// Removes the letters to a user that were never completed.
+    pub(super) fn tidy_mailbox(&mut self, now: Instant, name: UserName) {
+        if self.changes.open.len() < UNSTORED_MAX
+            && let Some(change) = self.directory.tidying(name, self.time_of_day(now))
+        {
+            self.changes.add(Purpose::Tidying, change);
+        }
+    }
+
+    /// Returns the change that stores a part of a client's letter; `None` if it is there already.
+    pub(super) fn posting(
+        &mut self,
+        now: Instant,
+        stream: StreamId,
+        to: UserName,
+        part: &LetterPart,
+    ) -> Result<Option<StoreChange>, TrackerRefusal> {
+        let (at_us, budget) = (self.time_of_day(now), self.config.limits.mail_bytes);
+        self.directory.posting(session(stream), at_us, to, part, budget)
+    }
+
     /// Lets a request wait for its change, if it needs one.
     ///
     /// Returns it if it can be carried out at once.
@@ -156,13 +181,14 @@ impl<S: DirectoryStore> Server<S> {
                 let copy_to = std::str::from_utf8(path).ok().map(PathBuf::from);
                 copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
             }
-            TrackerRequest::Post { to, part } => {
-                self.directory.posting(session(stream), *to, part).ok().flatten()
-            }
+            TrackerRequest::Post { to, part } => self.posting(now, stream, *to, part).ok().flatten(),
             TrackerRequest::Mail { after } => self.directory.reading(session(stream), *after),
-            TrackerRequest::TakeMail { numbers } => self.directory.taking(session(stream), numbers, true),
+            TrackerRequest::TakeMail { numbers } => {
+                self.directory.taking(session(stream), at_us, numbers, true)
+            }
             _ => None,
         };
+        let change = change.filter(|_| self.take_quota(now, stream, &asked.body));
         let Some(change) = change else { return Some(asked) };
         if let Some(connection) = self.connections.get_mut(&stream) {
             connection.unhandled = Some(Vec::new());

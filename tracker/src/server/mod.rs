@@ -7,13 +7,15 @@
 
 mod admission;
 mod changes;
+mod quotas;
 mod relay;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use crate::limits::{CONNECTIONS, HEARTBEAT, LEASE};
+use crate::limits::{HEARTBEAT, LEASE, TrackerLimits};
+use crate::network::ClientNetwork;
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
@@ -32,8 +34,9 @@ use decury::machine::Wakeup;
 use crate::directory::{Directory, DirectoryChange, DirectoryCommand, DirectoryOutcome, SessionId};
 use crate::store::memory::MemoryStore;
 use crate::store::{DirectoryStore, KeyValue};
-use admission::{Admission, AdmissionVerdict, ClientNetwork};
+use admission::{Admission, AdmissionVerdict};
 use changes::StoreChanges;
+use quotas::DailyQuotas;
 use relay::RelayedTraffic;
 
 /// Settings of a server.
@@ -45,13 +48,18 @@ pub struct ServerConfig {
     pub lease: Duration,
     /// Whether the tracker has the same key after a restart.
     pub keeps_key: bool,
-    /// The largest number of connections.
-    pub connections: usize,
+    /// The limits for clients.
+    pub limits: TrackerLimits,
 }
 
 impl Default for ServerConfig {
     fn default() -> ServerConfig {
-        ServerConfig { heartbeat: HEARTBEAT, lease: LEASE, keeps_key: false, connections: CONNECTIONS }
+        ServerConfig {
+            heartbeat: HEARTBEAT,
+            lease: LEASE,
+            keeps_key: false,
+            limits: TrackerLimits::default(),
+        }
     }
 }
 
@@ -86,6 +94,7 @@ pub struct Server<S = MemoryStore> {
     directory: Directory,
     connections: BTreeMap<StreamId, ClientConnection>,
     admission: Admission,
+    quotas: DailyQuotas,
     checks: BTreeSet<(Instant, StreamId)>,
     /// Lost connections of signed-in clients, sorted by the end of their lease. Some clients have come back since.
     lost: VecDeque<(Instant, SessionId)>,
@@ -125,7 +134,8 @@ impl<S: DirectoryStore> Server<S> {
             protection,
             directory,
             connections: BTreeMap::new(),
-            admission: Admission::new(config.connections),
+            admission: Admission::new(config.limits.connections),
+            quotas: DailyQuotas::new(&config.limits),
             checks: BTreeSet::new(),
             lost: VecDeque::new(),
             actions: VecDeque::new(),
@@ -329,16 +339,20 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Report(report) if report.id != GroupId::of(report.group, report.order) => {
                 Err(TrackerRefusal::NoSuchGroup)
             }
-            TrackerRequest::Report(report) => self.apply(now, stream, DirectoryChange::Report(report)),
+            TrackerRequest::Report(report) => {
+                self.enter_group(now, stream, report.group, DirectoryChange::Report(report))
+            }
             TrackerRequest::Join { group, order } => {
-                self.apply(now, stream, DirectoryChange::Join { group, order })
+                self.enter_group(now, stream, group, DirectoryChange::Join { group, order })
             }
             TrackerRequest::Leave { group } => self.apply(now, stream, DirectoryChange::Leave { group }),
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
             TrackerRequest::DeleteAccount => Err(TrackerRefusal::NoAccount),
-            TrackerRequest::Post { to, part } => {
-                self.directory.posting(session(stream), to, &part).map(|_| TrackerAnswer::Done)
-            }
+            TrackerRequest::Post { to, part } => match self.posting(now, stream, to, &part) {
+                // The part would have gone to the store, had the quota of its network allowed it.
+                Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
+                known => known.map(|_| TrackerAnswer::Done),
+            },
             TrackerRequest::Mail { after } => Ok(self.directory.mail(session(stream), after, &[])),
             TrackerRequest::TakeMail { .. } => Ok(TrackerAnswer::Done),
             TrackerRequest::Find { user } => self.find(now, stream, user),
@@ -379,8 +393,10 @@ impl<S: DirectoryStore> Server<S> {
         log::info!("{name} has signed in from {peer}");
         self.note_sighting(now, name);
         self.admission.sign_in(stream, ClientNetwork::of(observed));
-        if let Some(connection) = self.connections.get_mut(&stream) {
-            connection.name = Some(name);
+        if let Some(connection) = self.connections.get_mut(&stream)
+            && connection.name.replace(name).is_none()
+        {
+            self.tidy_mailbox(now, name);
         }
         let ServerConfig { heartbeat, lease, keeps_key, .. } = self.config;
         Ok(TrackerAnswer::Welcome(Welcome {
@@ -452,8 +468,8 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             peer,
             frames,
             key: None,
-            allowance: Allowance::for_requests(now),
-            relayed: RelayedTraffic::new(now),
+            allowance: Allowance::for_requests(now).with_rate(self.config.limits.requests_per_second),
+            relayed: RelayedTraffic::new(now, self.config.limits.relayed_per_second),
             name: None,
             heard: now,
             unhandled: None,

@@ -27,8 +27,9 @@ pub(super) struct RelayedTraffic {
 }
 
 impl RelayedTraffic {
-    pub(super) fn new(now: Instant) -> RelayedTraffic {
-        RelayedTraffic { sent: Allowance::for_datagrams(now, RELAYED_UNCONFIRMED_MAX), given: 0, read: 0 }
+    pub(super) fn new(now: Instant, per_second: u32) -> RelayedTraffic {
+        let sent = Allowance::for_datagrams(now, RELAYED_UNCONFIRMED_MAX).with_rate(per_second);
+        RelayedTraffic { sent, given: 0, read: 0 }
     }
 
     /// Whether the client may send a datagram of this length now. Counts it if so.

@@ -10,7 +10,7 @@ pub(super) fn keeping(name: &str, node: u64) -> TrackerRequest {
     TrackerRequest::SignIn(sign_in)
 }
 
-fn has_account(answer: Result<TrackerAnswer, TrackerRefusal>) -> bool {
+pub(super) fn has_account(answer: Result<TrackerAnswer, TrackerRefusal>) -> bool {
     match answer {
         Ok(TrackerAnswer::Welcome(welcome)) => welcome.has_account,
         other => panic!("{other:?}"),

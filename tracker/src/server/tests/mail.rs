@@ -4,7 +4,10 @@ use decury::base::id::{MemberId, MessageId};
 
 use super::accounts::keeping;
 use super::*;
-use crate::limits::{LETTER_PART_MAX, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES};
+use crate::limits::{
+    LETTER_COMPLETE_WITHIN, LETTER_PART_MAX, MAIL_ITEM_COST, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
+    MAILBOX_RECEIPTS, MAILBOX_RESERVED_PARTS,
+};
 use crate::protocol::mail::{LetterPart, MailContent, MailItem};
 use crate::store::memory::SimulatedDisk;
 
@@ -13,7 +16,7 @@ fn id(count: u64) -> MessageId {
 }
 
 /// A part of the letter with this number to bob.
-fn post(count: u64, part: u8, parts: u8, len: usize) -> TrackerRequest {
+pub(super) fn post(count: u64, part: u8, parts: u8, len: usize) -> TrackerRequest {
     let sealed = std::iter::repeat_n(7, len).collect();
     TrackerRequest::Post {
         to: "bob".parse().unwrap(),
@@ -56,6 +59,15 @@ impl ServerWorld {
                 return mail;
             }
         }
+    }
+
+    /// Posts empty parts of new letters to bob until one is refused. Returns how many are stored.
+    fn fill(&mut self, stream: u64, part: u8, parts: u8) -> usize {
+        let is_stored = |_: &usize| {
+            self.now += Duration::from_millis(10);
+            self.ask(stream, post(self.now.as_micros(), part, parts, 0)) != Err(TrackerRefusal::MailboxFull)
+        };
+        (0..=MAILBOX_MESSAGES).take_while(is_stored).count()
     }
 
     fn take(&mut self, stream: u64, mail: &[MailItem]) {
@@ -166,4 +178,99 @@ fn a_store_at_its_quota_accepts_no_letter_and_still_empties_mailboxes() {
     world.take(3, &mail);
     assert_eq!(world.mail(3), []);
     assert_eq!(world.mail(1), [], "there was no room for the receipt");
+}
+
+#[test]
+fn any_part_of_a_letter_counts_as_a_message() {
+    assert_eq!(with_absent_bob().fill(1, 1, 2), MAILBOX_MESSAGES);
+}
+
+#[test]
+fn a_sender_that_fills_a_mailbox_leaves_a_reserve_for_users_with_accounts() {
+    let mut world = with_absent_bob();
+    world.sign_in(3, "guest", 3).unwrap();
+    world.sign_in(5, "another", 4).unwrap();
+    assert_eq!(
+        [3, 5, 1].map(|stream| world.fill(stream, 0, 1)),
+        [MAILBOX_MESSAGES, 0, MAILBOX_RESERVED_PARTS]
+    );
+    for node in 10..50 {
+        world.returns(node, &format!("user{node}"), node);
+        world.fill(node, 0, 1);
+    }
+    assert_eq!(world.returns(7, "bob", 2), Some(2 * MAILBOX_MESSAGES as u32));
+}
+
+#[test]
+fn empty_letters_and_receipts_count_for_the_budget() {
+    let mut world = with_absent_bob();
+    world.server.config.limits.mail_bytes = 5 * MAIL_ITEM_COST;
+    assert_eq!(world.fill(1, 0, 1), 5);
+    world.returns(3, "bob", 2);
+    for (stream, room) in [(3, 0), (1, 5)] {
+        let mail = world.mail(stream);
+        world.take(stream, &mail);
+        assert_eq!(world.fill(1, 0, 1), room);
+    }
+}
+
+#[test]
+fn receipts_beyond_the_limit_are_dropped() {
+    let mut world = with_absent_bob();
+    world.returns(3, "bob", 2);
+    world.ask(1, post(0, 0, 1, 0)).unwrap();
+    for _ in 0..=MAILBOX_RECEIPTS / MAILBOX_MESSAGES {
+        let mail = world.mail(3);
+        world.take(3, &mail);
+        assert_eq!(world.fill(1, 0, 1), MAILBOX_MESSAGES);
+    }
+    assert_eq!(world.mail(1).len(), MAILBOX_RECEIPTS);
+}
+
+#[test]
+fn an_incomplete_letter_is_removed_once_it_is_old_and_its_sender_is_gone() {
+    let old = 2 * LETTER_COMPLETE_WITHIN;
+    for (age, is_gone, left) in [(LEASE, true, 2), (old, false, 2), (old, true, 1)] {
+        let mut world = with_absent_bob();
+        world.ask(1, post(1, 0, 1, 10)).unwrap();
+        world.ask(1, post(2, 0, 2, 10)).unwrap();
+        if is_gone {
+            world.bytes(1, &asked(7, TrackerRequest::SignOut));
+        }
+        world.now += age;
+        world.returns(3, "bob", 2);
+        assert_eq!(letters(&world.mail(3)), [(1, 0), (2, 0)][..left]);
+    }
+}
+
+#[test]
+fn taking_a_letter_again_after_a_restart_removes_no_newer_one() {
+    let mut world = with_absent_bob();
+    let mut taken = Vec::new();
+    for count in [1, 2] {
+        world.now += Duration::from_secs(1);
+        world.restart();
+        world.sign_in(1, "guest", 3).unwrap();
+        world.ask(1, post(count, 0, 1, 10)).unwrap();
+        world.returns(3, "bob", 2);
+        world.take(3, &taken);
+        taken = world.mail(3);
+        assert_eq!(letters(&taken), [(count, 0)]);
+        world.take(3, &taken);
+    }
+}
+
+#[test]
+fn a_part_that_is_repeated_before_it_is_stored_is_shown_and_taken_once() {
+    let mut world = with_absent_bob();
+    world.server.store.set_disk(SimulatedDisk::Stalled);
+    world.bytes(1, &asked(7, post(1, 0, 1, 10)));
+    world.returns(3, "ann", 1);
+    world.bytes(3, &asked(7, post(1, 0, 1, 10)));
+    world.server.store.set_disk(SimulatedDisk::Working);
+    assert_eq!(world.returns(5, "bob", 2), Some(1));
+    let mail = world.mail(5);
+    assert_eq!(letters(&mail), [(1, 0)]);
+    world.take(5, &mail);
+    assert_eq!((world.mail(5).len(), world.mail(3).len()), (0, 1), "only a receipt is left");
 }

@@ -12,13 +12,15 @@ use crate::protocol::stream::FrameReader;
 
 mod accounts;
 mod cluster;
+mod limits;
 mod mail;
 
 /// Connections that a test's tracker takes from one network.
 const OF_ONE_NETWORK: usize = 250;
 
 fn config() -> ServerConfig {
-    ServerConfig { connections: NETWORK_SHARE * OF_ONE_NETWORK, ..ServerConfig::default() }
+    let limits = TrackerLimits { connections: NETWORK_SHARE * OF_ONE_NETWORK, ..TrackerLimits::default() };
+    ServerConfig { limits, ..ServerConfig::default() }
 }
 
 /// A server and the frames that its clients have received.

@@ -1,19 +1,21 @@
 //! Several trackers on one simulated store, which delays, loses answers and leases, and cannot always be reached.
 //!
-//! Random clients sign in, move to other trackers, join and leave groups, and post letters. Trackers crash and start.
-//! Afterwards all trackers must agree on who is where, and every acknowledged letter must be there once.
+//! Random clients sign in, move to other trackers, join and leave groups, post and take letters, and delete their
+//! accounts. Trackers crash and start. Afterwards all trackers must agree on who is where. `letters` checks the mailboxes.
+
+mod letters;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use decury::base::id::{MemberId, MessageId};
+use decury::base::limits::MEMBERS_MAX;
 use decury::base::member::NamedNode;
 
 use super::accounts::keeping;
 use super::*;
-use crate::protocol::mail::{LetterPart, MailContent};
 use crate::store::memory::MemoryStore;
-use crate::store::{ChangeResult, KeyValue, LIVE, StoreChange, StoreEvent, TrackerNumber};
+use crate::store::{ChangeResult, KeyValue, LIVE, SEALED, StoreChange, StoreEvent, TrackerNumber};
+use letters::LetterFate;
 
 const TRACKERS: usize = 3;
 const USERS: u64 = 4;
@@ -25,6 +27,8 @@ struct Cluster {
     /// The entries that end with a tracker.
     live: BTreeMap<String, TrackerNumber>,
     events: BTreeMap<TrackerNumber, VecDeque<StoreEvent>>,
+    /// The sealed bytes of every part that was ever written.
+    sealed: Vec<Vec<u8>>,
     is_reached: bool,
     rng: Rng,
 }
@@ -47,6 +51,7 @@ impl Cluster {
             for (key, value) in &writes {
                 match value {
                     Some(_) if key.starts_with(LIVE) => _ = self.live.insert(key.clone(), by),
+                    Some(value) if key.starts_with(SEALED) => self.sealed.push(value.clone()),
                     _ => _ = self.live.remove(key),
                 }
             }
@@ -118,6 +123,8 @@ struct User {
     /// The tracker's place and the connection there.
     at: Option<(usize, u64)>,
     groups: BTreeSet<GroupName>,
+    /// A request about letters that the program repeats until it has an answer.
+    unanswered: Option<letters::MailRequest>,
 }
 
 struct ClusterWorld {
@@ -127,8 +134,8 @@ struct ClusterWorld {
     now: Instant,
     connections: u64,
     started: u64,
-    /// Letters that a tracker has acknowledged, by the sender's number and the receiver.
-    stored: BTreeSet<(u64, u64)>,
+    /// All letters. The count in a letter's id is its place here.
+    letters: Vec<LetterFate>,
     rng: Rng,
 }
 
@@ -142,6 +149,7 @@ impl ClusterWorld {
             entries: MemoryStore::default(),
             live: BTreeMap::new(),
             events: BTreeMap::new(),
+            sealed: Vec::new(),
             is_reached: true,
             rng: Rng::from_seed(seed),
         };
@@ -152,7 +160,7 @@ impl ClusterWorld {
             now: Instant::from_micros(1),
             connections: 1,
             started: 0,
-            stored: BTreeSet::new(),
+            letters: Vec::new(),
             rng: Rng::from_seed(!seed),
         };
         for _ in 0..TRACKERS {
@@ -241,7 +249,7 @@ impl ClusterWorld {
         if !matches!(welcome, Some(Ok(TrackerAnswer::Welcome(_)))) {
             return;
         }
-        self.users.get_mut(&user).unwrap().at = Some((at, stream));
+        self.users.entry(user).or_default().at = Some((at, stream));
         for group in self.users[&user].groups.clone() {
             self.report(user, group);
         }
@@ -285,22 +293,20 @@ impl ClusterWorld {
                 self.users.get_mut(&user).unwrap().groups.remove(&name_of_group);
                 self.ask(at, stream, TrackerRequest::Leave { group: name_of_group });
             }
-            (9..=11, Some((at, stream))) => self.post(at, stream, user, other),
+            (_, Some(_)) if self.users[&user].unanswered.is_some() => self.send_mail_request(user),
+            (9..=12, Some(_)) => self.post(user, other),
+            (13..=14, Some(_)) => self.take_mail(user),
+            (_, Some(_)) if other == user => self.delete_account(user),
             (_, None) => self.sign_in(user, at),
             _ => {}
         }
         self.work(false);
     }
 
-    fn post(&mut self, at: usize, stream: u64, from: u64, to: u64) {
-        let count = self.connections * 1_000 + self.rng.below(1_000);
-        let sender = MemberId { incarnation: Incarnation(from), join: 0 };
-        let sealed = std::iter::repeat_n(7, 20).collect();
-        let part = LetterPart { id: MessageId { sender, count }, part: 0, parts: 1, sealed };
-        let request = TrackerRequest::Post { to: name(to).parse().unwrap(), part };
-        if self.ask(at, stream, request) == Some(Ok(TrackerAnswer::Done)) {
-            self.stored.insert((count, to));
-        }
+    /// Sends a request on a user's connection, if there is one.
+    fn ask_as(&mut self, user: u64, body: TrackerRequest) -> Option<Result<TrackerAnswer, TrackerRefusal>> {
+        let (at, stream) = self.users[&user].at?;
+        self.ask(at, stream, body)
     }
 
     /// Checks that each tracker knows the users who are signed in at any of them.
@@ -355,27 +361,9 @@ impl ClusterWorld {
         for (user, at) in (1..=USERS).zip((0..TRACKERS).cycle()) {
             self.sign_in(user, at);
             self.work(true);
-            let letters = self.letters(user);
-            let expected = self.stored.iter().filter(|(_, to)| *to == user).map(|(count, _)| *count);
-            assert!(expected.into_iter().all(|count| letters.contains(&count)), "a letter to {user} is lost");
+            assert!(self.read_mail(user).is_some(), "{user} cannot read the mailbox");
         }
-    }
-
-    fn letters(&mut self, user: u64) -> BTreeSet<u64> {
-        let Some((at, stream)) = self.users[&user].at else { panic!("{user} is not signed in") };
-        let (mut after, mut letters) = (0, BTreeSet::new());
-        loop {
-            let answer = self.ask(at, stream, TrackerRequest::Mail { after });
-            let Some(Ok(TrackerAnswer::Mail { items, more })) = answer else { panic!("{answer:?}") };
-            after = items.last().map_or(after, |item| item.number);
-            letters.extend(items.iter().filter_map(|item| match &item.content {
-                MailContent::Letter { part, .. } => Some(part.id.count),
-                MailContent::Receipt { .. } => None,
-            }));
-            if !more {
-                return letters;
-            }
-        }
+        self.check_letters();
     }
 }
 
@@ -391,5 +379,24 @@ fn trackers_on_one_store_agree_and_lose_no_letter() {
             eprintln!("seed {seed} fails");
             std::panic::resume_unwind(panic);
         }
+    }
+}
+
+/// The group itself refuses a member that the trackers admit in excess (decision 23).
+#[test]
+fn trackers_admit_ten_members_and_more_only_before_they_know_of_each_others_joins() {
+    for (seed, is_at_once) in (0..10).zip([false, true].into_iter().cycle()) {
+        let mut world = ClusterWorld::new(seed);
+        let users = 1..=2 * MEMBERS_MAX as u64;
+        users.clone().for_each(|user| world.sign_in(user, user as usize % TRACKERS));
+        let admitted = users.filter(|user| {
+            if !is_at_once || *user <= MEMBERS_MAX as u64 {
+                world.work(true);
+            }
+            let join = TrackerRequest::Join { group: group("lobby"), order: None };
+            world.ask_as(*user, join) != Some(Err(TrackerRefusal::GroupFull))
+        });
+        let last_places = if is_at_once { TRACKERS } else { 1 };
+        assert_eq!(admitted.count(), MEMBERS_MAX - 1 + last_places, "seed {seed}");
     }
 }

@@ -1,0 +1,77 @@
+//! Tests of the limits that an operator can set.
+
+use super::accounts::{has_account, keeping};
+use super::mail::post;
+use super::*;
+use crate::limits::{MAIL_ITEM_COST, QUOTA_PERIOD};
+
+const SCHOOL: [u8; 4] = [192, 0, 2, 1];
+const HOME: [u8; 4] = [192, 0, 2, 2];
+
+impl ServerWorld {
+    fn with_limits(limits: TrackerLimits) -> ServerWorld {
+        let server = Server::new(ServerConfig { limits, ..config() }, StreamProtection::Plain);
+        ServerWorld { server, ..ServerWorld::new() }
+    }
+
+    /// Signs in a user from an address. Returns whether the user has an account.
+    fn comes_from(&mut self, ip: [u8; 4], name: &str, stream: u64) -> bool {
+        self.server.handle_opened(self.now, StreamId(stream), SocketAddr::from((ip, 40_000)));
+        self.bytes(stream, &[stream::VERSION]);
+        has_account(self.ask(stream, keeping(name, stream)))
+    }
+}
+
+#[test]
+fn users_beyond_the_quota_of_their_network_are_guests_until_the_next_day() {
+    let mut world = ServerWorld::with_limits(TrackerLimits { network_accounts: 1, ..config().limits });
+    assert!(world.comes_from(SCHOOL, "ann", 1));
+    assert!(!world.comes_from(SCHOOL, "bob", 2));
+    assert!(has_account(world.ask(1, keeping("ann", 1))), "existing accounts do not count");
+    assert!(world.comes_from(HOME, "cid", 3));
+    assert!(world.comes_from([127, 0, 0, 1], "dan", 4) && world.comes_from([127, 0, 0, 1], "eve", 5));
+    world.now += QUOTA_PERIOD;
+    assert!(has_account(world.ask(2, keeping("bob", 2))));
+}
+
+#[test]
+fn letters_beyond_the_quota_of_their_network_are_refused() {
+    let network_mail_bytes = 10 + MAIL_ITEM_COST;
+    let mut world = ServerWorld::with_limits(TrackerLimits { network_mail_bytes, ..config().limits });
+    for (ip, name, stream) in [(SCHOOL, "ann", 1), (HOME, "bob", 2), (SCHOOL, "cid", 3), (HOME, "dan", 4)] {
+        world.comes_from(ip, name, stream);
+    }
+    let refusals = [1, 3, 1, 4].map(|stream| world.ask(stream, post(1, 0, 1, 10)).err());
+    assert_eq!(refusals, [None, Some(TrackerRefusal::MailboxFull), None, None]);
+}
+
+#[test]
+fn a_network_with_its_share_of_groups_only_joins_existing_ones() {
+    let mut world = ServerWorld::with_limits(TrackerLimits { network_groups: 2, ..config().limits });
+    for (ip, name, stream) in [(SCHOOL, "ann", 1), (SCHOOL, "bob", 2), (HOME, "cid", 3)] {
+        world.comes_from(ip, name, stream);
+        world.join(stream, name);
+    }
+    world.join(2, "cid");
+    world.ask(1, TrackerRequest::Leave { group: group("ann") }).unwrap();
+    world.join(2, "instead");
+    let (group, order) = (group("further"), Order::Causal);
+    let report = GroupReport { group, id: GroupId::of(group, order), order, members: List::new() };
+    for request in [TrackerRequest::Join { group, order: None }, TrackerRequest::Report(report)] {
+        assert_eq!(world.ask(1, request), Err(TrackerRefusal::TooManyGroups));
+    }
+}
+
+#[test]
+fn a_connection_has_the_rates_that_the_operator_has_set() {
+    let limits = TrackerLimits { requests_per_second: 3, relayed_per_second: 2_000, ..config().limits };
+    let mut world = ServerWorld::with_limits(limits);
+    world.open(1);
+    let connection = world.server.connections.get_mut(&StreamId(1)).unwrap();
+    let mut use_up = |now| {
+        let requests = (0..10_000).filter(|_| connection.allowance.take(now, 1)).count();
+        (requests, (0..10_000).filter(|_| connection.relayed.take(now, 936)).count())
+    };
+    use_up(world.now);
+    assert_eq!(use_up(world.now + Duration::from_secs(1)), (3, 2));
+}
