@@ -6,7 +6,7 @@
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Write as _};
-use std::net::TcpStream;
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -15,12 +15,13 @@ use decury::base::id::{Incarnation, MemberId, MessageId};
 use decury::base::list::List;
 use decury::identity::{NodeKeys, UserSecret};
 use decury_tracker::blocking_client::BlockingClient;
-use decury_tracker::limits::{HEARTBEAT, NETWORK_SHARE};
+use decury_tracker::limits::{CONNECTIONS, HEARTBEAT};
 use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::{SignIn, TrackerAnswer, TrackerRequest};
 use decury_tracker::tcp::allow_descriptors;
 use hdrhistogram::Histogram;
 use serde::Serialize;
+use socket2::{Domain, Socket, Type};
 
 use super::figures::BenchLatency;
 use super::options::TrackerBench;
@@ -69,8 +70,7 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
     let scratch = BenchDir::new().map_err(io::Error::other)?;
     let disk_syncs_per_s = disk_syncs(&scratch)?;
     let data = scratch.path().join("tracker").display().to_string();
-    // All clients are on one network.
-    let connections = (clients * NETWORK_SHARE).to_string();
+    let connections = clients.max(CONNECTIONS).to_string();
     let mut arguments = vec!["--data", &data, "--connections", &connections];
     arguments.extend(options.etcd.iter().flat_map(|url| ["--etcd", url]));
     let tracker = BenchTracker::start_with(programs, &arguments).map_err(io::Error::other)?;
@@ -105,13 +105,23 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
     })
 }
 
+/// Connects from the loopback address with this number, since the tracker's limits are per address.
+fn connect(tracker: &BenchTracker, number: u64) -> io::Result<TcpStream> {
+    let [.., high, low] = number.to_be_bytes();
+    let to: SocketAddr = tracker.address.parse().map_err(io::Error::other)?;
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.bind(&SocketAddr::from((Ipv4Addr::new(127, 1, high, low), 0)).into())?;
+    socket.connect(&to.into())?;
+    Ok(socket.into())
+}
+
 /// Connects the node with this number, and signs it in.
 fn sign_in(tracker: &BenchTracker, number: u64, is_guest: bool) -> io::Result<BlockingClient> {
     let mut random = [0; 32];
     random[..8].copy_from_slice(&(number + 1).to_le_bytes());
     let name = format!("user{number}").parse().map_err(io::Error::other)?;
     let keys = NodeKeys::new(&UserSecret::from_bytes(&random), name, random);
-    let socket = TcpStream::connect(&tracker.address)?;
+    let socket = connect(tracker, number)?;
     socket.set_nodelay(true)?;
     socket.set_read_timeout(Some(PATIENCE))?;
     let mut client = BlockingClient::open(socket, keys.pair().clone(), keys.rng("tracker").bytes())?;
