@@ -138,3 +138,18 @@ fn the_place_of_one_that_crashed_is_kept_for_a_while_and_then_free() {
     net.rejoin(11, &[1]);
     net.run_until(ms(5000), |net| net.members(11).len() == 10);
 }
+
+/// Several trackers can each admit a node to the last place (decision 23).
+#[test]
+fn only_one_of_three_nodes_that_join_at_once_gets_the_last_place() {
+    let mut net = together(Order::Causal, 9);
+    for (n, contact) in [(10, 1), (11, 5), (12, 9)] {
+        net.start(n, &[contact]);
+    }
+    net.run_until(ms(5000), |net| {
+        assert!((1..=12).all(|n| net.members(n).len() <= 10));
+        let full = |event: &Event| matches!(event, Event::Refused { reason: Refusal::Full, .. });
+        let refused = (10..=12).filter(|n| net.events(*n).iter().any(full)).count();
+        refused == 2 && (1..=12).filter(|n| net.members(*n).len() == 10).count() == 10
+    });
+}
