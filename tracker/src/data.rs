@@ -54,6 +54,8 @@ pub(crate) struct TrackerData {
     pub(crate) pair: KeyPair,
     /// The locked directory, if the keys are kept.
     pub(crate) directory: Option<DataDir>,
+    /// Whether the keys were created at this start, so that no node knows them.
+    is_new: bool,
 }
 
 impl DataPlace {
@@ -87,12 +89,38 @@ impl TrackerData {
     /// Reads the keys of the tracker at this port, or creates them.
     pub(crate) fn open(place: &DataPlace, port: u16) -> Result<TrackerData, KeyError> {
         let Some(path) = place.path(port)? else {
-            return Ok(TrackerData { pair: KeyPair::from_bytes(random_bytes()?), directory: None });
+            return Ok(TrackerData {
+                pair: KeyPair::from_bytes(random_bytes()?),
+                directory: None,
+                is_new: true,
+            });
         };
         let directory = DataDir::open(&path)?;
         let key = path.join("key");
-        let pair = read(&key)?.map_or_else(|| create(&key), Ok)?;
-        Ok(TrackerData { pair, directory: Some(directory) })
+        let known = read(&key)?;
+        let is_new = known.is_none();
+        let pair = known.map_or_else(|| create(&key), Ok)?;
+        Ok(TrackerData { pair, directory: Some(directory), is_new })
+    }
+
+    /// Replaces the keys by those of a cluster. If nodes may know the former ones, they stay in `key.former`.
+    pub(crate) fn adopt(&mut self, pair: KeyPair) -> Result<(), KeyError> {
+        if let Some(directory) = &self.directory
+            && pair.public() != self.pair.public()
+        {
+            if !self.is_new {
+                let former = directory.path().join("key.former");
+                save(&former, &self.pair)?;
+                log::warn!(
+                    "this tracker now has the key of its cluster, and its former key is in {}; nodes that know that one need --tracker-key {}",
+                    former.display(),
+                    TrackerKey(pair.public())
+                );
+            }
+            save(&directory.path().join("key"), &pair)?;
+        }
+        self.pair = pair;
+        Ok(())
     }
 
     /// Returns the public key.
@@ -114,9 +142,14 @@ fn read(path: &Path) -> Result<Option<KeyPair>, KeyError> {
     }
 }
 
-/// Writes a new key under a temporary name first, so that a crash leaves no partial one.
 fn create(path: &Path) -> Result<KeyPair, KeyError> {
     let pair = KeyPair::from_bytes(random_bytes()?);
+    save(path, &pair)?;
+    Ok(pair)
+}
+
+/// Writes a key under a temporary name first, so that a crash leaves no partial one.
+fn save(path: &Path, pair: &KeyPair) -> Result<(), KeyError> {
     let aside = path.with_extension("new");
     let write = || {
         let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&aside)?;
@@ -124,8 +157,7 @@ fn create(path: &Path) -> Result<KeyPair, KeyError> {
         file.sync_all()?;
         fs::rename(&aside, path)
     };
-    write().map_err(|error| KeyError::Unusable(path.to_owned(), error))?;
-    Ok(pair)
+    write().map_err(|error| KeyError::Unusable(path.to_owned(), error))
 }
 
 #[cfg(test)]
@@ -141,6 +173,10 @@ mod tests {
         let key = TrackerData::open(&place, 7400).unwrap().key();
         assert_eq!(TrackerData::open(&place, 0).unwrap().key(), key);
         assert_eq!(path.join("key").metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        let shared = KeyPair::from_bytes([7; 32]);
+        TrackerData::open(&place, 0).unwrap().adopt(shared.clone()).unwrap();
+        assert_eq!(operator_keys(&place, 0).unwrap().public(), shared.public());
+        assert_eq!(read(&path.join("key.former")).unwrap().unwrap().public(), key.0);
         fs::write(path.join("key"), "").unwrap();
         assert!(matches!(TrackerData::open(&place, 7400), Err(KeyError::Damaged(_))));
         fs::remove_dir_all(path).unwrap();

@@ -117,10 +117,10 @@ impl Tracker {
             _ => StartError::Listen { listen, source },
         })?;
         // Opened only now, so that a second tracker on one port learns that the port is in use.
-        let data = TrackerData::open(data, listen.port())?;
+        let mut data = TrackerData::open(data, listen.port())?;
+        let (store, entries) = open_store(&options, &mut data, &driver)?;
         let protection = StreamProtection::sealed(data.pair.clone(), random_bytes().map_err(KeyError::from)?);
         let keeps_key = data.directory.is_some();
-        let (store, entries) = open_store(&options, &data, &driver)?;
         let config = ServerConfig { heartbeat, lease, keeps_key, limits };
         let server = Server::with_store(config, protection, store, entries);
         let address = if bound.is_ipv4() { bound } else { SocketAddr::new(listen.ip(), bound.port()) };
@@ -187,13 +187,15 @@ fn reached_here(listen: SocketAddr) -> SocketAddr {
 
 fn open_store(
     options: &TrackerOptions,
-    data: &TrackerData,
+    data: &mut TrackerData,
     driver: &Driver,
 ) -> Result<(AnyStore, Vec<KeyValue>), StartError> {
     if let Some(etcd) = &options.etcd {
         let random: [u8; 32] = random_bytes().map_err(KeyError::from)?;
         let me = TrackerNumber(random.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes)));
-        let (store, entries) = EtcdStore::open(etcd.clone(), me, driver.waker())?;
+        let mut keys = data.pair.clone();
+        let (store, entries) = EtcdStore::open(etcd.clone(), me, &mut keys, driver.waker())?;
+        data.adopt(keys)?;
         return Ok((Box::new(store), entries));
     }
     let Some(directory) = &data.directory else { return Ok((Box::new(MemoryStore::default()), Vec::new())) };

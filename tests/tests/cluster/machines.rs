@@ -4,10 +4,21 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use decury::identity::KeyPair;
+use decury_tracker::protocol::tracker_key::TrackerKey;
+
 use crate::harness::{RunningTracker, TestWorld};
 use crate::process::{Process, program};
 
 const COUNT: usize = 5;
+
+/// Returns the first three bytes of loopback addresses that no other test uses.
+pub(crate) fn network() -> String {
+    static NETWORKS: AtomicU32 = AtomicU32::new(0);
+    // Tests of several processes may run at the same time.
+    let number = std::process::id() * 8 + NETWORKS.fetch_add(1, Ordering::Relaxed);
+    format!("127.{}.{}", 1 + number / 256 % 254, number % 256)
+}
 
 /// Five machines, of which some may be off.
 pub(crate) struct Machines<'a> {
@@ -20,11 +31,7 @@ pub(crate) struct Machines<'a> {
 impl<'a> Machines<'a> {
     /// Starts all machines, and waits until their trackers listen.
     pub(crate) fn start(world: &'a TestWorld) -> Machines<'a> {
-        static NETWORKS: AtomicU32 = AtomicU32::new(0);
-        // Tests of several processes may run at the same time.
-        let number = std::process::id() * 8 + NETWORKS.fetch_add(1, Ordering::Relaxed);
-        let network = format!("127.{}.{}", 1 + number / 256 % 254, number % 256);
-        let mut machines = Machines { world, network, running: [const { None }; COUNT] };
+        let mut machines = Machines { world, network: network(), running: [const { None }; COUNT] };
         let members: Vec<Process> = (0..COUNT).map(|machine| machines.member(machine)).collect();
         for (machine, member) in members.into_iter().enumerate() {
             machines.running[machine] = Some((member, machines.tracker(machine)));
@@ -51,7 +58,21 @@ impl<'a> Machines<'a> {
         all.join(",")
     }
 
-    fn at(&self, machine: usize, port: u16) -> String {
+    /// Returns the public key of the first machine's tracker.
+    pub(crate) fn key(&self) -> String {
+        let secret = std::fs::read_to_string(self.data("tracker", 0).join("key")).unwrap();
+        let TrackerKey(secret) = secret.trim().parse().unwrap();
+        TrackerKey(KeyPair::from_bytes(secret).public()).to_string()
+    }
+
+    /// Runs `tracker forget` on a machine. Returns its errors.
+    pub(crate) fn forget(&self, machine: usize, user: &str) -> String {
+        let mut command = program("tracker");
+        command.args(["forget", user, "--tracker", &self.at(machine, 7400), "--data"]);
+        String::from_utf8(command.arg(self.data("tracker", machine)).output().unwrap().stderr).unwrap()
+    }
+
+    pub(crate) fn at(&self, machine: usize, port: u16) -> String {
         format!("{}.{}:{port}", self.network, machine + 1)
     }
 

@@ -11,6 +11,7 @@ mod harness;
 mod process;
 
 mod machines;
+mod one_member;
 
 use std::collections::BTreeSet;
 use std::net::UdpSocket;
@@ -23,11 +24,13 @@ use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 4] = [
+const ALL: [(&str, fn()); 6] = [
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
     ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
     ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
+    ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
+    ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
 ];
 
 fn main() {
@@ -42,7 +45,9 @@ fn main() {
         };
         Trial::test(name, run).with_ignored_flag(is_missing)
     };
-    libtest_mimic::run(&Arguments::from_args(), ALL.into_iter().map(trial).collect()).exit();
+    let measurement = trial(("measure_fail_over", measure_fail_over)).with_ignored_flag(true);
+    libtest_mimic::run(&Arguments::from_args(), ALL.into_iter().map(trial).chain([measurement]).collect())
+        .exit();
 }
 
 /// Asks for all users until everything that the node has said is as expected, and fails after a while.
@@ -84,8 +89,9 @@ fn check_all(nodes: &mut [RunningNode], round: &str) {
     }
 }
 
+/// Starts a node that accepts only one key for all trackers.
 fn node(world: &TestWorld, machines: &Machines, name: &str, nearest: usize) -> RunningNode {
-    world.node(name, &["--tracker", &machines.trackers(nearest)])
+    world.node(name, &["--tracker", &machines.trackers(nearest), "--tracker-key", &machines.key()])
 }
 
 fn users_stay_together() {
@@ -108,6 +114,10 @@ fn users_stay_together() {
         node.notice("tracker_back");
         ask_until(node, |said| said.iter().any(|event| event["kind"] == "tracker_outdated"));
     }
+    // Changes are refused, and soon enough that clients do not give up on the tracker.
+    world.node("dan", &["--tracker", &machines.at(3, 7400)]).notice("no_account");
+    let refusal = machines.forget(3, "ann");
+    assert!(refusal.contains("the tracker cannot save changes now"), "{refusal}");
     (0..3).for_each(|machine| machines.start_again(machine));
     check_all(&mut nodes, "again");
     let views_now: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
@@ -200,4 +210,25 @@ fn messages_wait() {
     for node in [&ann, &bob] {
         node.until("that all are delivered", |said| (receipts(&said.lines, "delivered") == 10).then_some(()));
     }
+}
+
+/// Prints the times from the death of a node's machine until its message for an absent user is stored.
+fn measure_fail_over() {
+    let mut times = [0, 1, 2, 3, 4, 0, 1, 2, 3].map(|at| {
+        let world = TestWorld::new();
+        let mut machines = Machines::start(&world);
+        node(&world, &machines, "bob", at).kill();
+        let mut ann = node(&world, &machines, "ann", at);
+        let mut store = |count| {
+            ann.types("!p bob hello");
+            ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
+        };
+        store(1);
+        let began = Instant::now();
+        machines.kill(at);
+        store(2);
+        began.elapsed()
+    });
+    times.sort();
+    println!("median {:.2?} of {times:.2?}", times[times.len() / 2]);
 }

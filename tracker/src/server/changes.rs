@@ -76,8 +76,18 @@ impl<S: DirectoryStore> Server<S> {
                 }
                 Some(StoreEvent::News(entries)) => self.handle_entries(entries),
                 Some(StoreEvent::All(entries)) => self.handle_entries(self.directory.replacement(entries)),
-                Some(StoreEvent::Reached(is_reached)) => self.is_store_reached = is_reached,
+                Some(StoreEvent::Reached(is_reached)) => self.handle_reached(is_reached),
             }
+        }
+    }
+
+    /// Notes whether the store works. Once it is back, clients read their mailboxes, which may have failed meanwhile.
+    fn handle_reached(&mut self, is_reached: bool) {
+        self.is_store_reached = is_reached;
+        let has_mail = |name| is_reached && self.directory.waiting_mail(name).is_some();
+        let readers = self.connections.iter().filter(|(_, client)| client.name.is_some_and(has_mail));
+        for stream in readers.map(|(stream, _)| *stream).collect::<Vec<_>>() {
+            self.tell(stream, &TrackerFrame::Notice(TrackerNotice::MailWaiting { messages: 0 }));
         }
     }
 

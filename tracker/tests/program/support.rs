@@ -27,9 +27,8 @@ pub(crate) struct TrackerProgram {
 pub(crate) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_tracker"));
     command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.env_remove("DECURY_TRACKER");
-    for variable in ["CONFIG", "DATA", "LISTEN", "HEARTBEAT", "LEASE", "CONNECTIONS", "METRICS"] {
-        command.env_remove(format!("DECURY_TRACKER_{variable}"));
+    for (variable, _) in std::env::vars().filter(|(name, _)| name.starts_with("DECURY_")) {
+        command.env_remove(variable);
     }
     // Ignore the configuration of the user who runs the tests.
     command.env("XDG_CONFIG_HOME", "/dev/null");

@@ -55,6 +55,14 @@ pub enum EtcdError {
     /// The cluster has reached its quota. It still deletes entries.
     #[error("{0} has reached its quota; docs/cluster.md says how to make room")]
     Full(String),
+    /// The member does not accept the name and the password.
+    #[error("{0} refuses the name or the password; check --etcd-user")]
+    Password(String),
+    /// The entry with the trackers' key has no key in it.
+    #[error(
+        "the entry decury/tracker-key is damaged; delete it, and first start a tracker that has the key in its --data"
+    )]
+    DamagedKey,
 }
 
 /// A client of one cluster.
@@ -154,6 +162,9 @@ impl EtcdClient {
         let failure: Failure = serde_json::from_slice(&bytes).unwrap_or_default();
         if failure.message.contains("database space exceeded") {
             return Err(EtcdError::Full(self.endpoint().to_owned()));
+        }
+        if failure.message.contains("authentication failed") {
+            return Err(EtcdError::Password(self.endpoint().to_owned()));
         }
         Err(EtcdError::Refused(self.endpoint().to_owned(), format!("{} ({})", failure.message, parts.status)))
     }

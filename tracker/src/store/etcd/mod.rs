@@ -9,6 +9,7 @@
 
 mod client;
 mod messages;
+mod shared_key;
 mod snapshot;
 mod transaction;
 mod watcher;
@@ -19,6 +20,7 @@ pub use client::{EtcdError, EtcdOptions};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, JoinHandle};
 
+use decury::identity::KeyPair;
 use decury::io::Waker;
 
 use super::{ChangeResult, DirectoryStore, KeyValue, StoreChange, StoreEvent, TrackerNumber};
@@ -38,14 +40,17 @@ pub struct EtcdStore {
 impl EtcdStore {
     /// Connects to a cluster. Also returns its entries, but not those with large values.
     ///
-    /// `waker` wakes the main loop when there are events. `me` must be new.
+    /// `waker` wakes the main loop when there are events. `me` must be new. `keys` are replaced by those of the
+    /// cluster; a new cluster takes them.
     pub fn open(
         options: EtcdOptions,
         me: TrackerNumber,
+        keys: &mut KeyPair,
         waker: Waker,
     ) -> Result<(EtcdStore, Vec<KeyValue>), EtcdError> {
         let ((inputs, receiver), (sender, events)) = (channel(), channel());
-        let (worker, entries, revision) = EtcdWorker::start(options.clone(), me, receiver, sender, waker)?;
+        let (worker, entries, revision) =
+            EtcdWorker::start(options.clone(), me, keys, receiver, sender, waker)?;
         watcher::start(options, revision, inputs.clone())?;
         let thread = thread::Builder::new().name("etcd".to_owned()).spawn(move || worker.run());
         let thread =

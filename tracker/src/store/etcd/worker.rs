@@ -5,19 +5,21 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use decury::identity::KeyPair;
 use decury::io::Waker;
 
 use super::client::{EtcdClient, EtcdError, EtcdOptions};
 use super::messages::{
     Base64, Condition, EtcdLease, Number, Operation, Put, Streamed, Transaction, TransactionAnswer,
 };
+use super::shared_key;
 use super::snapshot::entries;
 use super::transaction::{adds_nothing, key, read, result, split_off_deletions, steps, take_batch, values};
 use crate::store::{ChangeResult, KeyValue, StoreChange, StoreEvent, TrackerNumber};
 
 /// Time after which the others take a silent tracker for gone.
 const LEASE: Duration = Duration::from_secs(10);
-/// Time after which a change that the cluster does not accept has failed.
+/// Time for which changes wait for a cluster that does not answer. Then they fail until it is back.
 const FAILED_AFTER: Duration = Duration::from_secs(5);
 /// Time for the cluster to answer when the tracker starts. The machines may have been switched on together.
 const START_WITHIN: Duration = Duration::from_secs(30);
@@ -48,6 +50,8 @@ pub(super) struct EtcdWorker {
     events: Sender<StoreEvent>,
     waker: Waker,
     is_reached: bool,
+    /// The start of the first failed attempt since the cluster last answered.
+    down_since: Option<Instant>,
 }
 
 impl EtcdWorker {
@@ -55,6 +59,7 @@ impl EtcdWorker {
     pub(super) fn start(
         options: EtcdOptions,
         me: TrackerNumber,
+        keys: &mut KeyPair,
         inputs: Receiver<WorkerInput>,
         events: Sender<StoreEvent>,
         waker: Waker,
@@ -72,15 +77,23 @@ impl EtcdWorker {
             events,
             waker,
             is_reached: true,
+            down_since: None,
         };
         loop {
-            match worker.begin().and_then(|()| entries(&mut worker.client)) {
+            match worker.connect(keys) {
                 Ok((entries, revision)) => return Ok((worker, entries, revision)),
+                Err(error @ (EtcdError::Password(_) | EtcdError::DamagedKey)) => return Err(error),
                 Err(error) if now.elapsed() >= START_WITHIN => return Err(error),
                 Err(error) => log::info!("waiting for etcd: {error}"),
             }
             thread::sleep(AGAIN_AFTER);
         }
+    }
+
+    fn connect(&mut self, keys: &mut KeyPair) -> Result<(Vec<KeyValue>, Number), EtcdError> {
+        self.begin()?;
+        *keys = shared_key::agree(&mut self.client, keys)?;
+        entries(&mut self.client)
     }
 
     /// Works until the store is dropped.
@@ -125,12 +138,19 @@ impl EtcdWorker {
         _ = self.events.send(event);
     }
 
-    /// Notes whether the cluster accepts changes.
-    fn reached(&mut self, error: Option<&EtcdError>) {
+    /// Reports that this many changes have failed.
+    fn fail(&self, count: usize) {
+        (0..count).for_each(|_| self.tell(StoreEvent::Result(ChangeResult::Failed)));
+    }
+
+    /// Notes whether the cluster accepts changes, after an attempt that started at `began`.
+    fn reached(&mut self, began: Instant, error: Option<&EtcdError>) {
+        let is_down = !matches!(error, None | Some(EtcdError::Full(_)));
+        self.down_since = is_down.then(|| self.down_since.unwrap_or(began));
         match error {
             Some(error) if self.is_reached => {
                 let advice = match error {
-                    EtcdError::Full(_) => "",
+                    EtcdError::Full(_) | EtcdError::Password(_) => "",
                     _ => ". Check that most of its members run",
                 };
                 log::error!(
@@ -164,9 +184,10 @@ impl EtcdWorker {
 
     /// Renews the lease, and tries whether the cluster accepts changes.
     fn renew(&mut self) {
+        let began = Instant::now();
         let renewed = self.keep_alive().and_then(|()| self.write_number());
         self.renew_at = Instant::now() + if renewed.is_ok() { LEASE / 3 } else { AGAIN_AFTER * 4 };
-        self.reached(renewed.err().as_ref());
+        self.reached(began, renewed.err().as_ref());
     }
 
     /// Renews the lease. If it has ended, begins another one: the news that this tracker's entries are gone will make the
@@ -201,23 +222,29 @@ impl EtcdWorker {
     /// Applies changes that do not depend on each other, and reports their results.
     fn write(&mut self, batch: &[StoreChange]) {
         let began = Instant::now();
+        let end = self.down_since.unwrap_or(began) + FAILED_AFTER;
+        if began >= end {
+            // This is no election any more. If changes still waited, nodes would take the tracker for dead.
+            thread::sleep(AGAIN_AFTER);
+            let others = std::mem::take(&mut self.waiting).len();
+            return self.fail(batch.len() + others);
+        }
         let mut batch = batch.to_vec();
         let before: Vec<StoreChange> = batch.iter_mut().flat_map(split_off_deletions).collect();
         for part in &before {
             // If the rest fails, the account still has its key, and the user can try again.
-            _ = self.write_until(began + FAILED_AFTER, std::slice::from_ref(part));
+            _ = self.write_until(end, std::slice::from_ref(part));
         }
-        let results = self.write_until(began + FAILED_AFTER, &batch);
+        let results = self.write_until(end, &batch);
         // Even a full cluster accepts changes that add nothing.
         if results.is_err() || !batch.iter().all(adds_nothing) {
-            self.reached(results.as_ref().err());
+            self.reached(began, results.as_ref().err());
         }
         let is_full = matches!(results, Err(EtcdError::Full(_)));
         let Ok(results) = results else {
             // Unless the cluster is full, later changes would wait as long, and their clients with them.
             let others = if is_full { 0 } else { std::mem::take(&mut self.waiting).len() };
-            (0..batch.len() + others).for_each(|_| self.tell(StoreEvent::Result(ChangeResult::Failed)));
-            return;
+            return self.fail(batch.len() + others);
         };
         for (change, mut result) in batch.iter().zip(results) {
             if change.copy_to.is_some() {

@@ -141,3 +141,21 @@ impl ClusterWorld {
         }
     }
 }
+
+#[test]
+fn a_client_is_reminded_of_its_mail_when_the_store_is_back() {
+    let mut world = ClusterWorld::new(0);
+    (1..=2).for_each(|user| world.sign_in(user, 0));
+    world.post(1, 2);
+    world.work(true);
+    let tracker = &mut world.trackers[0];
+    world
+        .cluster
+        .borrow_mut()
+        .events
+        .insert(tracker.store().me, [false, true].map(StoreEvent::Reached).into());
+    let stream = StreamId(world.users[&2].at.unwrap().1);
+    let bytes = stream::encode(&TrackerFrame::Notice(TrackerNotice::MailWaiting { messages: 0 }));
+    assert_eq!(tracker.poll_stream(world.now), Some(StreamAction::Write { stream, bytes }));
+    assert_eq!(tracker.poll_stream(world.now), None);
+}
