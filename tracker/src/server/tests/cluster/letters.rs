@@ -44,11 +44,11 @@ impl ClusterWorld {
         self.send_mail_request(from);
     }
 
+    /// Reads a mailbox. The user's next step takes these items, so new ones can come in between.
     pub(super) fn take_mail(&mut self, user: u64) {
         let Some(mut mail) = self.read_mail(user) else { return };
         mail.truncate(MAIL_PAGE_MAX);
         self.users.get_mut(&user).unwrap().unanswered = Some(MailRequest::Take(mail));
-        self.send_mail_request(user);
     }
 
     pub(super) fn delete_account(&mut self, user: u64) {
