@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::mailboxes::MAIL;
 use super::{Directory, DirectoryOutcome, SessionId};
 use crate::limits::{NAMES_MAX, RESERVED_FOR, SEEN_EVERY};
-use crate::protocol::messages::SignIn;
+use crate::protocol::messages::{SignIn, TrackerRefusal};
 use crate::store::{KeyValue, LIVE, SEALED, StoreChange};
 
 /// The first part of an account's key in the store. The name follows.
@@ -110,6 +110,13 @@ impl Directory {
     pub fn removal(&self, name: UserName) -> Option<StoreChange> {
         let is_known = self.accounts.0.contains_key(&name);
         is_known.then(|| self.with_mail(name, self.accounts.change(name, None)))
+    }
+
+    /// Returns the change that reads the account of an unknown user. Another tracker may just have created it.
+    pub fn account_look_up(&self, session: SessionId, name: UserName) -> Option<StoreChange> {
+        let is_due =
+            self.sessions.contains_key(&session) && self.find(name) == Err(TrackerRefusal::NoSuchUser);
+        is_due.then(|| StoreChange { reads: vec![format!("{PREFIX}{name}")], ..StoreChange::default() })
     }
 
     /// Adds the end of a user's mailbox to a change.

@@ -192,6 +192,9 @@ impl<S: DirectoryStore> Server<S> {
                 copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
             }
             TrackerRequest::Post { to, part } => self.posting(now, stream, *to, part).ok().flatten(),
+            TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
+                self.directory.account_look_up(session(stream), *user)
+            }
             TrackerRequest::Mail { after } => self.directory.reading(session(stream), *after),
             TrackerRequest::TakeMail { numbers } => {
                 self.directory.taking(session(stream), at_us, numbers, true)
@@ -259,6 +262,13 @@ impl<S: DirectoryStore> Server<S> {
             // If the account is not stored, the user is a guest.
             (_, TrackerRequest::SignIn(sign_in)) => {
                 let result = self.sign_in(now, stream, SignIn::clone(sign_in));
+                self.answer(stream, request, result);
+            }
+            (_, TrackerRequest::Find { user }) => {
+                if let ChangeResult::Done(account) = result {
+                    self.handle_entries(account.clone());
+                }
+                let result = self.find(now, stream, *user);
                 self.answer(stream, request, result);
             }
             (ChangeResult::Failed, _) => self.answer(stream, request, Err(TrackerRefusal::NotSaved)),

@@ -400,3 +400,15 @@ fn trackers_admit_ten_members_and_more_only_before_they_know_of_each_others_join
         assert_eq!(admitted.count(), MEMBERS_MAX - 1 + last_places, "seed {seed}");
     }
 }
+
+#[test]
+fn a_new_account_is_found_at_a_tracker_that_has_no_news_of_it_yet() {
+    let mut world = ClusterWorld::new(0);
+    world.sign_in(1, 0);
+    world.work(true);
+    world.sign_in(2, 1);
+    world.cluster.borrow_mut().events.insert(world.trackers[0].store().me, VecDeque::new());
+    let mut find = |user| world.ask_as(1, TrackerRequest::Find { user: name(user).parse().unwrap() });
+    assert!(matches!(find(2), Some(Ok(TrackerAnswer::Away { .. }))));
+    assert_eq!(find(3), Some(Err(TrackerRefusal::NoSuchUser)));
+}
