@@ -452,10 +452,11 @@ impl Endpoint {
                 self.stats.datagrams_refused += 1;
                 continue;
             }
-            let is_direct = arrival.address().is_some();
             match &frame {
                 Frame::Hello(hello) => self.mesh.handle_hello(now, from, arrival, hello),
-                Frame::Ping(ping) if is_direct => self.mesh.handle_ping(now, from, *ping),
+                // A probe tests one address. Its echo must not prove that of a relay.
+                Frame::Ping(_) if arrival.address().is_none() => break,
+                Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping),
                 Frame::Links(links) if arrival.may_have_links() => self.mesh.handle_links(now, from, links),
                 Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
                 _ => {}

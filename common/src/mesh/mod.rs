@@ -16,6 +16,7 @@
 mod clock_offset;
 mod link;
 mod link_state;
+mod path_validation;
 mod peer;
 mod probe;
 mod route;
@@ -209,7 +210,10 @@ impl Mesh {
         }
         match arrival {
             Arrival::Relayed(relay) => peer.handle_relay(node, relay),
-            Arrival::Direct(from) => peer.handle_direct(now, self.pace, from),
+            Arrival::Direct(from) => {
+                let challenge = peer.handle_direct(now, self.pace, from);
+                self.probes.extend(challenge.map(|frames| Probe { node, to: from, frames }));
+            }
         }
         true
     }
@@ -294,7 +298,7 @@ impl Mesh {
 
     /// Whether a wanted peer is at this address, as far as is known.
     pub fn wants_at(&self, address: SocketAddr) -> bool {
-        self.peers.values().any(|peer| peer.wanted && peer.path == Some(address))
+        self.peers.values().any(|peer| peer.wanted && peer.is_at(address))
     }
 
     /// Whether a group or conversation needs this peer.
@@ -329,7 +333,7 @@ impl Mesh {
 
     /// The peers at this address: those whose last datagram came from it, and those said to be there.
     pub fn nodes_at(&self, address: SocketAddr) -> impl Iterator<Item = Incarnation> + '_ {
-        let there = move |peer: &Peer| peer.path == Some(address) || peer.addresses.contains(&address);
+        let there = move |peer: &Peer| peer.is_at(address) || peer.addresses.contains(&address);
         self.peers.iter().filter(move |(_, peer)| there(peer)).map(|(&node, _)| node)
     }
 
@@ -474,10 +478,10 @@ impl Mesh {
             let is_away = peer.suspected || !peer.met;
             let may_relay = |relay: Incarnation| is_away || !gone.contains(&relay);
             let is_sure = |relay: Incarnation| !doubted.contains(&relay);
-            let hears_me = self.links.hears_me(*node);
+            let (hears_me, was_direct) = (self.links.hears_me(*node), peer.is_direct());
             let heard_me = std::mem::replace(&mut peer.hears_me, hears_me.is_some());
             if let Some(hears_me) = hears_me {
-                peer.handle_way(hears_me.way % Neighbour::SLOW);
+                peer.handle_way(hears_me.way % Neighbour::SLOW, was_direct);
                 peer.was_heard = true;
                 if !heard_me {
                     peer.prefers_outside = false;

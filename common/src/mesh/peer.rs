@@ -6,14 +6,16 @@ use std::time::Duration;
 use super::clock_offset::{ClockFilter, RoundTrip};
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::LinkFlood;
+use super::path_validation::PathValidation;
 use super::rtt::Rtt;
 use crate::base::address::{Addresses, outside_node};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
+use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Hello, Ping};
 
 /// Number of heartbeats whose time of sending is remembered, to measure their echoes.
-const SENT_MAX: usize = 64;
+const SENT_MAX: usize = 128;
 /// Number of heartbeats that are answered at once without a new proof. While a forged number counts at both ends, each
 /// answer would request the next.
 const ANSWERS_MAX: u32 = 4;
@@ -21,23 +23,18 @@ const ANSWERS_MAX: u32 = 4;
 const PROBE_FIRST: Duration = Duration::from_millis(50);
 /// Number of heartbeats for which the address of a datagram is pinged each time.
 const PINGED_FOR: u32 = 16;
-/// Number of heartbeats for which all datagrams must come from a new address before it replaces one that works.
-const MOVES_AFTER: u32 = 2;
-
-/// Another address than a peer's path, from which all of its latest datagrams have come.
-#[derive(Clone, Copy, Debug)]
-struct NewPath {
-    address: SocketAddr,
-    since: Instant,
-}
+/// Number of heartbeats without proof after which another source address is tested, and between two such tests.
+const TEST_AFTER: u32 = 3;
 
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     /// Addresses at which it may be, as it or others say.
     pub(super) addresses: Addresses,
-    /// The address that its direct datagrams come from. This is where it can be reached directly.
+    /// The address that direct datagrams go to.
     pub(super) path: Option<SocketAddr>,
-    new_path: Option<NewPath>,
+    /// The address that its newest direct datagram came from.
+    source: Option<SocketAddr>,
+    validation: PathValidation,
     /// The relay's address from which its newest relayed datagram came.
     pub(super) relayed_by: Option<SocketAddr>,
     /// The address of an outside relay that reaches it, once one was needed.
@@ -103,7 +100,8 @@ impl Peer {
         Peer {
             addresses: Addresses::new(),
             path: None,
-            new_path: None,
+            source: None,
+            validation: PathValidation::default(),
             relayed_by: None,
             outside: None,
             prefers_outside: false,
@@ -181,24 +179,31 @@ impl Peer {
         self.prefers_outside = self.outside_way().is_none();
     }
 
-    /// Notes the address that a direct datagram came from.
-    ///
-    /// No seal covers a datagram's source or its count of hops, so an attacker's copy can arrive first from anywhere.
-    /// A single datagram therefore does not replace a path that works.
-    pub(super) fn handle_direct(&mut self, now: Instant, pace: Duration, address: SocketAddr) {
-        let since = self.new_path.take().filter(|new| new.address == address).map_or(now, |new| new.since);
-        let works = self.is_in_touch() && self.is_direct() && !self.doubted;
-        if works && self.path != Some(address) && now.since(since) < pace * MOVES_AFTER {
-            self.new_path = Some(NewPath { address, since });
-        } else {
-            self.path = Some(address);
+    /// Whether this is its path, or the address that its datagrams come from.
+    pub(super) fn is_at(&self, address: SocketAddr) -> bool {
+        [self.path, self.source].contains(&Some(address))
+    }
+
+    /// Notes the address that a direct datagram came from. Returns a probe for it, if it may be the better path.
+    pub(super) fn handle_direct(
+        &mut self,
+        now: Instant,
+        pace: Duration,
+        from: SocketAddr,
+    ) -> Option<Vec<Frame<'static>>> {
+        self.source = Some(from);
+        if !self.is_in_touch() || self.path.is_none_or(|path| path == from) {
+            self.path = self.source;
+            return None;
         }
+        let works = self.is_direct() && self.is_mutual(now, pace * TEST_AFTER);
+        let is_due = !works && !self.validation.is_waiting(now, pace * TEST_AFTER);
+        is_due.then(|| self.challenge(now, from, 0))
     }
 
     /// Notes the relay that a datagram came over. An outside relay counts only if it names the peer itself as the
     /// sender, since other nodes could repeat the peer's datagrams there.
     pub(super) fn handle_relay(&mut self, node: Incarnation, relay: SocketAddr) {
-        self.new_path = None;
         match outside_node(&relay) {
             None => self.relayed_by = Some(relay),
             Some(sender) if sender == node => self.allow_outside(relay),
@@ -206,11 +211,10 @@ impl Peer {
         }
     }
 
-    /// Notes which of its addresses works, as the peer says. If this node receives from it directly, its path is known
-    /// better.
-    pub(super) fn handle_way(&mut self, way: u8) {
+    /// Notes which of its addresses works, as the peer says. A direct way that works in both directions stays.
+    pub(super) fn handle_way(&mut self, way: u8, was_direct: bool) {
         let address = usize::from(way).checked_sub(1).and_then(|index| self.addresses.get(index));
-        if self.path.is_none() || !self.link.is_up() {
+        if !was_direct || !self.link.is_up() {
             self.path = address.copied().or(self.path);
         }
     }
@@ -243,6 +247,7 @@ impl Peer {
         if echo.number <= self.before || !known {
             return;
         }
+        self.path = self.validation.handle_echo(echo.number).or(self.path);
         let sent_at = self.sent[slot(echo.number)];
         let held = Duration::from_micros(u64::from(echo.held_us));
         self.clock.update(RoundTrip { left: sent_at, back: now, returned: at, held });
@@ -276,7 +281,8 @@ impl Peer {
     /// Iterates over its addresses, each with the number that pings use for it.
     fn ways(&self) -> impl Iterator<Item = (SocketAddr, u8)> + '_ {
         let known = self.addresses.iter().copied().zip(1..);
-        known.chain(self.path.filter(|path| !self.addresses.contains(path)).map(|path| (path, 0)))
+        let seen = self.source.filter(|_| self.source != self.path).into_iter().chain(self.path);
+        known.chain(seen.filter(|address| !self.addresses.contains(address)).map(|address| (address, 0)))
     }
 
     /// Whether there is any address to try.
@@ -293,7 +299,7 @@ impl Peer {
 
     /// Returns the next pings, and which of the peer's addresses to send them to.
     ///
-    /// These are the next address in turn, and the one that datagrams come from, if any do. Without the second, an
+    /// These are the next address in turn, and the path, if direct datagrams arrive. Without the second, an
     /// address among several would get too few pings to prove that it works again.
     pub(super) fn ping(&mut self, now: Instant, pace: Duration) -> Vec<(SocketAddr, Ping)> {
         self.ping_at = now + pace;
@@ -319,7 +325,7 @@ impl Peer {
         self.flood.at().filter(|_| self.wanted && !self.is_in_touch() && self.has_ways())
     }
 
-    /// Returns a heartbeat for all its addresses, which are returned too.
+    /// Begins a round of probes. Returns its addresses, and a heartbeat for its route.
     ///
     /// If the wait for this probe is over, the next one waits twice as long.
     pub(super) fn probe(&mut self, now: Instant) -> (Vec<(SocketAddr, u8)>, Hello) {
@@ -329,6 +335,13 @@ impl Peer {
             self.probe_wait = (self.probe_wait * 2).min(PROBE_LAST);
         }
         (self.ways().collect(), self.next_hello(now, true))
+    }
+
+    /// Returns the frames that test one address. The ping comes first, so that a receiver ignores both behind a relay.
+    pub(super) fn challenge(&mut self, now: Instant, to: SocketAddr, way: u8) -> Vec<Frame<'static>> {
+        let hello = self.next_hello(now, true);
+        self.validation.begin(now, hello.number, to);
+        vec![Frame::Ping(Ping { number: hello.number, way, slow: !self.is_in_touch() }), Frame::Hello(hello)]
     }
 
     fn next_hello(&mut self, now: Instant, probe: bool) -> Hello {

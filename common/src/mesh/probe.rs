@@ -10,7 +10,7 @@ use super::peer::Peer;
 use crate::base::id::Incarnation;
 use crate::base::limits::{CHANNEL_OVERHEAD, DATAGRAM_MAX};
 use crate::base::time::Instant;
-use crate::wire::mesh::{Links, Ping};
+use crate::wire::mesh::Links;
 use crate::wire::{Frame, Header};
 
 /// Room for link state in a datagram, beside a heartbeat and a ping, in bytes.
@@ -88,15 +88,14 @@ impl Mesh {
         };
         let Some((&node, peer)) = self.peers.iter_mut().find(|(_, peer)| due(peer)) else { return };
         let (ways, hello) = peer.probe(now);
-        let slow = !peer.is_in_touch();
         peer.flood.heartbeat(&self.links, node);
         let sets = peer.flood.take(now, &self.links, ROOM);
-        let over = (!peer.is_direct()).then(|| self.next_hop(node)).flatten();
         for (to, way) in ways {
-            let first = [Frame::Hello(hello), Frame::Ping(Ping { number: hello.number, way, slow })];
-            let frames = first.into_iter().chain(sets.iter().cloned().map(Frame::Links)).collect();
+            let mut frames = peer.challenge(now, to, way);
+            frames.extend(sets.iter().cloned().map(Frame::Links));
             self.probes.push_back(Probe { node, to, frames });
         }
+        let over = (!peer.is_direct()).then(|| self.next_hop(node)).flatten();
         let routed = over.map(|to| Probe { node, to, frames: vec![Frame::Hello(hello)] });
         self.probes.extend(routed);
     }

@@ -33,6 +33,10 @@ struct MeshNet {
     latency: Duration,
     nodes: BTreeMap<Incarnation, Mesh>,
     cut: BTreeSet<(u64, u64)>,
+    /// Addresses at which nothing arrives. A node has its port at every IP address.
+    dead: Vec<SocketAddr>,
+    /// Nodes that send from another address than at first.
+    sources: BTreeMap<Incarnation, SocketAddr>,
     under_way: Vec<MeshDatagram>,
     events: Vec<(Incarnation, MeshEvent)>,
     /// A link with a longer delay.
@@ -61,6 +65,8 @@ impl MeshNet {
             latency: ms(1),
             nodes: all().map(start).collect(),
             cut: cut.iter().copied().collect(),
+            dead: Vec::new(),
+            sources: BTreeMap::new(),
             under_way: Vec::new(),
             events: Vec::new(),
             slow: None,
@@ -178,7 +184,7 @@ impl MeshNet {
         }
         self.passed_on += u64::from(datagram.hops > 0);
         *self.sent.entry(datagram.hop.0).or_default() += 1;
-        if !self.cut.contains(&link) {
+        if !self.cut.contains(&link) && !self.dead.contains(&datagram.hop.1) {
             self.under_way.push(datagram);
         }
     }
@@ -187,7 +193,8 @@ impl MeshNet {
         let MeshDatagram { from, to, hops, hop, .. } = datagram;
         let outside = outside_node(&hop.1);
         let at = outside.unwrap_or(Incarnation(u64::from(hop.1.port())));
-        let came_from = if outside.is_some() { outside_address(hop.0) } else { address(hop.0) };
+        let source = self.sources.get(&hop.0).copied().unwrap_or(address(hop.0));
+        let came_from = if outside.is_some() { outside_address(hop.0) } else { source };
         let Some(mesh) = self.nodes.get_mut(&at) else { return };
         let is_direct = hops == 0 && outside.is_none();
         let arrival = if is_direct { Arrival::Direct(came_from) } else { Arrival::Relayed(came_from) };
@@ -196,7 +203,7 @@ impl MeshNet {
             for frame in datagram.frames {
                 match frame {
                     Frame::Hello(hello) => mesh.handle_hello(self.now, from, arrival, &hello),
-                    Frame::Ping(_) if !is_direct => {}
+                    Frame::Ping(_) if !is_direct => break,
                     Frame::Ping(ping) => mesh.handle_ping(self.now, from, ping),
                     Frame::Links(links) => mesh.handle_links(self.now, from, &links),
                     frame => panic!("{frame:?}"),
@@ -519,13 +526,47 @@ fn copies_from_other_addresses_do_not_replace_a_path_that_works() {
     }
 }
 
+fn second_address(node: Incarnation) -> SocketAddr {
+    SocketAddr::from(([127, 0, 0, 2], address(node).port()))
+}
+
+/// Checks that A sends to B at this address, soon and from then on.
+fn settles_on(net: &mut MeshNet, within: Duration, path: SocketAddr) {
+    net.run(within);
+    for _ in 0..3_000 {
+        assert_eq!(net.a().next_hop(B), Some(path));
+        net.step();
+    }
+    assert_eq!(net.suspicions(), 0);
+}
+
 #[test]
-fn a_peer_that_has_moved_is_followed_after_two_heartbeats() {
+fn a_peer_that_has_moved_is_followed() {
     let mut net = MeshNet::pair();
     net.run(ms(1_000));
-    let (moved_at, new) = (net.now, address(Incarnation(9)));
-    for (after, path) in [(0, address(B)), (125, address(B)), (250, new)] {
-        net.a().handle_heard(moved_at + ms(after), B, Arrival::Direct(new));
-        assert_eq!(net.a().next_hop(B), Some(path));
+    net.sources.insert(B, second_address(B));
+    net.dead.push(address(B));
+    settles_on(&mut net, ms(510), second_address(B));
+}
+
+#[test]
+fn a_source_that_leads_nowhere_is_never_used() {
+    let mut net = MeshNet::pair();
+    net.run(ms(1_000));
+    net.sources.insert(B, second_address(B));
+    net.dead.push(second_address(B));
+    settles_on(&mut net, ms(0), address(B));
+}
+
+#[test]
+fn another_address_replaces_one_that_dies_although_datagrams_still_come_from_it() {
+    for nodes in [2, 3] {
+        let mut net = MeshNet::new(nodes, ms(2000), &[]);
+        net.run(ms(1_000));
+        for (_, mesh) in net.nodes.iter_mut().filter(|(node, _)| **node != B) {
+            mesh.want(net.now, B, &[second_address(B)]);
+        }
+        net.dead.push(address(B));
+        settles_on(&mut net, ms(1_500), second_address(B));
     }
 }

@@ -38,8 +38,8 @@ pub struct Ping {
     /// Number of this ping. It rises with each ping and heartbeat to this peer, and equals that of a
     /// heartbeat beside it.
     pub number: u64,
-    /// Which of the receiver's addresses this is, as the sender counts them, starting at 1. 0 stands for the address
-    /// that the receiver's last datagram came from.
+    /// Which of the receiver's addresses this is, as the sender counts them, starting at 1. 0 stands for an address
+    /// that the receiver's datagrams came from.
     pub way: u8,
     /// Whether the sender sends rarely. Then the next ping may take as long as the longest wait between probes.
     pub slow: bool,
