@@ -95,7 +95,7 @@ pub struct JoinGroup {
     pub name: GroupName,
     /// The group's identity: [`GroupId::of`] its name and order.
     pub id: GroupId,
-    /// The order to create the group with, if it does not exist.
+    /// The group's order. All members must have the same one.
     pub order: Order,
     /// Nodes that are said to be in the group, or to be joining it too. If empty, this node creates the group.
     pub contacts: Vec<NodeContact>,

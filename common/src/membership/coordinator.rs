@@ -395,7 +395,11 @@ impl Membership {
         // A link may have died just now. Routing around it and repeating what was lost takes more than half
         // of that time.
         let limit = limit.max(self.suspect_after * 3 / 4);
-        let until = attempt.progress_at + limit;
+        // A participant cannot fetch from a holder that has just failed. The suspicion of the holder must come first.
+        let is_fetching = attempt.lacks.values().any(|&missing| missing > 0);
+        let is_excused =
+            is_fetching && attempt.prepare.participants.iter().any(|m| cx.mesh.doubts(m.id.incarnation));
+        let until = attempt.progress_at + if is_excused { limit * 2 } else { limit };
         if !is_gone && cx.now < until {
             let until = expected_until.map_or(until, |at| at.min(until));
             self.check_by(until, "membership: an attempt without progress");

@@ -252,7 +252,7 @@ impl Membership {
         &self.me
     }
 
-    /// Returns the group's order. Until a view is installed, this is the requested order.
+    /// Returns the group's order.
     pub fn order(&self) -> Order {
         self.order
     }

@@ -42,14 +42,10 @@ impl Membership {
         let attempt = prepare.attempt;
         let mine = participant(&prepare, self.me.id.incarnation)
             .is_some_and(|m| (m.id, m.name) == (self.me.id, self.me.name));
-        let order_fits = match &self.view {
-            Some(_) => self.order == prepare.order,
-            None => true,
-        };
         if attempt.coordinator.incarnation != from
             || !mine
             || !is_sane(&prepare)
-            || !order_fits
+            || prepare.order != self.order
             || self.is_out()
         {
             return;
@@ -300,7 +296,6 @@ impl Membership {
         let find = |id: &MemberId| prepare.participants.iter().find(|member| member.id == *id).cloned();
         let view = View { id: prepare.attempt, members: prepare.members.iter().filter_map(find).collect() };
         let former = self.view.replace(Arc::new(view.clone()));
-        self.order = prepare.order;
         self.position = cut.position;
         (self.seen, self.attempts) = (self.seen.max(view.id.number), 0);
         if self.attempt.as_ref().is_some_and(|mine| mine.prepare.attempt != view.id) {

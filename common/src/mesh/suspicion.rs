@@ -45,6 +45,11 @@ impl Mesh {
         self.peers.get(&node).is_some_and(|peer| peer.wanted && peer.suspected)
     }
 
+    /// Whether proof has been missing for so long that this peer may soon be suspected.
+    pub fn doubts(&self, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.doubted)
+    }
+
     /// Returns until when to expect that a suspected peer comes back, if there is reason to.
     ///
     /// The reason is a peer that is not suspected, and says that it and the suspected one reach each other. Either a

@@ -124,3 +124,14 @@ fn a_join_that_requires_members_founds_no_group() {
     net.run_until(ms(2000), |net| net.events[&address(2)].iter().any(is_refused));
     assert!(net.node(2).view(attic).is_none());
 }
+
+#[test]
+fn a_joining_node_takes_no_other_order_than_that_of_its_group() {
+    let mut net = EndpointNet::new();
+    net.order = Order::Fifo;
+    net.start(1, &[]);
+    net.order = Order::Total;
+    net.start(2, &[1]);
+    net.run_for(ms(500));
+    assert_eq!(net.members(1), [1]);
+}

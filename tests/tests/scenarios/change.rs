@@ -397,3 +397,19 @@ fn ready_for_another_attempt() {
         stage.ends_well();
     }
 }
+
+/// The only holder of a message dies after the cut. The members that cannot fetch it stay together.
+#[test]
+fn the_only_holder_dies() {
+    let mut stage = GroupStage::with(4, Order::Causal);
+    let views = stage.views(N[0]);
+    stage.lose(FrameKind::Data, N[2], Hosts::ALL);
+    stage.says(N[2]);
+    let cut = stage.watch(FrameKind::Cut, N[0], N[1]);
+    stage.leave(N[3]);
+    stage.until_hit(cut, 1);
+    stage.kill(N[2]);
+    stage.until_view(&N[..2]);
+    assert_eq!(stage.views(N[0]), views + 1);
+    stage.ends_well();
+}
