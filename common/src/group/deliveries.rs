@@ -148,8 +148,9 @@ impl Deliveries {
 
     /// Ends the stay of `me` and releases everything that waits.
     ///
-    /// `ended` has the last messages delivered in a view that this node is still in.
-    pub(super) fn end(&mut self, now: Instant, me: MemberId, ended: &[MessageId]) {
+    /// `ended` has the last messages delivered in a view that this node is still in. Returns false if a message of
+    /// `me` had to be dropped with its causes.
+    pub(super) fn end(&mut self, now: Instant, me: MemberId, ended: &[MessageId]) -> bool {
         self.is_over = true;
         if self.catch_up.take().is_some() {
             return self.end_behind(now, me);
@@ -157,22 +158,28 @@ impl Deliveries {
         self.pump(now);
         self.history.end_view(&self.left);
         self.history.end_view(ended);
+        true
     }
 
     /// Ends a stay while this member was still catching up.
     ///
     /// The newer messages that wait are dropped. They would hide the older ones from the next stay, which gets both.
-    /// Only the member's own ones are delivered, unless their place in the group's sequence is among the others.
-    fn end_behind(&mut self, now: Instant, me: MemberId) {
+    /// Only the member's own ones are delivered, unless the group's order puts them behind the others.
+    fn end_behind(&mut self, now: Instant, me: MemberId) -> bool {
         self.waiting_size = 0;
+        let mut has_dropped = false;
         for Item { event, .. } in std::mem::take(&mut self.waiting) {
-            if let Event::Message(Message { id, position: None, .. }) = event
-                && id.sender == me
-            {
+            let Event::Message(Message { id, position: None, ref clock, .. }) = event else { continue };
+            if id.sender != me {
+                has_dropped = true;
+            } else if has_dropped && !clock.is_empty() {
+                return false;
+            } else {
                 self.history.learn(std::iter::once(id));
                 self.pass(now, event);
             }
         }
+        true
     }
 
     /// Consumes the queue at the end of a stay. The result begins the next stay.

@@ -89,7 +89,7 @@ impl Group {
             live.deliver(self.now, self.name, usize::MAX, &mut self.deliveries);
         }
         let ended: Vec<_> = self.live.take().iter().flat_map(ActiveView::known).collect();
-        self.deliveries.end(self.now, self.membership.me().id, &ended);
+        let clean = self.deliveries.end(self.now, self.membership.me().id, &ended) && clean;
         self.stage = Departure::Over;
         self.deliveries.push(self.now, Event::Left { group: self.name, clean });
     }

@@ -100,6 +100,8 @@ pub struct Group {
     deliveries_max: usize,
     /// Last message that each member of the view sent before it, as far as known; 0 for none.
     before: Known,
+    /// Since when history from outside the group has waited for the current view.
+    outside_waits_since: Option<Instant>,
     /// Counters of the views before the current one.
     past: Counters,
     notices: GroupNotices,
@@ -133,6 +135,7 @@ impl Group {
             deliveries: Deliveries::new(name, History::new(settings.history, settings.store, former)),
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
+            outside_waits_since: None,
             past: Counters::default(),
             notices: GroupNotices::new(settings.suspect_after),
             watchdog: Watchdog::new(settings.suspect_after),
@@ -150,7 +153,7 @@ impl Group {
         self.id
     }
 
-    /// Returns the group's order. Until the node has joined, this is the requested order.
+    /// Returns the group's order.
     pub fn order(&self) -> Order {
         self.membership.order()
     }

@@ -2,6 +2,8 @@
 //!
 //! They are merged with what the group itself sends, as after a partition: each appears once, as history.
 
+use std::time::Duration;
+
 use super::catch_up::RecoveredHistory;
 use super::deliveries::Deliveries;
 use super::history_check::HistoryCheck;
@@ -12,6 +14,9 @@ use crate::base::limits::PAST_MESSAGES_MAX;
 use crate::base::time::Instant;
 use crate::membership::Known;
 use crate::wire::membership::HistoryMessage;
+
+/// Longest wait for messages that the current view may still deliver. Invented ones must not block the others.
+const VIEW_DECIDES_WITHIN: Duration = Duration::from_secs(30);
 
 impl StoredMessage {
     /// Encodes the message for a member that is away. Several encoded messages can follow each other.
@@ -38,12 +43,26 @@ impl StoredMessage {
 impl Group {
     /// Delivers those of the messages that this member lacks.
     ///
-    /// Returns false if earlier messages are still on their way to the application.
-    pub fn add_history(&mut self, now: Instant, messages: Vec<StoredMessage>, before: &[MessageId]) -> bool {
+    /// Returns false if earlier messages are still on their way to the application, or some of these may be.
+    pub fn add_history(
+        &mut self,
+        now: Instant,
+        mut messages: Vec<StoredMessage>,
+        before: &[MessageId],
+    ) -> bool {
         let Some(view) = self.membership.view().filter(|_| self.joined) else { return false };
         if !self.deliveries.is_caught_up() {
             return false;
         }
+        // Others may have removed this member before it knows that. Its view then still delivers what they have stored.
+        let count = messages.len();
+        messages.retain(|message| !view.contains(message.id.sender) || self.has_delivered(message.id));
+        if messages.len() < count
+            && now.since(*self.outside_waits_since.get_or_insert(now)) < VIEW_DECIDES_WITHIN
+        {
+            return false;
+        }
+        self.outside_waits_since = None;
         // This sorts the messages of each sender, and removes duplicates.
         let mut messages = weave(vec![messages]);
         HistoryCheck::new(self.id, view).check(&mut messages);

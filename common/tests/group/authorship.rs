@@ -111,3 +111,17 @@ fn a_signature_by_another_user_proves_nothing_about_a_member() {
     net.run_until(ms(5_000), |net| !received(net, 1).is_empty());
     assert_eq!(received(&net, 1), [("I resign".to_owned(), false)]);
 }
+
+#[test]
+fn a_copy_from_outside_waits_while_the_view_may_deliver_the_message() {
+    let mut net = sealed(2);
+    net.run_for(ms(500));
+    say(&mut net, 2, "once");
+    let copy = claimed(&net, 2, "once", Some(2));
+    for is_taken in [false, true] {
+        let now = net.now;
+        assert_eq!(net.node(1).add_history(now, "lobby".parse().unwrap(), vec![copy.clone()], &[]), is_taken);
+        net.run_for(ms(100));
+    }
+    assert_eq!(received(&net, 1), [("once".to_owned(), true)]);
+}

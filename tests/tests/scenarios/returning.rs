@@ -1,5 +1,6 @@
 //! Schedules of members that leave and return, and get what they have missed.
 
+use decury::order::Order;
 use decury_tests::sim::frames::FrameKind;
 use decury_tests::sim::network::Hosts;
 use decury_tests::sim::scripted_world::GroupStage;
@@ -66,4 +67,23 @@ fn left_while_catching_up() {
         assert_eq!(stage.gaps(N[2]), 0);
         stage.ends_well();
     }
+}
+
+/// A member sends a message and leaves while it still catches up. It drops the message's cause, and so the message too.
+#[test]
+fn sent_and_left_while_catching_up() {
+    let mut stage = GroupStage::with(2, Order::Causal);
+    stage.says(N[0]);
+    stage.lose(FrameKind::HistoryChunk, Hosts::ALL, N[2]);
+    let newcomer = stage.add_host();
+    stage.join(newcomer);
+    stage.until_view(&N[..3]);
+    for host in [N[0], newcomer] {
+        stage.says(host);
+        stage.pass(millis(100));
+    }
+    stage.leave(newcomer);
+    stage.until("it has left", |stage| stage.left(newcomer).is_some());
+    assert_eq!(stage.deliveries(newcomer), []);
+    stage.ends_well();
 }
