@@ -93,6 +93,14 @@ test('markup looks as in the terminal, and a message has several lines', async (
   assert.deepEqual(shown, examples.filter(([typed]) => !typed.includes('https')).map(([, expected]) => expected));
 });
 
+test('a message with thousands of links does not stop the conversation', async () => {
+  const [, [ann, bob]] = await lobby('ann', 'bob');
+  await write(ann, 'http://ab '.repeat(6500));
+  await write(ann, 'Still there?');
+  await bob.getByRole('log').getByText('Still there?').waitFor();
+  assert.equal(await bob.locator('#log a').count(), 100);
+});
+
 test('a reply shows what it answers', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await write(ann, 'Who brings the ropes?');

@@ -4,11 +4,12 @@ import { make } from './dom.js';
 
 const PART = /(?<![\p{L}\p{N}])([*_`])(?=\S)(.+?)(?<=\S)\1(?![\p{L}\p{N}])|\[([bi])\](.+?)\[\/\3\]|\[color=([\da-fA-F]{6})\](.+?)\[\/color\]|\[size=(\d\d?)\](.+?)\[\/size\]/su;
 const TAGS = { '*': 'b', _: 'i', '`': 'code' };
-const LINK = /https?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}']/;
+const LINK = /(https?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}'])/;
+const LONG = 4000;
 
 /** Returns elements and strings. */
 export function markup(text) {
-  const part = text.length < 4000 && PART.exec(text);
+  const part = text.length < LONG && PART.exec(text);
   if (!part) return [text];
   const [all, mark, marked, tag, tagged, color, coloured, size, sized] = part;
   const inner = marked ?? tagged ?? coloured ?? sized;
@@ -19,11 +20,11 @@ export function markup(text) {
 
 /** Does the same, and makes addresses links. */
 export function withLinks(text) {
-  const [href] = LINK.exec(text) ?? [];
-  if (!href) return markup(text);
-  const at = text.indexOf(href);
-  const link = make('a', { href, target: '_blank', rel: 'noreferrer noopener' }, href);
-  return [...markup(text.slice(0, at)), link, ...withLinks(text.slice(at + href.length))];
+  // The limits keep a hostile message from blocking the page.
+  return text.split(LINK).flatMap((part, place) => {
+    if (place % 2 && place < 200) return make('a', { href: part, target: '_blank', rel: 'noreferrer noopener' }, part);
+    return text.length < LONG ? markup(part) : part;
+  });
 }
 
 /** Whether a text names this person. */
