@@ -186,6 +186,22 @@ fn datagrams_under_way_while_keys_are_renewed_still_open() {
 }
 
 #[test]
+fn former_keys_expire_while_the_new_ones_are_in_use() {
+    let mut wire = ChannelNet::new(2);
+    wire.open(0, 1);
+    wire.after(Duration::from_secs(125));
+    let late = wire.seal(0, 1, 99).unwrap();
+    wire.answer(0);
+    for number in 0..12 {
+        wire.send(0, 1, number);
+        wire.send(1, 0, number);
+        wire.after(Duration::from_secs(1));
+    }
+    wire.deliver(0, 1, late);
+    assert_eq!(wire.received.last(), Some(&(0, 11)));
+}
+
+#[test]
 fn a_busy_node_asks_again_if_its_question_was_lost() {
     let mut wire = ChannelNet::new(2);
     wire.seal(0, 1, 0).unwrap();

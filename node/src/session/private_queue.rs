@@ -442,6 +442,16 @@ mod tests {
     }
 
     #[test]
+    fn a_message_with_a_receipt_from_the_mailbox_confirms_no_other() {
+        let (mut queues, bob) = (PrivateQueues::default(), "bob".parse().unwrap());
+        let [first, second] = [(); 2].map(|()| push(&mut queues, bob));
+        (1..=2).for_each(|count| _ = queues.sent(bob, id(1, count)));
+        assert!(queues.settle(bob, first).is_some());
+        assert!(queues.confirm(bob, id(1, 1)).is_none());
+        assert_eq!(queues.confirm(bob, id(1, 2)).map(|message| message.id), Some(second));
+    }
+
+    #[test]
     fn when_too_many_users_are_away_the_queue_that_began_first_is_given_up() {
         let mut queues = PrivateQueues::default();
         let users = (0..=AWAY_USERS_MAX).rev().map(|n| format!("user{n}").parse().unwrap());

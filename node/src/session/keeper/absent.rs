@@ -219,6 +219,15 @@ mod tests {
     }
 
     #[test]
+    fn a_message_between_stored_ones_is_still_stored() {
+        let sender = message(1, 1, 1).id.sender;
+        let mut absent = absent(&[]);
+        absent.settle(&[1, 3].map(|count| MessageRange { sender, first: count, last: count }));
+        absent.push(message(1, 2, 1));
+        assert_eq!(letters(absent), [(1, vec![[1, 2, 2]])]);
+    }
+
+    #[test]
     fn members_store_messages_in_turn() {
         let waiting = absent(&[message(1, 1, 1)]);
         assert_eq!([0, 2].map(|rank| waiting.due(rank)), [Instant::ZERO, Instant::ZERO + 2 * TURN].map(Some));

@@ -7,7 +7,7 @@
 
 mod absent;
 mod latest;
-mod report;
+pub(super) mod report;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;

@@ -14,7 +14,7 @@ pub(super) const STORED_MAX: usize = 24;
 
 /// Successive messages of one sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct MessageRange {
+pub(crate) struct MessageRange {
     pub(super) sender: MemberId,
     /// The number of the first one.
     pub(super) first: u64,
@@ -30,16 +30,16 @@ impl MessageRange {
 
 /// A member's knowledge about a user who wants the group's messages while away.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct KeeperReport {
-    pub(super) group: GroupName,
-    pub(super) user: UserName,
-    pub(super) wish: KeepWish,
+pub(crate) struct KeeperReport {
+    pub(crate) group: GroupName,
+    pub(crate) user: UserName,
+    pub(crate) wish: KeepWish,
     /// The user or the mailbox has these messages.
-    pub(super) stored: List<MessageRange, STORED_MAX>,
+    pub(crate) stored: List<MessageRange, STORED_MAX>,
 }
 
 impl KeeperReport {
-    pub(super) fn encode(&self) -> Bytes {
+    pub(crate) fn encode(&self) -> Bytes {
         // Encoding into memory cannot fail.
         postcard::to_extend(self, vec![REPORT]).unwrap_or_default().into()
     }

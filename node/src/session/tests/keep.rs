@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use decury::base::id::{GroupId, MessageId};
 use decury::base::rng::Rng;
-use decury::endpoint::{Spread, StoredMessage};
+use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage};
 use decury::order::Order;
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
+use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, ErrorCode, SessionEvent, Ticket, group_codec, private_codec};
 
@@ -382,4 +383,25 @@ fn progress_says_when_a_message_is_stored_for_a_member_who_is_away() {
     say(&mut world, 1, &["!progress on", "hello"]);
     let event = world.wait(1, |event| matches!(event, SessionEvent::Progress { state: Spread::Stored, .. }));
     assert!(matches!(event, SessionEvent::Progress { by, .. } if by.as_str() == "cid"));
+}
+
+#[test]
+fn only_a_member_can_report_a_wish() {
+    let mut world = with_accounts(&["ann", "bob", "eve"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    world.pass(SECOND);
+    let (eve, group) = (&world.nodes[2].session.core, group("lobby"));
+    let wish = eve.letters.wish(GroupId::of(group, Order::Causal));
+    let payload = KeeperReport { group, user: eve.config.name, wish, stored: Default::default() }.encode();
+    for (sender, wishes) in [(2, 0), (1, 1)] {
+        let from = world.nodes[sender].session.core.endpoint.incarnation();
+        let ann = &mut world.nodes[0].session;
+        ann.keeper.handle_datagram(
+            &mut ann.core,
+            world.now,
+            &ReceivedDatagram { from, payload: payload.clone() },
+        );
+        world.pass(SECOND);
+        assert_eq!(world.nodes[0].memory.restored().wishes.len(), wishes);
+    }
 }
