@@ -15,7 +15,7 @@ use decury::order::Order;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
-use crate::session::{Alerts, FaultRule, HostName, Invitation, TRACKER_PORT};
+use crate::session::{Alerts, FaultRule, HostName, Invitation, TRACKER_PORT, TrackerChoice};
 
 /// The range of accepted suspicion times.
 const SUSPECT_AFTER: std::ops::RangeInclusive<Duration> =
@@ -215,8 +215,12 @@ impl FromStr for JoinArg {
 
 impl NodeArgs {
     /// Returns the only tracker key to accept, if an option or the invitation names one.
-    pub fn only_tracker_key(&self) -> Option<TrackerKey> {
-        let invitation = self.invitation.as_ref().filter(|_| self.tracker.is_empty());
+    ///
+    /// An invitation replaces none of the `known` keys.
+    pub fn only_tracker_key(&self, known: &[(SocketAddr, TrackerKey)]) -> Option<TrackerKey> {
+        let is_new = |invitation: &&Invitation| known.iter().all(|(at, _)| invitation.tracker != Some(*at));
+        let invitation =
+            self.invitation.as_ref().filter(is_new).filter(|_| self.tracker_choice() == TrackerChoice::Open);
         self.tracker_key.or_else(|| invitation?.tracker_key)
     }
 
@@ -232,11 +236,21 @@ impl NodeArgs {
         }
     }
 
+    /// Returns how the options choose the tracker.
+    pub(crate) fn tracker_choice(&self) -> TrackerChoice {
+        match self.host {
+            Some(listen) if listen.ip().is_unspecified() => TrackerChoice::Shared,
+            None if !self.no_tracker && self.tracker.is_empty() && self.tracker_key.is_none() => {
+                TrackerChoice::Open
+            }
+            _ => TrackerChoice::Fixed,
+        }
+    }
+
     /// Whether to run a tracker if this computer has none: with a page, unless an option says how to find others.
     pub(crate) fn hosts_if_needed(&self) -> bool {
-        let names_tracker = self.no_tracker || !self.tracker.is_empty() || self.tracker_key.is_some();
         let names_peers = self.invitation.is_some() || !self.peer.is_empty() || self.discover;
-        self.web.is_some() && !names_tracker && !names_peers
+        self.web.is_some() && self.tracker_choice() == TrackerChoice::Open && !names_peers
     }
 
     /// Returns the groups to join at the start. Typed text goes to the last one.
@@ -406,7 +420,9 @@ mod tests {
         assert_eq!(trackers(&["--join", "attic", &without]), [""; 0]);
         assert_eq!(trackers(&["--tracker", "x:1", &with]), ["x:1"]);
         assert_eq!(trackers(&["--no-tracker", &with]), [""; 0]);
-        let only_key = |arguments: &[&str]| parse(arguments).unwrap().only_tracker_key();
+        let only_key = |arguments: &[&str]| parse(arguments).unwrap().only_tracker_key(&[]);
+        let known = [("192.0.2.1:7400".parse().unwrap(), TrackerKey([8; 32]))];
+        assert_eq!(parse(&[&with]).unwrap().only_tracker_key(&known), None);
         assert_eq!(only_key(&[&with]), key);
         assert_eq!((only_key(&[&without]), only_key(&["--tracker", "x:1", &with])), (None, None));
     }

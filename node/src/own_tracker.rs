@@ -12,12 +12,14 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::cli::{HOSTED_AT, NodeArgs};
 use crate::network::print_status;
-use crate::session::{HostName, Notice, SessionEvent, TRACKER_PORT};
+use crate::session::{HostName, Notice, Restored, SessionEvent, TRACKER_PORT, TrackerChoice};
 
 /// The state of the tracker in this process.
 pub(crate) enum OwnTracker {
     /// This node runs none, and uses the trackers that its options name.
     Unwanted,
+    /// This node runs none, and uses the tracker of an invitation that an earlier run has accepted.
+    Adopted(SocketAddr),
     /// It runs until this value is dropped.
     Running(Hosted),
     /// Another program has the port. This node takes over if that one has ended and a command needs a tracker.
@@ -27,11 +29,11 @@ pub(crate) enum OwnTracker {
 }
 
 impl OwnTracker {
-    /// Starts a tracker if the options call for one. `known` are the keys of the trackers that this node has met.
+    /// Starts a tracker if the options call for one.
     pub(crate) fn start(
         args: &NodeArgs,
         keeps_data: bool,
-        known: &[(SocketAddr, TrackerKey)],
+        restored: &Restored,
     ) -> Result<OwnTracker, StartError> {
         let listen = args.host.unwrap_or((Ipv4Addr::LOCALHOST, TRACKER_PORT).into());
         let data = if keeps_data { DataPlace::OfPort } else { DataPlace::Memory };
@@ -39,10 +41,17 @@ impl OwnTracker {
         if args.host.is_some() {
             return Hosted::start(options).inspect(announce).map(OwnTracker::Running);
         }
+        let is_invited = args.invitation.as_ref().is_some_and(|invitation| invitation.tracker.is_some());
+        if args.tracker_choice() == TrackerChoice::Open
+            && !is_invited
+            && let Some(address) = restored.adopted_tracker()
+        {
+            return Ok(OwnTracker::Adopted(address));
+        }
         if !args.hosts_if_needed() {
             return Ok(OwnTracker::Unwanted);
         }
-        let expected = known.iter().find(|(at, _)| *at == listen).map(|(_, key)| *key);
+        let expected = restored.trackers.iter().find(|(at, _)| *at == listen).map(|(_, key)| *key);
         let own = OwnTracker::if_free(options, expected);
         if matches!(own, OwnTracker::Unavailable) {
             print_status(&format!("no tracker runs at {listen}; others can join with an invitation"));
@@ -76,6 +85,7 @@ impl OwnTracker {
                 vec![addr.into()]
             }
             OwnTracker::Unwanted | OwnTracker::Standby(..) => args.trackers(),
+            OwnTracker::Adopted(address) => vec![(*address).into()],
             OwnTracker::Unavailable => Vec::new(),
         }
     }

@@ -98,7 +98,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
     let mut driver = Driver::new()?;
     let streams = Streams::new(&driver)?;
     let (store, mut restored) = data.store(name, args.history, driver.waker())?;
-    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored.trackers)?;
+    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
     let trackers = own_tracker.trackers(args);
     let network = MachineNetwork::open(&mut driver, args, restored.port);
     let network = network.map_err(|error| RunError::Bind(args.bind, error))?;
@@ -110,9 +110,10 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         name,
         protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
         is_guest: data.path().is_none(),
-        tracker_key: args.only_tracker_key(),
+        tracker_key: args.only_tracker_key(&restored.trackers),
         addresses: network.addresses().clone(),
         trackers: trackers.clone(),
+        tracker_choice: args.tracker_choice(),
         port: network.port(),
         peers: args.peer.clone(),
         discover: network.is_discovering(),

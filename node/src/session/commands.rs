@@ -392,6 +392,10 @@ impl Session {
         }
         if !is_mine {
             self.peers.look_for_inviter(&mut self.core, now, addresses);
+            if self.groups.names().iter().all(|name| *name == group) {
+                self.adoption.begin(&mut self.core, now, invitation);
+                self.drain_tracker(now);
+            }
         }
         if is_mine || self.groups.get(group).is_some() {
             return self.act(now, GroupCommand { re, group, action: GroupAction::Join(Some(order)) });

@@ -24,6 +24,8 @@ pub struct SessionConfig {
     pub addresses: Addresses,
     /// The trackers, in the order in which to try them. Without trackers, only peers find each other.
     pub trackers: Vec<HostName>,
+    /// How the trackers were chosen.
+    pub tracker_choice: TrackerChoice,
     /// The UDP socket's port.
     pub port: u16,
     /// The possible locations of peers.
@@ -38,4 +40,16 @@ pub struct SessionConfig {
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
     pub patient: bool,
+}
+
+/// How a session's trackers were chosen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TrackerChoice {
+    /// The user has chosen them, or chosen to have none.
+    #[default]
+    Fixed,
+    /// This process runs the tracker at all of its addresses, so invitations name one of those.
+    Shared,
+    /// The user has not chosen. The invitation to the first group may bring a tracker.
+    Open,
 }

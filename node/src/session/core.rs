@@ -14,13 +14,14 @@ use decury::identity::UserKey;
 use decury::order::Order;
 
 use super::figures::RunStatistics;
+use super::invitation::most_useful;
 use super::journal::Journal;
 use super::known_users::KnownUsers;
 use super::letter_keys::LetterKeys;
 use super::phase::SessionPhase;
 use super::secret_groups::SecretGroups;
 use super::tracker_client::{TrackerClient, TrackerQuestion};
-use super::{ErrorCode, Invitation, JournalRecord, Notice, SessionConfig, SessionEvent};
+use super::{ErrorCode, Invitation, JournalRecord, Notice, SessionConfig, SessionEvent, TrackerChoice};
 
 /// Time for the first sign-in, after which the session starts without a tracker.
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(2);
@@ -198,7 +199,12 @@ impl Core {
 
     /// Returns an invitation from this node to a group that it is in.
     pub(super) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
-        let (me, tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
+        let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
+        if let (TrackerChoice::Shared, Some(tracker)) = (self.config.tracker_choice, &mut tracker)
+            && let Some(own) = most_useful(&self.config.addresses).iter().find(|own| own.is_ipv4())
+        {
+            tracker.set_ip(own.ip());
+        }
         Invitation::new(me, (group, order, self.secrets.key(group)), &self.config.addresses, tracker)
             .with_tracker_key(self.tracker.pinned_key())
     }

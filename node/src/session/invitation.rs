@@ -144,7 +144,7 @@ fn is_usable(address: &SocketAddr) -> bool {
 /// Selects a node's most useful addresses: global ones and those of its local networks, in turns.
 ///
 /// Loopback counts only if there is nothing else, because it leads nowhere from another computer.
-fn most_useful(own: &[SocketAddr]) -> List<SocketAddr, ADDRESSES> {
+pub(super) fn most_useful(own: &[SocketAddr]) -> List<SocketAddr, ADDRESSES> {
     let mut own: Vec<SocketAddr> = own.iter().filter(|address| is_usable(address)).copied().collect();
     if own.iter().any(|address| !address.ip().is_loopback()) {
         own.retain(|address| !address.ip().is_loopback());

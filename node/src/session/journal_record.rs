@@ -85,6 +85,8 @@ pub enum JournalRecord {
         /// The port, never 0.
         port: u16,
     },
+    /// The tracker of an invitation has signed this node in.
+    TrackerAdopted(AdoptedTracker),
     /// A message was delivered in a group.
     Delivered {
         /// The group.
@@ -289,6 +291,8 @@ pub struct Restored {
     pub user: UserSecret,
     /// The keys of the trackers that this node has signed in at.
     pub trackers: Vec<(SocketAddr, TrackerKey)>,
+    /// The last tracker that came with an invitation.
+    pub adopted: Option<AdoptedTracker>,
     /// The keys of other users.
     pub known_users: Vec<KnownUser>,
     /// The groups that this node had not left, in the order of joining.
@@ -324,6 +328,15 @@ pub struct UnshownMessages {
     pub order: Order,
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
     pub messages: Vec<StoredMessage>,
+}
+
+/// A tracker that came with an invitation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AdoptedTracker {
+    /// The tracker's address.
+    pub address: SocketAddr,
+    /// The group of the invitation.
+    pub group: GroupName,
 }
 
 /// A group that this node had not left.
@@ -386,6 +399,7 @@ impl Restored {
             current: None,
             known_peers: Vec::new(),
             port: None,
+            adopted: None,
             former: BTreeMap::new(),
             outbox: Vec::new(),
             last_private: Vec::new(),
@@ -393,5 +407,11 @@ impl Restored {
             files: Vec::new(),
             wishes: Vec::new(),
         }
+    }
+
+    /// Returns the tracker that came with an invitation, unless the user has left that group.
+    pub fn adopted_tracker(&self) -> Option<SocketAddr> {
+        let AdoptedTracker { address, group } = self.adopted?;
+        self.groups.iter().any(|stored| stored.group == group).then_some(address)
     }
 }

@@ -79,6 +79,7 @@ mod shown_events;
 mod shutdown;
 mod sleep;
 mod text;
+mod tracker_adoption;
 pub mod tracker_client;
 mod user_verification;
 
@@ -97,7 +98,7 @@ pub use alerts::{Alerts, BadAlerts};
 pub use api::{
     Command, FaultChange, GroupSummary, InputLine, MemberSummary, MessageRef, SessionEvent, UserSummary,
 };
-pub use config::SessionConfig;
+pub use config::{SessionConfig, TrackerChoice};
 pub use error_code::ErrorCode;
 pub use faults::{BadFaultRule, FaultRule, FaultSource};
 pub use file_offer::{FileHash, FileOffer, file_name, size};
@@ -139,6 +140,7 @@ use progress::Progress;
 use reachability::Reachability;
 use shown_events::ShownEvents;
 use sleep::SleepDetector;
+use tracker_adoption::TrackerAdoption;
 use tracker_client::{KnownTrackers, TrackerClient};
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
@@ -162,6 +164,7 @@ pub struct Session {
     mailbox: MailboxReader,
     peers: Peers,
     lookups: Lookups,
+    adoption: TrackerAdoption,
     reachability: Reachability,
     lists: ListRequests,
     addresses: OwnAddresses,
@@ -220,6 +223,7 @@ impl Session {
             mailbox: MailboxReader::default(),
             peers: Peers::default(),
             lookups: Lookups::default(),
+            adoption: TrackerAdoption::default(),
             reachability: Reachability::default(),
             lists: ListRequests::default(),
             addresses: OwnAddresses::default(),

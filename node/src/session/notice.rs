@@ -412,7 +412,7 @@ impl fmt::Display for Notice {
                  leaves"
             ),
             Notice::HistoryGap { group } => {
-                write!(f, "some earlier messages of #{group} are no longer available")
+                write!(f, "some earlier messages of #{group} are missing")
             }
             Notice::MergeRefused { group } => write!(
                 f,

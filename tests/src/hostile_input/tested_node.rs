@@ -40,6 +40,7 @@ impl TestedNode {
             protection: Protection::Plain(Incarnation(1)),
             is_guest: true,
             tracker_key: None,
+            tracker_choice: Default::default(),
             addresses: [address(1)].into_iter().collect(),
             trackers,
             port: address(1).port(),

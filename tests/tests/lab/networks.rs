@@ -9,7 +9,13 @@ type Tests = &'static [(&'static str, fn())];
 
 /// All tests in this file, by the kinds of connection that they need.
 pub(crate) const ALL: &[(&str, Tests)] = &[
-    ("lan", &[("a_suspended_node_rejoins_its_group_when_it_continues", sleep)]),
+    (
+        "lan",
+        &[
+            ("a_suspended_node_rejoins_its_group_when_it_continues", sleep),
+            ("an_invitation_brings_the_tracker_of_its_host_for_later_starts_too", hosted_tracker),
+        ],
+    ),
     ("ipv6", &[("nodes_with_only_ipv6_connect_with_and_without_a_tracker", ipv6)]),
     ("dead-ipv4,dead-ipv6", &[("nodes_use_the_ip_family_that_works_or_the_tracker", dead_family)]),
     ("mtu-1280", &[("long_messages_pass_a_network_with_a_small_mtu", small_mtu)]),
@@ -120,4 +126,20 @@ fn sleep() {
     cid.signal("CONT");
     are_one_again(&[&ann, &bob, &cid], &names);
     all_talk(&mut [&mut ann, &mut bob, &mut cid], "together");
+}
+
+fn hosted_tracker() {
+    let lab = TestLab::new(2);
+    let mut ann = lab.node("ann", &["--host=0.0.0.0:7400", "--bind", "0.0.0.0:0", "--join", "lobby"]);
+    ann.sees("lobby", &["ann"]);
+    let line = ann.types("!invite");
+    let invitation = ann.answer(line)["text"].as_str().unwrap().to_owned();
+    for arguments in [&["--bind", "0.0.0.0:0", &invitation][..], &["--bind", "0.0.0.0:0"]] {
+        let mut bob = lab.node("bob", arguments);
+        let ready = bob.event("ready", |event| event["event"] == "ready");
+        assert_eq!(ready["tracker"], lab.address("ann", 7400));
+        bob.sees("lobby", &["ann", "bob"]);
+        bob.types("!q");
+        assert_eq!(bob.ended().code, Some(0));
+    }
 }

@@ -84,3 +84,25 @@ fn only_members_can_invite_and_their_own_invitations_lead_back() {
     assert!(matches!(world.answer(0, "!e"), SessionEvent::Left { .. }));
     assert_eq!(first_view(&accept(&mut world, 0, &invitation)).1, 1);
 }
+
+#[test]
+fn a_user_without_a_chosen_tracker_or_another_group_adopts_that_of_the_invitation() {
+    use crate::session::TrackerChoice::{Fixed, Open};
+    for (choice, has_group, adopts) in [(Open, false, true), (Open, true, false), (Fixed, false, false)] {
+        let mut world = SessionWorld::with(&["ann"]);
+        world.join(0, "!j lobby");
+        let invitation = invite(&mut world, 0);
+        world.trackers.clear();
+        let bob = world.add("bob", true);
+        world.nodes[bob].session.core.config.tracker_choice = choice;
+        if has_group {
+            world.join(bob, "!j attic");
+        }
+        accept(&mut world, bob, &invitation);
+        world.pass(SECOND);
+        assert_eq!(world.nodes[bob].session.core.is_signed_in(), adopts);
+        assert_eq!(world.nodes[bob].memory.restored().adopted_tracker(), adopts.then(tracker_address));
+        world.answer(bob, "!e");
+        assert_eq!(world.nodes[bob].memory.restored().adopted_tracker(), None);
+    }
+}

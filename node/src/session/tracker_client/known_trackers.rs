@@ -35,6 +35,16 @@ impl KnownTrackers {
         self.expected(tracker).filter(|expected| *expected != key)
     }
 
+    /// Ends the restriction to one key. Those that are remembered still count.
+    pub(super) fn accept_others(&mut self) {
+        self.only = None;
+    }
+
+    /// Remembers a key that another user has named, unless one is known. Returns whether it does.
+    pub(super) fn introduce(&mut self, tracker: SocketAddr, key: TrackerKey) -> bool {
+        !self.keys.contains_key(&tracker) && self.learn(tracker, key)
+    }
+
     /// Remembers a tracker's key. Returns false if that changes nothing.
     pub(super) fn learn(&mut self, tracker: SocketAddr, key: TrackerKey) -> bool {
         let has_room = self.keys.len() < TRACKERS_MAX || self.keys.contains_key(&tracker);

@@ -11,6 +11,7 @@
 
 mod answers;
 mod api;
+mod choice;
 mod known_trackers;
 mod link;
 mod pending;
@@ -119,27 +120,6 @@ impl TrackerClient {
         }
     }
 
-    /// Replaces the list of trackers, unless the client is signed in.
-    ///
-    /// An attempt to reach a tracker that is no longer in the list ends.
-    pub fn set_trackers(&mut self, now: Instant, trackers: Vec<SocketAddr>) {
-        if self.tracker().is_some()
-            || matches!(self.link, TrackerLink::Ended)
-            || trackers == self.config.trackers
-        {
-            return;
-        }
-        let tried = self.address();
-        let place = trackers.iter().position(|tracker| Some(*tracker) == tried);
-        (self.config.trackers, self.tracker) = (trackers, place.unwrap_or(0));
-        if place.is_none() {
-            if let Some(stream) = self.stream() {
-                self.actions.push_back(StreamAction::Close { stream });
-            }
-            self.link = TrackerLink::Waiting { until: now };
-        }
-    }
-
     /// Returns the tracker that this node is signed in at.
     pub fn tracker(&self) -> Option<SocketAddr> {
         match &self.link {
@@ -148,11 +128,6 @@ impl TrackerClient {
             }
             _ => None,
         }
-    }
-
-    /// Returns the key that this tracker must have, unless it gets a new one at each start.
-    pub fn pinned_key(&self) -> Option<TrackerKey> {
-        self.config.known_trackers.expected(self.tracker()?)
     }
 
     /// Sends a question to the tracker. [`TrackerClientEvent::Answer`] with the returned number always follows within a
@@ -204,19 +179,6 @@ impl TrackerClient {
             self.send(now, number, TrackerRequest::SignOut);
         }
         self.end(now);
-    }
-
-    /// Signs in at the next tracker, if there are several.
-    pub fn change_tracker(&mut self, now: Instant) {
-        if self.tracker().is_none() || self.config.trackers.len() < 2 {
-            return;
-        }
-        if let Some(stream) = self.stream() {
-            self.actions.push_back(StreamAction::Close { stream });
-        }
-        self.tracker = (self.tracker + 1) % self.config.trackers.len();
-        self.link = TrackerLink::Waiting { until: now };
-        self.pending.unsend();
     }
 
     /// Returns the next event.

@@ -130,6 +130,12 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
                 self.transaction.execute(sql, params![user.as_str(), key.0, is_verified]).map(drop)
             }
+            JournalRecord::TrackerAdopted(tracker) => {
+                let sql = "INSERT OR REPLACE INTO facts VALUES ('tracker', ?), ('tracker_group', ?)";
+                self.transaction
+                    .execute(sql, params![tracker.address.to_string(), tracker.group.as_str()])
+                    .map(drop)
+            }
             JournalRecord::Bound { port } => {
                 let sql = "INSERT OR REPLACE INTO facts VALUES ('port', ?)";
                 self.transaction.execute(sql, params![port]).map(drop)
