@@ -259,10 +259,15 @@ impl Directory {
                 self.sessions.remove(&user.session);
                 self.sessions.insert(session, name);
                 (user.session, user.since_us) = (session, since_us);
+                let has_moved = user.addresses != addresses;
                 (user.connected, user.addresses) = (true, addresses);
-                let void: Vec<GroupName> =
-                    user.groups.iter().filter(|group| !groups.contains(group)).copied().collect();
+                let (kept, void): (Vec<GroupName>, _) =
+                    user.groups.iter().partition(|group| groups.contains(group));
                 void.into_iter().for_each(|group| self.remove_place(name, group));
+                if has_moved {
+                    outcome.notices =
+                        kept.into_iter().flat_map(|group| self.introduce(name, group)).collect();
+                }
                 return outcome;
             }
             if user.connected {

@@ -533,3 +533,12 @@ fn a_refused_sign_in_creates_no_account() {
     world.sign_in_of(8, 1, "bob", 1, &[]);
     assert!(!world.directory.has_account(user("ann")) && !world.directory.has_account(user("bob")));
 }
+
+#[test]
+fn a_node_that_connects_again_from_another_address_is_introduced_again() {
+    let mut world = DirectoryWorld::with(&["ann", "bob"]);
+    (1..=2).for_each(|session| _ = world.join(session, "lobby"));
+    assert_eq!(world.sign_in(3, "ann", 1, &["lobby"]).notices.len(), 0);
+    world.directory.users.get_mut(&user("ann")).unwrap().addresses.clear();
+    assert_eq!(world.sign_in(4, "ann", 1, &["lobby"]).notices.len(), 1);
+}
