@@ -22,6 +22,11 @@ pub enum AccountNotice {
         /// The number of letters. Each has one private message, or several of a group.
         count: u32,
     },
+    /// A letter is damaged or missing in the mailbox. Its sender's later ones wait for it.
+    LetterMissing {
+        /// The sender.
+        user: UserName,
+    },
     /// The user gets a group's messages also while away, or no longer.
     Keep {
         /// The group.
@@ -43,6 +48,7 @@ impl AccountNotice {
             AccountNotice::NotStored { .. } => "no_account",
             AccountNotice::DeletionAsked { .. } => "confirm_deletion",
             AccountNotice::Mailbox { .. } => "mailbox",
+            AccountNotice::LetterMissing { .. } => "letter_missing",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
             AccountNotice::Deleted { .. } => "account_deleted",
@@ -64,6 +70,7 @@ impl AccountNotice {
         match self {
             AccountNotice::NotStored { user }
             | AccountNotice::DeletionAsked { user }
+            | AccountNotice::LetterMissing { user }
             | AccountNotice::Deleted { user } => Some(user),
             AccountNotice::Mailbox { .. } | AccountNotice::Keep { .. } => None,
         }
@@ -84,6 +91,10 @@ impl fmt::Display for AccountNotice {
             ),
             AccountNotice::Mailbox { count: 1 } => write!(f, "1 letter came while you were away"),
             AccountNotice::Mailbox { count } => write!(f, "{count} letters came while you were away"),
+            AccountNotice::LetterMissing { user } => write!(
+                f,
+                "the tracker has lost a message from {user}; it comes with the later ones when {user} is back"
+            ),
             AccountNotice::Keep { group, is_on: true } => write!(
                 f,
                 "the others store what is said in #{group} for you while you are away; only you can read it"

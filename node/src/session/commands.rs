@@ -392,7 +392,7 @@ impl Session {
         }
         if !is_mine {
             self.peers.look_for_inviter(&mut self.core, now, addresses);
-            if self.groups.names().iter().all(|name| *name == group) {
+            if self.groups.is_empty() {
                 self.adoption.begin(&mut self.core, now, invitation);
                 self.drain_tracker(now);
             }

@@ -201,7 +201,7 @@ impl Core {
     pub(super) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
         let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
         if let (TrackerChoice::Shared, Some(tracker)) = (self.config.tracker_choice, &mut tracker)
-            && let Some(own) = most_useful(&self.config.addresses).iter().find(|own| own.is_ipv4())
+            && let Some(own) = most_useful(&self.config.addresses).iter().min_by_key(|own| own.is_ipv6())
         {
             tracker.set_ip(own.ip());
         }

@@ -44,6 +44,11 @@ impl DuplicateFilter {
         filter
     }
 
+    /// Whether a message has come before.
+    pub(super) fn contains(&self, from: UserName, id: MessageId) -> bool {
+        self.last.get(&(from, id.sender)).is_some_and(|last| id.count <= last.count)
+    }
+
     /// Takes in a message that came in this conversation; false if it is a duplicate.
     pub(super) fn insert(&mut self, from: UserName, id: MessageId, conversation: Option<MemberId>) -> bool {
         let sender = (from, id.sender);

@@ -112,7 +112,7 @@ impl Session {
             TrackerClientEvent::SignedIn { tracker, observed } => {
                 self.signed_in_before = true;
                 self.addresses.observe(&mut self.core, observed);
-                self.adoption.finish(&mut self.core);
+                self.adoption.handle_signed_in(&mut self.core);
                 match self.core.phase {
                     SessionPhase::Starting { .. } => self.start(Some(tracker)),
                     _ => self.core.notice(None, Notice::TrackerBack { tracker, first: true }),
@@ -121,7 +121,7 @@ impl Session {
             }
             TrackerClientEvent::Back { tracker, observed } => {
                 self.addresses.observe(&mut self.core, observed);
-                self.adoption.finish(&mut self.core);
+                self.adoption.handle_signed_in(&mut self.core);
                 self.core.notice(None, Notice::TrackerBack { tracker, first: false });
                 self.sleep.handle_timeout(&mut self.core, now);
                 self.join_again(now);
@@ -171,7 +171,7 @@ impl Session {
 
     fn handle_sign_in_refused(&mut self, now: Instant, refusal: TrackerRefusal) {
         let user = self.core.config.name;
-        if self.signed_in_before || self.adoption.is_pending() {
+        if self.adoption.handle_refused(&mut self.core) || self.signed_in_before {
             log::warn!("the tracker refused to sign {user} in again: {refusal}");
             match refusal {
                 TrackerRefusal::NameTaken => self.core.notice(None, Notice::NameTaken { user }),
@@ -234,7 +234,7 @@ impl Session {
                 }
             }
             TrackerQuestion::Mail => self.handle_mail(now, result),
-            TrackerQuestion::TakeMail { .. } => {}
+            TrackerQuestion::TakeMail { .. } | TrackerQuestion::DropMail { .. } => {}
             TrackerQuestion::DeleteAccount => {
                 if self.core.handle_deletion(&result) {
                     self.finish(now);

@@ -123,6 +123,11 @@ impl Journal {
         self.duplicates.insert(from, id, Some(conversation))
     }
 
+    /// Whether a private message has come, in any way.
+    pub(super) fn has_private(&self, from: UserName, id: MessageId) -> bool {
+        self.duplicates.contains(from, id)
+    }
+
     /// Notes that a private message has come in a letter; false if it is a duplicate.
     pub(super) fn note_letter(&mut self, from: UserName, id: MessageId) -> bool {
         self.duplicates.insert(from, id, None)

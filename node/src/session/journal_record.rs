@@ -85,8 +85,8 @@ pub enum JournalRecord {
         /// The port, never 0.
         port: u16,
     },
-    /// The tracker of an invitation has signed this node in.
-    TrackerAdopted(AdoptedTracker),
+    /// This node uses the tracker of an invitation, or no longer does.
+    TrackerAdopted(Option<SocketAddr>),
     /// A message was delivered in a group.
     Delivered {
         /// The group.
@@ -292,7 +292,7 @@ pub struct Restored {
     /// The keys of the trackers that this node has signed in at.
     pub trackers: Vec<(SocketAddr, TrackerKey)>,
     /// The last tracker that came with an invitation.
-    pub adopted: Option<AdoptedTracker>,
+    pub adopted: Option<SocketAddr>,
     /// The keys of other users.
     pub known_users: Vec<KnownUser>,
     /// The groups that this node had not left, in the order of joining.
@@ -328,15 +328,6 @@ pub struct UnshownMessages {
     pub order: Order,
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
     pub messages: Vec<StoredMessage>,
-}
-
-/// A tracker that came with an invitation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct AdoptedTracker {
-    /// The tracker's address.
-    pub address: SocketAddr,
-    /// The group of the invitation.
-    pub group: GroupName,
 }
 
 /// A group that this node had not left.
@@ -409,9 +400,8 @@ impl Restored {
         }
     }
 
-    /// Returns the tracker that came with an invitation, unless the user has left that group.
+    /// Returns the tracker that came with an invitation, unless the user has left all groups.
     pub fn adopted_tracker(&self) -> Option<SocketAddr> {
-        let AdoptedTracker { address, group } = self.adopted?;
-        self.groups.iter().any(|stored| stored.group == group).then_some(address)
+        self.adopted.filter(|_| !self.groups.is_empty())
     }
 }

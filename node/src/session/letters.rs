@@ -1,7 +1,8 @@
 //! Letters to users who are away: the tracker keeps them until their receivers are back.
 //!
 //! The messages stay in their queue meanwhile. If the receiver comes into reach, they are also sent directly, and the
-//! receiver drops what it has already. Both ways begin with the oldest message, so none overtakes another.
+//! receiver drops what it has already. Both ways begin with the oldest message, and each letter names the message
+//! before it. So none overtakes another, even if the tracker loses a letter.
 
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
@@ -37,7 +38,8 @@ impl PrivateMessages {
         self.keep(core, now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
-        let Some(letter) = PostedLetter::seal(core, to, key, id, &payload) else { return };
+        let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
+        let Some(letter) = PostedLetter::seal(core, to, key, id, &envelope, &payload) else { return };
         letter.ask(core, now, to);
         self.posted.0.insert(to, letter);
         self.queues.set_stage(to, QueueStage::Posting);
@@ -67,8 +69,9 @@ impl PrivateMessages {
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                 if let Some(re) = self.queues.note_unconfirmed(to, id) {
-                    let text =
-                        format!("the mailbox of {to} is full; the message will be sent when {to} is back");
+                    let text = format!(
+                        "the tracker has no more room for {to}; the message will be sent when {to} is back"
+                    );
                     core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
                 }
             }

@@ -131,6 +131,7 @@ impl ListRequests {
             | TrackerQuestion::Post { .. }
             | TrackerQuestion::Mail
             | TrackerQuestion::TakeMail { .. }
+            | TrackerQuestion::DropMail { .. }
             | TrackerQuestion::Find { .. } => {}
         }
     }

@@ -2,8 +2,10 @@
 //!
 //! The node reads it in rounds. The tracker removes an item once the node has it on its disk. After a crash in between,
 //! an item comes again, and the node recognises the message.
+//!
+//! A letter that is damaged, or follows a missing one, is dropped without a receipt. So its sender sends it again.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
@@ -45,6 +47,16 @@ struct LetterRead {
     parts: BTreeMap<u8, (u64, Vec<u8>)>,
 }
 
+/// A letter with all its parts.
+struct WholeLetter {
+    from: UserName,
+    key: UserKey,
+    id: MessageId,
+    /// The numbers of its items.
+    numbers: Vec<u64>,
+    bytes: Vec<u8>,
+}
+
 /// The content of a mailbox that concerns other parts of the session.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MailRead {
@@ -59,6 +71,10 @@ enum OpenedLetter {
     Done,
     /// It stays at the tracker.
     Stays,
+    /// The message before it has not come.
+    Early,
+    /// It does not open.
+    Damaged,
     /// It has messages of the group with this ticket, and names those before them.
     OfGroup { ticket: Ticket, before: Vec<MessageId>, messages: Vec<u8> },
 }
@@ -97,7 +113,7 @@ impl MailboxReader {
             self.is_reading = false;
             return read;
         };
-        let mut numbers = Vec::new();
+        let (mut numbers, mut whole) = (Vec::new(), Vec::new());
         let mut letters: BTreeMap<(UserName, MessageId), LetterRead> = BTreeMap::new();
         for MailItem { number, from, content } in items {
             match content {
@@ -113,31 +129,67 @@ impl MailboxReader {
                     }
                     let (its_numbers, sealed): (Vec<u64>, Vec<Vec<u8>>) =
                         std::mem::take(&mut letter.parts).into_values().unzip();
-                    let sealed = sealed.concat();
-                    let opened = self.open(core, from, key, id, &sealed);
-                    if !matches!(opened, OpenedLetter::Stays) {
-                        self.bytes += sealed.len();
-                        // A letter that was refused has had no more room than this.
-                        self.was_full |= self.bytes + LETTER_PARTS_MAX * LETTER_PART_MAX > MAILBOX_BYTES;
-                    }
-                    match opened {
-                        OpenedLetter::Done => numbers.extend(its_numbers),
-                        OpenedLetter::OfGroup { ticket, before, messages } => {
-                            let numbers = its_numbers;
-                            read.group_letters.push(GroupLetter { ticket, before, messages, numbers });
-                        }
-                        OpenedLetter::Stays => {}
-                    }
+                    whole.push(WholeLetter { from, key, id, numbers: its_numbers, bytes: sealed.concat() });
                 }
             }
         }
         self.has_rest = more;
+        let unusable = self.open_all(core, whole, &mut numbers, &mut read.group_letters);
+        self.drop_letters(core, now, &unusable);
         self.keep(core, &numbers);
         match read.group_letters.is_empty() {
             true => self.remove(core, now, &[]),
             false => self.handle_stored(core, now),
         }
         read
+    }
+
+    /// Opens letters, each after the one that it names, and sorts them. Returns those that are of no use.
+    fn open_all(
+        &mut self,
+        core: &mut Core,
+        mut letters: Vec<WholeLetter>,
+        done: &mut Vec<u64>,
+        of_groups: &mut Vec<GroupLetter>,
+    ) -> Vec<WholeLetter> {
+        let mut damaged = Vec::new();
+        loop {
+            let count = letters.len();
+            for letter in std::mem::take(&mut letters) {
+                let opened = self.open(core, &letter);
+                if !matches!(opened, OpenedLetter::Stays | OpenedLetter::Early) {
+                    self.bytes += letter.bytes.len();
+                    // A letter that was refused has had no more room than this.
+                    self.was_full |= self.bytes + LETTER_PARTS_MAX * LETTER_PART_MAX > MAILBOX_BYTES;
+                }
+                match opened {
+                    OpenedLetter::Done => done.extend(letter.numbers),
+                    OpenedLetter::OfGroup { ticket, before, messages } => {
+                        of_groups.push(GroupLetter { ticket, before, messages, numbers: letter.numbers });
+                    }
+                    OpenedLetter::Early => letters.push(letter),
+                    OpenedLetter::Damaged => damaged.push(letter),
+                    OpenedLetter::Stays => {}
+                }
+            }
+            if letters.len() == count {
+                damaged.extend(letters);
+                return damaged;
+            }
+        }
+    }
+
+    /// Removes letters without receipts. If they stayed, any user could fill the mailbox for good.
+    fn drop_letters(&mut self, core: &mut Core, now: Instant, letters: &[WholeLetter]) {
+        let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
+        for part in numbers.chunks(MAIL_PAGE_MAX) {
+            self.has_more |= self.has_rest;
+            core.tracker.ask(now, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
+        }
+        let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
+        for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
+            core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
+        }
     }
 
     /// Ends a round. The tracker can remove these items once all records so far are durable.
@@ -166,27 +218,25 @@ impl MailboxReader {
     }
 
     /// Opens a letter. Shows it if it has a private message that has not come before.
-    fn open(
-        &mut self,
-        core: &mut Core,
-        from: UserName,
-        key: UserKey,
-        id: MessageId,
-        letter: &[u8],
-    ) -> OpenedLetter {
+    fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
+        let WholeLetter { from, key, id, .. } = *letter;
         let to = core.config.name;
         core.note_key(from, key);
         if core.known_users.key(from).is_some_and(|known| known != key) {
             // The letter stays at the tracker until both users have compared a code.
             return OpenedLetter::Stays;
         }
-        let payload = core.letters.open(from, key, to, letter).unwrap_or_default();
+        let (after, sealed) = private_codec::split_envelope(&letter.bytes);
+        if after.is_some_and(|after| after != id && !core.journal.has_private(from, after)) {
+            return OpenedLetter::Early;
+        }
+        let payload = core.letters.open(from, key, to, sealed).unwrap_or_default();
         if let Some((ticket, before, messages)) = private_codec::group_letter(&payload) {
             return OpenedLetter::OfGroup { ticket, before, messages: messages.to_vec() };
         }
         let Some((id, text)) = private_codec::decode(id, payload.into()) else {
             log::warn!("dropped a letter from {from} that does not open");
-            return OpenedLetter::Done;
+            return OpenedLetter::Damaged;
         };
         if core.journal.note_letter(from, id) {
             self.announce(core);

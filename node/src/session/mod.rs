@@ -239,6 +239,7 @@ impl Session {
         session.set_trackers(now);
         session.peers.start(&mut session.core, now);
         AddressBook::look_for_known(&mut session.core, now, &restored);
+        TrackerAdoption::expire(&mut session.core, &restored);
         session.restore(now, restored);
         if session.core.config.trackers.is_empty() {
             session.start(None);

@@ -25,15 +25,16 @@ pub(super) struct PostedLetter {
 }
 
 impl PostedLetter {
-    /// Seals a letter from this node's user.
+    /// Seals a letter from this node's user. The `envelope` precedes the seal.
     pub(super) fn seal(
         core: &Core,
         to: UserName,
         key: UserKey,
         id: MessageId,
+        envelope: &[u8],
         payload: &[u8],
     ) -> Option<PostedLetter> {
-        let letter = core.letters.seal(core.config.name, to, key, payload)?;
+        let letter = [envelope, &core.letters.seal(core.config.name, to, key, payload)?].concat();
         let parts = letter.chunks(LETTER_PART_MAX);
         let count = u8::try_from(parts.len()).unwrap_or(u8::MAX);
         let part = |(part, bytes): (u8, &[u8])| {

@@ -22,6 +22,9 @@ pub(super) const BEFORE_MAX: usize = 16;
 /// The largest size of what precedes the messages in a group's letter.
 pub(super) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * ID_LEN;
 
+/// Begins a letter that names the message before it. Other letters begin with a random key.
+const AFTER: &[u8] = b"after:";
+
 const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a message's payload.
@@ -43,6 +46,21 @@ pub(super) fn decode(id: MessageId, mut payload: Bytes) -> Option<(MessageId, By
         _ => return None,
     };
     (!payload.is_empty() && payload.len() <= MESSAGE_MAX).then_some((id, payload))
+}
+
+/// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
+///
+/// That may change between two attempts to post the letter. Outside the seal, the parts of both attempts still fit.
+pub(super) fn envelope(after: MessageId) -> BytesMut {
+    let mut bytes = BytesMut::from(AFTER);
+    put_id(&mut bytes, after);
+    bytes
+}
+
+/// Splits a letter into the message that its envelope names, if it has one, and the sealed bytes.
+pub(super) fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
+    let parts = letter.strip_prefix(AFTER).and_then(|rest| rest.split_at_checked(ID_LEN));
+    parts.map_or((None, letter), |(id, sealed)| (read_id(id), sealed))
 }
 
 /// Encodes a letter with messages of a group, and the last ones `before` them.

@@ -218,6 +218,17 @@ impl PrivateQueues {
         self.queues.get(&to)?.messages.iter().find(|message| message.status != KnownStatus::Stored)
     }
 
+    /// Returns the unconfirmed message right before this one.
+    pub(super) fn before(&self, to: UserName, id: MessageId) -> Option<MessageId> {
+        self.queues
+            .get(&to)?
+            .messages
+            .iter()
+            .map(|message| message.id)
+            .take_while(|other| *other != id)
+            .last()
+    }
+
     fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
         self.queues.get_mut(&to)?.messages.iter_mut().find(|message| message.id == id)
     }

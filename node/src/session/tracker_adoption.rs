@@ -1,39 +1,53 @@
-//! Makes the tracker of an invitation this node's own, also for later runs.
+//! Makes the tracker of an invitation this node's own, until a run starts without any group.
 //!
-//! That happens only if the user has chosen no tracker and is in no other group. So an invitation cannot take a node
-//! away from the tracker of its groups.
+//! That happens only if the user has chosen no tracker and is in no group yet. So an invitation cannot take a node away
+//! from the tracker of its groups.
 
 use decury::base::time::Instant;
 
 use super::core::Core;
-use super::journal_record::AdoptedTracker;
-use super::{Invitation, JournalRecord, TrackerChoice};
+use super::{Invitation, JournalRecord, Restored, TrackerChoice};
 
-/// The tracker that has not signed this node in yet.
+/// The state of the adoption in this run.
 #[derive(Clone, Debug, Default)]
-pub(super) struct TrackerAdoption(Option<AdoptedTracker>);
+pub(super) struct TrackerAdoption {
+    /// Whether the adopted tracker has not signed this node in yet.
+    is_pending: bool,
+    /// Whether it has refused that.
+    is_refused: bool,
+}
 
 impl TrackerAdoption {
-    /// Handles an invitation to this node's only group.
+    /// Forgets the tracker of an earlier run, if this run has no use for it.
+    pub(super) fn expire(core: &mut Core, restored: &Restored) {
+        let is_unused = restored.adopted.is_some_and(|at| !core.config.trackers.contains(&at.into()));
+        if is_unused && restored.groups.is_empty() {
+            core.append(JournalRecord::TrackerAdopted(None));
+        }
+    }
+
+    /// Handles the invitation to this node's first group.
     pub(super) fn begin(&mut self, core: &mut Core, now: Instant, invitation: &Invitation) {
         let (TrackerChoice::Open, Some(address)) = (core.config.tracker_choice, invitation.tracker) else {
             return;
         };
         core.config.trackers = vec![address.into()];
         core.tracker.move_to(now, address, invitation.tracker_key);
-        self.0 = Some(AdoptedTracker { address, group: invitation.group });
-        self.finish(core);
+        core.append(JournalRecord::TrackerAdopted(Some(address)));
+        *self = TrackerAdoption { is_pending: !core.is_signed_in(), is_refused: false };
     }
 
-    /// Whether the sign-in is still missing.
-    pub(super) fn is_pending(&self) -> bool {
-        self.0.is_some()
-    }
-
-    /// Stores the tracker once it has signed this node in. One that refuses the user would end each later run.
-    pub(super) fn finish(&mut self, core: &mut Core) {
-        if let Some(tracker) = self.0.take_if(|tracker| core.tracker.tracker() == Some(tracker.address)) {
-            core.append(JournalRecord::TrackerAdopted(tracker));
+    pub(super) fn handle_signed_in(&mut self, core: &mut Core) {
+        if std::mem::take(self).is_refused {
+            core.append(JournalRecord::TrackerAdopted(core.tracker.tracker()));
         }
+    }
+
+    /// Forgets a new tracker that refuses the user, because it would end each later run. Returns whether it is new.
+    pub(super) fn handle_refused(&mut self, core: &mut Core) -> bool {
+        if self.is_pending && !std::mem::replace(&mut self.is_refused, true) {
+            core.append(JournalRecord::TrackerAdopted(None));
+        }
+        self.is_pending
     }
 }

@@ -95,7 +95,7 @@ impl Memory {
             JournalRecord::UserKeyKnown(known) => {
                 replace(&mut restored.known_users, known, |other| other.user == known.user);
             }
-            JournalRecord::TrackerAdopted(tracker) => restored.adopted = Some(tracker),
+            JournalRecord::TrackerAdopted(tracker) => restored.adopted = tracker,
             JournalRecord::Bound { port } => restored.port = Some(port),
             JournalRecord::Delivered { group, message, caught_up } => {
                 let StoredMessage { id, from, ref payload, ref clock, proven, .. } = *message;

@@ -199,6 +199,9 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::TakeMail { numbers } => {
                 self.directory.taking(session(stream), at_us, numbers, true)
             }
+            TrackerRequest::DropMail { numbers } => {
+                self.directory.taking(session(stream), at_us, numbers, false)
+            }
             _ => None,
         };
         let change = change.filter(|_| self.take_quota(now, stream, &asked.body));

@@ -354,7 +354,7 @@ impl<S: DirectoryStore> Server<S> {
                 known => known.map(|_| TrackerAnswer::Done),
             },
             TrackerRequest::Mail { after } => Ok(self.directory.mail(session(stream), after, &[])),
-            TrackerRequest::TakeMail { .. } => Ok(TrackerAnswer::Done),
+            TrackerRequest::TakeMail { .. } | TrackerRequest::DropMail { .. } => Ok(TrackerAnswer::Done),
             TrackerRequest::Find { user } => self.find(now, stream, user),
             TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
         })

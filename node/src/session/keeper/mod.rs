@@ -24,7 +24,7 @@ use super::core::Core;
 use super::keep_wish::{KeepWish, Ticket};
 use super::posted_letters::PostedLetter;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
-use super::{AccountNotice, JournalRecord, Notice, group_codec, private_codec};
+use super::{AccountNotice, ErrorCode, JournalRecord, Notice, group_codec, private_codec};
 use absent::{AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use latest::LatestMessages;
 use report::{KeeperReport, MessageRange};
@@ -292,6 +292,10 @@ impl Keeper {
                     kept.report(core, now, group, to, &content);
                 }
                 Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
+                    let text = format!(
+                        "the tracker has no more room for {to}, who gets the rest of #{group} from members"
+                    );
+                    core.error(None, ErrorCode::MailboxFull, text);
                     absent.stage = KeeperStage::Refused
                 }
                 Err(_) => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
@@ -307,7 +311,7 @@ fn post(core: &mut Core, now: Instant, to: UserName, wish: &KeepWish, absent: &m
     absent.stage = KeeperStage::Waiting { until: now };
     let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
     let payload = private_codec::encode_group_letter(wish.ticket, &absent.before, &bytes);
-    if let Some(letter) = PostedLetter::seal(core, to, wish.key, id, &payload) {
+    if let Some(letter) = PostedLetter::seal(core, to, wish.key, id, &[], &payload) {
         letter.ask(core, now, to);
         absent.stage = KeeperStage::Posting { letter, content };
     }

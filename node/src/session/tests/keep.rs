@@ -163,7 +163,7 @@ fn write_letter(world: &mut SessionWorld, from: usize, ticket: Ticket, messages:
     let id = MessageId { sender: core.endpoint.reserve_id(), count: 1 };
     let bytes: Vec<u8> = messages.iter().flat_map(StoredMessage::encode).collect();
     let payload = private_codec::encode_group_letter(ticket, &[], &bytes);
-    PostedLetter::seal(core, to, key, id, &payload).unwrap().ask(core, now, to);
+    PostedLetter::seal(core, to, key, id, &[], &payload).unwrap().ask(core, now, to);
     world.pass(SECOND);
 }
 

@@ -1,8 +1,11 @@
 //! Tests of private messages to users who are away: each arrives once, in order, whichever way it comes.
 
+use decury::base::id::MessageId;
+
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
 use super::{SECOND, is_notice};
+use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
@@ -188,4 +191,78 @@ fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
     let other = returns(&mut world, other);
     world.pass(5 * SECOND);
     assert_eq!(count(&world, other, is_receipt), 0);
+}
+
+#[test]
+fn a_letter_stays_at_the_tracker_while_only_its_own_record_is_missing() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    // Bob learns Ann's key now, so that it needs no record later.
+    let (ann, key) = (world.nodes[0].session.core.config.name, world.nodes[0].session.core.me);
+    world.nodes[1].session.core.note_key(ann, key);
+    quit(&mut world, 1);
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_stored);
+    quit(&mut world, 0);
+    world.barred.insert(world.nodes.len());
+    let bob = returns(&mut world, 1);
+    world.nodes[bob].disk = TestDisk::Stalled;
+    world.barred.clear();
+    world.pass(10 * SECOND);
+    world.kill(bob);
+    let bob = returns(&mut world, bob);
+    world.wait(bob, |event| matches!(event, SessionEvent::Private { stored: true, .. }));
+}
+
+#[test]
+fn a_letter_that_the_tracker_has_lost_comes_before_the_later_ones() {
+    for is_read_meanwhile in [true, false] {
+        let mut world = with_accounts(&["ann", "bob"]);
+        quit(&mut world, 1);
+        world.type_line(0, "!p bob one");
+        world.wait(0, is_stored);
+        // The next tracker gets both accounts again, and has no mail.
+        world.stop_tracker();
+        world.barred.insert(0);
+        world.start_tracker();
+        let mut bob = returns(&mut world, 1);
+        quit(&mut world, bob);
+        world.barred.clear();
+        world.pass(10 * SECOND);
+        world.type_line(0, "!p bob two");
+        world.pass(10 * SECOND);
+        quit(&mut world, 0);
+        if is_read_meanwhile {
+            bob = returns(&mut world, bob);
+            world.wait(bob, |event| is_notice(event, "letter_missing"));
+            quit(&mut world, bob);
+        }
+        let ann = returns(&mut world, 0);
+        world.pass(10 * SECOND);
+        assert_eq!(count(&world, ann, is_receipt), 0);
+        quit(&mut world, ann);
+        let bob = returns(&mut world, bob);
+        world.pass(SECOND);
+        assert_eq!(received(&world, bob), ["one", "two"].map(|text| (text.to_owned(), true)));
+    }
+}
+
+#[test]
+fn a_damaged_letter_gets_no_receipt() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    world.type_line(0, "!p bob one");
+    let SessionEvent::Stored { id, to, .. } = world.wait(0, is_stored) else { panic!() };
+    // This takes the place of the next letter, which the tracker then takes for a repetition.
+    let (key, next) = (world.nodes[1].session.core.me, MessageId { count: id.count + 1, ..id });
+    let core = &mut world.nodes[0].session.core;
+    PostedLetter::seal(core, to, key, next, b"damage", b"").unwrap().ask(core, world.now, to);
+    world.type_line(0, "!p bob two");
+    world.pass(SECOND);
+    quit(&mut world, 0);
+    let bob = returns(&mut world, 1);
+    world.wait(bob, |event| is_notice(event, "letter_missing"));
+    world.pass(SECOND);
+    returns(&mut world, 0);
+    world.pass(10 * SECOND);
+    assert_eq!(received(&world, bob), [("one".to_owned(), true), ("two".to_owned(), false)]);
 }

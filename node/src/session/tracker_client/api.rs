@@ -96,6 +96,11 @@ pub enum TrackerQuestion {
         /// The items' numbers.
         numbers: List<u64, MAIL_PAGE_MAX>,
     },
+    /// Remove items without receipts for their senders. Answer: [`Reply::Done`].
+    DropMail {
+        /// The items' numbers.
+        numbers: List<u64, MAIL_PAGE_MAX>,
+    },
     /// Delete the account of this node's user. Answer: [`Reply::Done`], after which the client makes no more attempts.
     DeleteAccount,
 }
@@ -108,6 +113,9 @@ impl TrackerQuestion {
                 TrackerRequest::Post { to, part: LetterPart::clone(part) }
             }
             TrackerQuestion::Mail => TrackerRequest::Mail { after: 0 },
+            TrackerQuestion::DropMail { ref numbers } => {
+                TrackerRequest::DropMail { numbers: numbers.clone() }
+            }
             TrackerQuestion::TakeMail { ref numbers } => {
                 TrackerRequest::TakeMail { numbers: numbers.clone() }
             }

@@ -1,6 +1,7 @@
 //! A transaction with a batch of tasks.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Known, StoredMessage};
@@ -130,12 +131,7 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
                 self.transaction.execute(sql, params![user.as_str(), key.0, is_verified]).map(drop)
             }
-            JournalRecord::TrackerAdopted(tracker) => {
-                let sql = "INSERT OR REPLACE INTO facts VALUES ('tracker', ?), ('tracker_group', ?)";
-                self.transaction
-                    .execute(sql, params![tracker.address.to_string(), tracker.group.as_str()])
-                    .map(drop)
-            }
+            JournalRecord::TrackerAdopted(tracker) => self.tracker_adopted(*tracker),
             JournalRecord::Bound { port } => {
                 let sql = "INSERT OR REPLACE INTO facts VALUES ('port', ?)";
                 self.transaction.execute(sql, params![port]).map(drop)
@@ -194,6 +190,16 @@ impl<'a> Batch<'a> {
                    WHERE number = ?3";
         let key = key.map(GroupKey::to_bytes);
         self.transaction.execute(sql, params![order.as_str(), last, number, key]).map(drop)
+    }
+
+    fn tracker_adopted(&self, tracker: Option<SocketAddr>) -> rusqlite::Result<()> {
+        let written = match tracker {
+            Some(at) => self
+                .transaction
+                .execute("INSERT OR REPLACE INTO facts VALUES ('tracker', ?)", [at.to_string()]),
+            None => self.transaction.execute("DELETE FROM facts WHERE name = 'tracker'", []),
+        };
+        written.map(drop)
     }
 
     fn peer_seen(&mut self, peer: &PeerAddress) -> Result<(), Error> {

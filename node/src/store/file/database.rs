@@ -19,8 +19,8 @@ use super::format::FORMAT;
 use super::offered_files;
 use super::row::{COUNT_BITS, author_proof, chat, keep_wish, message_id, parsed};
 use crate::session::journal_record::{
-    AdoptedTracker, Chat, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply,
-    StoreTask, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
+    Chat, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply, StoreTask, StoredGroup,
+    UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
 };
 
 /// The number of members of one group whose last message is remembered.
@@ -123,11 +123,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         |row| Ok(StoredGroup { group: parsed(row, 0)?, order: parsed(row, 1)?, key: key(row, 2)? }),
     )?;
     let port = list(db, "SELECT value FROM facts WHERE name = 'port'", |row| row.get(0))?;
-    let adopted = list(
-        db,
-        "SELECT a.value, g.value FROM facts a, facts g WHERE a.name = 'tracker' AND g.name = 'tracker_group'",
-        |row| Ok(AdoptedTracker { address: parsed(row, 0)?, group: parsed(row, 1)? }),
-    )?;
+    let adopted = list(db, "SELECT value FROM facts WHERE name = 'tracker'", |row| parsed(row, 0))?;
     let known_peers = list(
         db,
         &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
