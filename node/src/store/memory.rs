@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::limits::{GROUPS_MAX, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::{Former, StoredMessage, VectorClock};
@@ -119,20 +120,7 @@ impl Memory {
                 return self.add_message(Chat::User(to), private(id, from, at, text));
             }
             JournalRecord::Settled { id } => restored.outbox.retain(|message| message.id != id),
-            JournalRecord::PrivateReceived { from, id, text } => {
-                restored.last_private.retain(|known| (known.0, known.1.sender) != (from, id.sender));
-                restored.last_private.push((from, id));
-                if restored.last_private.len() > SENDERS_MAX {
-                    restored.last_private.remove(0);
-                }
-                let message = StoredMessage::direct(id, from, text.clone());
-                let text = Text::new(text);
-                let is_new = self.add_message(Chat::User(from), private(id, from, at, text));
-                if is_new {
-                    self.note_unshown(Chat::User(from), message);
-                }
-                return is_new;
-            }
+            JournalRecord::PrivateReceived { from, id, text } => return self.received(at, from, id, text),
             JournalRecord::Wish { group, user, wish } => {
                 restored.wishes.retain(|known| (known.0, known.1) != (group, user));
                 restored.wishes.extend(wish.map(|wish| (group, user, wish)));
@@ -145,6 +133,23 @@ impl Memory {
             JournalRecord::Shown { chat, id } => self.note_shown(chat, id),
         }
         true
+    }
+
+    /// Stores a private message from another user. Returns whether it is new.
+    fn received(&mut self, at: u64, from: UserName, id: MessageId, text: Bytes) -> bool {
+        let restored = &mut self.restored;
+        restored.last_private.retain(|known| (known.0, known.1.sender) != (from, id.sender));
+        restored.last_private.push((from, id));
+        if restored.last_private.len() > SENDERS_MAX {
+            restored.last_private.remove(0);
+        }
+        let message = StoredMessage::direct(id, from, text.clone());
+        let text = Text::new(text);
+        let is_new = self.add_message(Chat::User(from), private(id, from, at, text));
+        if is_new {
+            self.note_unshown(Chat::User(from), message);
+        }
+        is_new
     }
 
     fn joined(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) {

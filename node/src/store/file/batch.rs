@@ -1,13 +1,12 @@
 //! A transaction with a batch of tasks.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Known, StoredMessage};
 use decury::identity::GroupKey;
 use decury::order::Order;
-use rusqlite::{Error, OptionalExtension as _, Statement, Transaction, params};
+use rusqlite::{Error, OptionalExtension as _, Statement, ToSql, Transaction, params};
 
 use super::offered_files;
 use super::row::{COUNT_BITS, entry, number, parsed, proof_column};
@@ -115,12 +114,8 @@ impl<'a> Batch<'a> {
                     .execute("DELETE FROM wishes WHERE talk = ?", params![group.as_str()])
                     .map(drop)
             }
-            JournalRecord::Current { group: None } => {
-                self.transaction.execute("DELETE FROM facts WHERE name = 'current'", []).map(drop)
-            }
-            JournalRecord::Current { group: Some(group) } => {
-                let sql = "INSERT OR REPLACE INTO facts VALUES ('current', ?)";
-                self.transaction.execute(sql, params![group.as_str()]).map(drop)
+            JournalRecord::Current { group } => {
+                self.set_fact("current", group.as_ref().map(GroupName::as_str))
             }
             JournalRecord::PeerSeen(peer) => self.peer_seen(peer),
             JournalRecord::TrackerMet { tracker, key } => {
@@ -131,11 +126,10 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
                 self.transaction.execute(sql, params![user.as_str(), key.0, is_verified]).map(drop)
             }
-            JournalRecord::TrackerAdopted(tracker) => self.tracker_adopted(*tracker),
-            JournalRecord::Bound { port } => {
-                let sql = "INSERT OR REPLACE INTO facts VALUES ('port', ?)";
-                self.transaction.execute(sql, params![port]).map(drop)
+            JournalRecord::TrackerAdopted(tracker) => {
+                self.set_fact("tracker", tracker.map(|at| at.to_string()))
             }
+            JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
             JournalRecord::Delivered { group, message, caught_up } => {
                 self.add_message(Chat::Group(*group), message, *caught_up)
             }
@@ -192,12 +186,12 @@ impl<'a> Batch<'a> {
         self.transaction.execute(sql, params![order.as_str(), last, number, key]).map(drop)
     }
 
-    fn tracker_adopted(&self, tracker: Option<SocketAddr>) -> rusqlite::Result<()> {
-        let written = match tracker {
-            Some(at) => self
-                .transaction
-                .execute("INSERT OR REPLACE INTO facts VALUES ('tracker', ?)", [at.to_string()]),
-            None => self.transaction.execute("DELETE FROM facts WHERE name = 'tracker'", []),
+    fn set_fact(&self, name: &str, value: Option<impl ToSql>) -> Result<(), Error> {
+        let written = match value {
+            Some(value) => {
+                self.transaction.execute("INSERT OR REPLACE INTO facts VALUES (?, ?)", params![name, value])
+            }
+            None => self.transaction.execute("DELETE FROM facts WHERE name = ?", [name]),
         };
         written.map(drop)
     }
