@@ -192,6 +192,8 @@ impl Peer {
         from: SocketAddr,
     ) -> Option<Vec<Frame<'static>>> {
         self.source = Some(from);
+        // No heartbeats test the way to an unwanted peer, so answers go back the way that its datagrams come.
+        self.prefers_outside &= self.wanted;
         if !self.is_in_touch() || self.path.is_none_or(|path| path == from) {
             self.path = self.source;
             return None;
@@ -206,7 +208,10 @@ impl Peer {
     pub(super) fn handle_relay(&mut self, node: Incarnation, relay: SocketAddr) {
         match outside_node(&relay) {
             None => self.relayed_by = Some(relay),
-            Some(sender) if sender == node => self.allow_outside(relay),
+            Some(sender) if sender == node => {
+                self.allow_outside(relay);
+                self.prefers_outside |= !self.wanted;
+            }
             Some(_) => {}
         }
     }

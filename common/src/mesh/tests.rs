@@ -570,3 +570,14 @@ fn another_address_replaces_one_that_dies_although_datagrams_still_come_from_it(
         settles_on(&mut net, ms(1_500), second_address(B));
     }
 }
+
+#[test]
+fn an_unwanted_peer_is_answered_the_way_that_its_datagrams_come() {
+    let mut mesh = Mesh::new(A, ms(2000), 0);
+    for _ in 0..2 {
+        mesh.handle_heard(Instant::ZERO, B, Arrival::Relayed(outside_address(B)));
+        assert_eq!(mesh.next_hop(B), Some(outside_address(B)));
+        mesh.handle_heard(Instant::ZERO, B, Arrival::Direct(address(B)));
+        assert_eq!(mesh.next_hop(B), Some(address(B)));
+    }
+}
