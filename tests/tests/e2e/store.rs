@@ -344,11 +344,12 @@ fn the_pass_phrase_of_an_exported_key_is_typed_without_an_echo() {
         }
         let code = terminal.ended();
         assert!(!terminal.bytes().contains("hors"), "it is on the screen");
-        (code, terminal.bytes())
+        (code, terminal)
     };
     assert_eq!(run("export", &["a horse", "a horse"]).0, 0);
     assert!(std::fs::read_to_string(&file).unwrap().starts_with("decury sealed identity"));
-    let (code, said) = run("import", &["a house"]);
-    assert!(code == 1 && said.contains("wrong pass phrase"), "{said}");
+    let (code, terminal) = run("import", &["a house"]);
+    assert_eq!(code, 1);
+    terminal.until("the reason", |above, _| above.concat().contains("wrong pass phrase"));
     assert_eq!(run("import", &["a horse"]).0, 0);
 }
