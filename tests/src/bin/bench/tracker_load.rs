@@ -71,7 +71,8 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
     let disk_syncs_per_s = disk_syncs(&scratch)?;
     let data = scratch.path().join("tracker").display().to_string();
     let connections = clients.max(CONNECTIONS).to_string();
-    let mut arguments = vec!["--data", &data, "--connections", &connections];
+    // Heartbeats begin after the last sign-in, so the first lease must last until then.
+    let mut arguments = vec!["--lease", "300s", "--data", &data, "--connections", &connections];
     arguments.extend(options.etcd.iter().flat_map(|url| ["--etcd", url]));
     let tracker = BenchTracker::start_with(programs, &arguments).map_err(io::Error::other)?;
 
