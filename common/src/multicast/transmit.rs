@@ -1,9 +1,9 @@
-//! Transmits: the application's messages enter this member's stream, and frames enter datagrams, also repeated ones.
+//! Transmits: the application's messages enter this member's stream, and frames enter datagrams.
 
 use bytes::Bytes;
 
 use super::fragments;
-use super::loss_recovery::Flight;
+use super::loss_detection::Flight;
 use super::ring::Slot;
 use super::stability::credit;
 use super::{Multicast, MulticastPhase};
@@ -64,7 +64,11 @@ impl Multicast {
             return false;
         }
         self.peers[out.to].flight.end_packet();
-        self.write_acks(out) || self.write_request(out) || self.write_stream(out) || self.write_repairs(out)
+        self.write_acks(out)
+            || self.write_request(out)
+            || self.resend_lost(out)
+            || self.write_new(out)
+            || self.resend_requested(out)
     }
 
     /// Writes the receive vector if it is due. Like the functions below, returns true if something urgent did not
@@ -112,9 +116,23 @@ impl Multicast {
         true
     }
 
-    fn write_stream(&mut self, out: &mut Outgoing<'_>) -> bool {
+    fn write_new(&mut self, out: &mut Outgoing<'_>) -> bool {
+        let last = self.send.last();
+        let is_full = self.write_own(out, |flight| flight.next(last));
+        if !is_full {
+            self.peers[out.to].flight.held_back(last);
+        }
+        is_full
+    }
+
+    /// Writes fragments of this member for as long as `next` names one. Returns true if one did not fit.
+    pub(super) fn write_own(
+        &mut self,
+        out: &mut Outgoing<'_>,
+        next: impl Fn(&Flight) -> Option<u64>,
+    ) -> bool {
         let (now, to) = (out.now, out.to);
-        while let Some(seq) = self.peers[to].flight.next(self.send.last()) {
+        while let Some(seq) = next(&self.peers[to].flight) {
             let Some(slot) = self.windows[self.me].get(seq) else { return false };
             if !number(&mut self.peers[to].flight, out) || !out.push(&frame(self.me, seq, slot)) {
                 return true;
@@ -123,47 +141,25 @@ impl Multicast {
             let repeated = self.peers[to].flight.sent(now, seq, bytes);
             self.count(repeated);
         }
-        self.peers[to].flight.held_back(self.send.last());
         false
     }
 
-    fn write_repairs(&mut self, out: &mut Outgoing<'_>) -> bool {
-        let (now, to) = (out.now, out.to);
-        while let Some((sender, seq)) = self.peers[to].repairs.next() {
-            if let Some(slot) = self.windows[sender].get(seq) {
-                if sender == self.me && !number(&mut self.peers[to].flight, out) {
-                    return true;
-                }
-                if !out.push(&frame(sender, seq, slot)) {
-                    return true;
-                }
-                if sender == self.me {
-                    let bytes = wire_bytes(slot);
-                    self.peers[to].flight.repaired(now, seq, bytes);
-                }
-                self.count(true);
-            }
-            self.peers[to].repairs.pop();
-        }
-        false
-    }
-
-    fn count(&mut self, repeated: bool) {
+    pub(super) fn count(&mut self, repeated: bool) {
         let counter = if repeated { &mut self.counters.repeated } else { &mut self.counters.sent };
         *counter += 1;
     }
 }
 
 /// Writes the datagram's number unless it has one. Returns false if the number does not fit.
-fn number(flight: &mut Flight, out: &mut Outgoing<'_>) -> bool {
+pub(super) fn number(flight: &mut Flight, out: &mut Outgoing<'_>) -> bool {
     flight.number_packet(out.now).is_none_or(|number| out.push(&Frame::PacketNumber(number)))
 }
 
-fn wire_bytes(slot: &Slot) -> u64 {
+pub(super) fn wire_bytes(slot: &Slot) -> u64 {
     (slot.payload.len() + FRAME_BYTES) as u64
 }
 
-fn frame(sender: Rank, seq: u64, slot: &Slot) -> Frame<'_> {
+pub(super) fn frame(sender: Rank, seq: u64, slot: &Slot) -> Frame<'_> {
     let (head, last, payload) = (slot.head.clone(), slot.last, &slot.payload[..]);
     Frame::Data(DataFrame { sender: sender as u8, seq, head, last, payload })
 }

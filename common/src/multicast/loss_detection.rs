@@ -121,16 +121,20 @@ impl Flight {
 
     /// Returns the next fragment to send, if one is due and there is room. `end` is the last existing one.
     pub(super) fn next(&self, end: u64) -> Option<u64> {
-        if self.probe.is_some() {
+        let is_new_due = || self.lost == 0 && !self.suspected && self.unsent <= end && self.has_room();
+        self.next_lost().or_else(|| is_new_due().then_some(self.unsent))
+    }
+
+    /// Returns the next fragment to send again: a probe, or a lost one if there is room.
+    pub(super) fn next_lost(&self) -> Option<u64> {
+        if self.probe.is_some() || self.lost == 0 || !self.has_room() {
             return self.probe;
         }
-        if self.under_way >= if self.suspected { 1 } else { self.congestion.limit() } {
-            None
-        } else if self.lost > 0 {
-            self.runs.iter().find(|run| run.lost).map(|run| run.first)
-        } else {
-            (!self.suspected && self.unsent <= end).then_some(self.unsent)
-        }
+        self.runs.iter().find(|run| run.lost).map(|run| run.first)
+    }
+
+    fn has_room(&self) -> bool {
+        self.under_way < if self.suspected { 1 } else { self.congestion.limit() }
     }
 
     /// Notes that the limit has held something back, if there is more to send.
