@@ -262,6 +262,9 @@ impl Roster {
         members: usize,
         foreign: &BTreeMap<ViewId, Foreign>,
     ) -> Vec<ViewId> {
+        if foreign.is_empty() {
+            return Vec::new();
+        }
         let mut sizes: Vec<_> = foreign.iter().map(|(&view, f)| (view, f.members)).collect();
         sizes.push((mine, members));
         sizes.sort_unstable();

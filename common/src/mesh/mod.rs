@@ -339,9 +339,12 @@ impl Mesh {
 
     /// Returns the address to send this peer's datagrams to: its own, or that of a relay.
     pub fn next_hop(&self, node: Incarnation) -> Option<SocketAddr> {
-        let peer = self.peers.get(&node)?;
+        self.next_hop_to(self.peers.get(&node)?)
+    }
+
+    fn next_hop_to(&self, peer: &Peer) -> Option<SocketAddr> {
         let relay = peer.relay.and_then(|relay| self.peers.get(&relay)?.path);
-        relay.or(peer.outside_way()).or(peer.path).or(peer.relayed_by)
+        relay.or_else(|| peer.outside_way()).or(peer.path).or(peer.relayed_by)
     }
 
     /// Returns the address at which this peer is reached, if no relay is between.
@@ -401,8 +404,8 @@ impl Mesh {
 
     /// Returns the next deadline.
     pub fn poll_timeout(&self) -> Option<Wakeup> {
-        self.peers.iter().fold(None, |earliest, (&node, peer)| {
-            let hello = peer.hello_due().filter(|_| self.next_hop(node).is_some());
+        self.peers.values().fold(None, |earliest, peer| {
+            let hello = peer.hello_due().filter(|_| self.next_hop_to(peer).is_some());
             let hello = hello.map(|at| Wakeup { at, reason: "mesh: heartbeat" });
             let suspect = peer.suspect_at(self.suspect_after);
             let suspect = suspect.map(|at| Wakeup { at, reason: "mesh: suspicion" });

@@ -307,15 +307,16 @@ impl Flight {
 
     /// When a probe is due: something is under way, and nothing has been acknowledged.
     fn time_out_at(&self) -> Option<Instant> {
-        let waits = self.under_way > 0 && self.probe.is_none();
+        if self.under_way == 0 || self.probe.is_some() {
+            return None;
+        }
         let timeout = if self.suspected { SUSPECTED_INTERVAL } else { self.timing.backed_off(self.timeouts) };
-        waits.then(|| self.moved_at + timeout)
+        Some(self.moved_at + timeout)
     }
 
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
-        let patience = self.timing.patience();
-        let gap = self.overtaken().map(|run| run.at).min();
-        let gap = gap.map(|at| Wakeup { at: at + patience, reason: "multicast: resend a lost fragment" });
+        let gap = self.overtaken().map(|run| run.at).min().map(|at| at + self.timing.patience());
+        let gap = gap.map(|at| Wakeup { at, reason: "multicast: resend a lost fragment" });
         let silent = self.time_out_at().map(|at| Wakeup { at, reason: "multicast: retransmission timeout" });
         Wakeup::earliest(gap, silent)
     }
