@@ -134,6 +134,8 @@ const SIZE: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD;
 const TOGETHER_MAX: usize = 16;
 /// Largest part of a datagram that may be padded, so that further datagrams can leave with it.
 const PADDING_MAX: usize = SIZE / 8;
+/// Size of the cipher's blocks. An incomplete block takes it as long as ten complete ones.
+const CIPHER_BLOCK: usize = 16;
 /// Fills a datagram behind its last frame. No frame begins with this byte.
 const PADDING: u8 = u8::MAX;
 
@@ -147,13 +149,15 @@ pub struct Packer {
     start: usize,
     /// Length of the current datagram.
     len: usize,
+    /// Length of the longest datagram before the current one.
+    longest: usize,
     section: Option<Section>,
 }
 
 impl Packer {
     /// Creates an empty datagram with this header.
     pub fn new(header: Header) -> Packer {
-        Packer { header, bytes: Vec::new(), start: 0, len: Header::LEN, section: None }
+        Packer { header, bytes: Vec::new(), start: 0, len: Header::LEN, longest: 0, section: None }
     }
 
     /// Number of bytes left for frames in the current datagram.
@@ -183,6 +187,7 @@ impl Packer {
         }
         self.bytes[self.start + self.len..].fill(PADDING);
         self.bytes.reserve(TOGETHER_MAX * DATAGRAM_MAX - next);
+        self.longest = self.longest.max(self.len);
         (self.start, self.len, self.section) = (next, Header::LEN, None);
         true
     }
@@ -225,12 +230,25 @@ impl Packer {
 
     /// Returns a transmit of the datagrams to this address.
     pub fn transmit(self, to: SocketAddr) -> Transmit {
-        Packer::together(to, self.finish())
+        Packer::together(to, self.finish(), DATAGRAM_MAX)
     }
 
     /// Returns a transmit in which each datagram ends with room for its seal.
+    ///
+    /// Padding costs the cipher as much as frames do. So datagrams that leave together are only as long as the longest
+    /// one needs, rounded up to whole blocks.
     pub(crate) fn transmit_to_seal(self, to: SocketAddr) -> Transmit {
-        Packer::together(to, self.finish_with(CHANNEL_OVERHEAD))
+        let body = (self.longest.max(self.len) - Header::LEN).next_multiple_of(CIPHER_BLOCK);
+        let segment = DATAGRAM_MAX.min(Header::LEN + body + CHANNEL_OVERHEAD);
+        let mut bytes = self.finish_with(CHANNEL_OVERHEAD);
+        let mut end = segment;
+        for start in (DATAGRAM_MAX..bytes.len()).step_by(DATAGRAM_MAX) {
+            let len = segment.min(bytes.len() - start);
+            bytes.copy_within(start..start + len, end);
+            end += len;
+        }
+        bytes.truncate(end);
+        Packer::together(to, bytes, segment)
     }
 
     /// Returns the datagrams. All but the last have [`DATAGRAM_MAX`] bytes, and the last has `room` left at its end.
@@ -245,8 +263,8 @@ impl Packer {
         self.bytes
     }
 
-    fn together(to: SocketAddr, bytes: Vec<u8>) -> Transmit {
-        Transmit { to, segment: (bytes.len() > DATAGRAM_MAX).then_some(DATAGRAM_MAX), bytes }
+    fn together(to: SocketAddr, bytes: Vec<u8>, segment: usize) -> Transmit {
+        Transmit { to, segment: (bytes.len() > segment).then_some(segment), bytes }
     }
 }
 
@@ -341,5 +359,32 @@ mod tests {
             }
         }
         assert_eq!(received, sent);
+    }
+
+    #[test]
+    fn datagrams_to_seal_are_padded_to_the_longest_one_and_keep_their_frames() {
+        let header = Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 };
+        for middle in 1_040..1_175 {
+            for lengths in [&[middle][..], &[1_050, middle], &[1_050, middle, 3], &[middle, 1_050, 1_100]] {
+                let (mut packer, mut longest) = (Packer::new(header), 0);
+                for &len in lengths {
+                    let payload = &vec![len as u8; len];
+                    let data = DataFrame { sender: 0, seq: 1, head: None, last: true, payload };
+                    assert!(packer.push(&Frame::Data(data)));
+                    longest = longest.max(DATAGRAM_MAX - packer.room());
+                    _ = packer.begin_next();
+                }
+                let transmit = packer.transmit_to_seal(([10, 0, 0, 1], 1).into());
+                assert_eq!(transmit.datagrams().count(), lengths.len());
+                for (datagram, &len) in transmit.datagrams().zip(lengths) {
+                    assert!(datagram.len() <= DATAGRAM_MAX && datagram.len() < longest + CIPHER_BLOCK);
+                    let (_, mut frames) =
+                        Unpacker::new(&datagram[..datagram.len() - CHANNEL_OVERHEAD]).unwrap();
+                    let Ok(Some((_, Frame::Data(data)))) = frames.next_frame() else { panic!("{lengths:?}") };
+                    assert_eq!(data.payload, vec![len as u8; len]);
+                    assert!(frames.next_frame().unwrap().is_none());
+                }
+            }
+        }
     }
 }
