@@ -132,6 +132,7 @@ impl BenchNet {
                 history: 0,
                 store: 0,
                 deliveries: decury::base::limits::DELIVERIES_MAX,
+                limits: decury::PeerLimits::default(),
                 seed: n as u64,
             };
             let contact = |m| NodeContact {

@@ -98,6 +98,7 @@ pub mod order;
 pub mod wire;
 
 pub use base::id::{GroupName, MemberId, MessageId, UserName};
+pub use base::limits::PeerLimits;
 pub use base::time::Instant;
 pub use endpoint::{
     Cause, Config, Endpoint, Event, JoinError, Message, SendError, VectorClock, ViewInfo, ViewMember,

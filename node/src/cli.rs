@@ -15,6 +15,7 @@ use decury::order::Order;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
+use crate::limit_args::PeerLimitArgs;
 use crate::session::{Alerts, FaultRule, HostName, Invitation, TRACKER_PORT, TrackerChoice};
 
 /// The range of accepted suspicion times.
@@ -151,6 +152,10 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_WEB", value_name = "ADDR", num_args = 0..=1,
         default_missing_value = PAGE_AT, value_parser = address)]
     pub web: Option<SocketAddr>,
+
+    /// The limits for other nodes.
+    #[command(flatten)]
+    pub limits: PeerLimitArgs,
 
     /// Another task than talking.
     #[command(subcommand)]
@@ -348,6 +353,13 @@ mod tests {
         assert_eq!(args.bind, "[::]:0".parse().unwrap());
         assert_eq!((args.host, args.ui, args.stay), (None, Ui::Line, false));
         assert_eq!(args.suspect_after, Duration::from_secs(2));
+    }
+
+    #[test]
+    fn each_limit_can_be_set_alone_but_not_to_zero() {
+        let expected = decury::PeerLimits { user_nodes: 3, ..Default::default() };
+        assert_eq!(expected, parse(&["--user-nodes", "3"]).unwrap().limits.into());
+        assert!(parse(&["--network-nodes", "0"]).is_err());
     }
 
     #[test]

@@ -16,6 +16,8 @@ mod front_end;
 pub mod identity;
 pub mod identity_file;
 #[cfg(feature = "io")]
+pub mod limit_args;
+#[cfg(feature = "io")]
 mod local_time;
 #[cfg(feature = "io")]
 mod network;

@@ -118,6 +118,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         peers: args.peer.clone(),
         discover: network.is_discovering(),
         suspect_after: args.suspect_after,
+        limits: args.limits.into(),
         seed: random_u64()?,
         faults: args.fault.clone(),
         patient: !io::stdin().is_terminal(),

@@ -10,6 +10,22 @@ use super::limits::ADDRESSES_MAX;
 /// The addresses at which a node may be reached.
 pub type Addresses = ArrayVec<SocketAddr, ADDRESSES_MAX>;
 
+/// The unit in which limits per address are counted: an IPv4 address, or the first 64 bits of an IPv6 address.
+///
+/// One line usually has all IPv6 addresses behind those bits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct IpNetwork(IpAddr);
+
+impl IpNetwork {
+    /// Returns the network of an address.
+    pub fn of(ip: IpAddr) -> IpNetwork {
+        IpNetwork(match ip.to_canonical() {
+            IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & !u128::from(u64::MAX)).into(),
+            ip => ip,
+        })
+    }
+}
+
 /// Returns the address in its canonical form: IPv4 is never written as IPv6 (`::ffff:192.0.2.7`).
 ///
 /// A socket for both families reports its IPv4 peers in that form, and users may type it.

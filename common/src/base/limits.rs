@@ -112,10 +112,6 @@ pub const SUSPECT_AFTER: Duration = Duration::from_secs(2);
 pub const PEERS_MAX: usize = 120;
 /// Nodes with which one node may have sessions, or begin them.
 pub const SESSIONS_MAX: usize = 2 * PEERS_MAX;
-/// Handshakes that other nodes may begin with one node in a second. Each takes it about 0.3 ms.
-pub const HANDSHAKES_PER_SECOND: u32 = 500;
-/// The same for the nodes at one IP address.
-pub const HANDSHAKES_OF_ADDRESS: u32 = 150;
 /// Answers of handshakes that may wait to be sent. Further ones are dropped, as on a busy line.
 pub const HANDSHAKE_ANSWERS_MAX: usize = 256;
 /// Unknown nodes that may wait for an answer to their `PeerInfo`.
@@ -136,6 +132,34 @@ pub const KEY_HOLDERS_MAX: usize = 4 * MEMBERS_MAX;
 pub const BULK_INCOMING_MAX: usize = 4 * MEMBERS_MAX;
 /// Users whose last private conversation is remembered after its end, so that a late datagram does not restart it.
 pub const FORMER_SPEAKERS_MAX: usize = 16 * CONVERSATIONS_MAX;
+
+/// Limits on how much of a node one network or one user can take.
+///
+/// A network is an IPv4 address or an IPv6 /64. All nodes that make their first contact through a relay count as one
+/// more network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeerLimits {
+    /// Nodes of one network that have sessions with this node. Loopback addresses have no such limit.
+    pub network_nodes: u32,
+    /// Nodes with one user's key that have sessions with this node.
+    pub user_nodes: u32,
+    /// Handshakes that other nodes may begin in a second. Each takes this node about 0.3 ms.
+    pub handshakes: u32,
+    /// The same for the nodes of one network.
+    pub network_handshakes: u32,
+}
+
+impl Default for PeerLimits {
+    fn default() -> PeerLimits {
+        // An attacker at one address can also claim to be relayed. That still leaves a third of the peers.
+        PeerLimits {
+            network_nodes: PEERS_MAX as u32 / 3,
+            user_nodes: 16,
+            handshakes: 500,
+            network_handshakes: 150,
+        }
+    }
+}
 
 const _: () = {
     assert!(FRAGMENT_MAX + CHANNEL_OVERHEAD + FRAMING <= DATAGRAM_MAX);

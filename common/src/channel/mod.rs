@@ -6,10 +6,12 @@
 mod cookie;
 mod handshake;
 mod handshake_budget;
+mod origin;
 mod peer_sessions;
 mod replay_window;
 mod session;
 mod sessions;
+mod shares;
 #[cfg(test)]
 mod tests;
 
@@ -18,6 +20,7 @@ use std::net::SocketAddr;
 use thiserror::Error;
 
 use crate::base::id::Incarnation;
+use crate::base::limits::PeerLimits;
 use crate::base::time::Instant;
 use crate::identity::{Certificate, NodeKeys, NodeProof};
 use crate::machine::Transmit;
@@ -98,10 +101,10 @@ pub struct Channel {
 
 impl Channel {
     /// Creates the channel of a node.
-    pub fn new(protection: Protection) -> Channel {
+    pub fn new(protection: Protection, limits: PeerLimits) -> Channel {
         let me = protection.incarnation();
         let sessions = match protection {
-            Protection::Sealed(keys) => Some(Box::new(Sessions::new(*keys))),
+            Protection::Sealed(keys) => Some(Box::new(Sessions::new(*keys, limits))),
             Protection::Plain(_) => None,
         };
         Channel { me, sessions }

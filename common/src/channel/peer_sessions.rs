@@ -9,6 +9,7 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 use super::handshake::Initiation;
+use super::origin::PeerOrigin;
 use super::session::PeerSession;
 use crate::base::limits::ADDRESSES_MAX;
 use crate::base::time::Instant;
@@ -42,6 +43,8 @@ pub(super) struct PeerSessions {
     pub(super) newest_offer: Option<u64>,
     /// The user behind the peer. It stays the same for all sessions.
     pub(super) certificate: Option<Certificate>,
+    /// The place from which the peer proved its certificate, or is about to.
+    pub(super) origin: Option<PeerOrigin>,
     /// The address that the peer's last direct datagram came from.
     pub(super) address: Option<SocketAddr>,
     /// Since when datagrams to the peer have had no answer.
@@ -68,6 +71,7 @@ impl PeerSessions {
             patience: PATIENCE,
             newest_offer: None,
             certificate: None,
+            origin: None,
             address: None,
             unanswered_since: None,
             asked: ArrayVec::new(),

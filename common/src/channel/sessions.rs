@@ -14,10 +14,12 @@ use std::time::Duration;
 use super::cookie::{COOKIE, Cookie, CookieJar};
 use super::handshake::{Answer, Initiation, Offer, Response};
 use super::handshake_budget::HandshakeBudget;
+use super::origin::PeerOrigin;
 use super::peer_sessions::PeerSessions;
 use super::session::PeerSession;
+use super::shares;
 use crate::base::id::Incarnation;
-use crate::base::limits::{HANDSHAKE_ANSWERS_MAX, SESSIONS_MAX};
+use crate::base::limits::{HANDSHAKE_ANSWERS_MAX, PeerLimits, SESSIONS_MAX};
 use crate::base::time::Instant;
 use crate::identity::{Certificate, NodeKeys, PublicNodeKey, SecretRng};
 use crate::machine::Transmit;
@@ -30,6 +32,8 @@ const HERE: usize = Header::LEN + ECHO + COOKIE + 32;
 const ECHO: usize = 8 + COOKIE;
 /// How long to keep a peer that nothing else in this node knows.
 const UNKNOWN_KEPT: Duration = Duration::from_secs(10);
+/// Shortest interval between two warnings about a full share.
+const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// A session that this node has opened, and where its peer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,13 +54,20 @@ pub(super) struct Sessions {
     rng: SecretRng,
     jar: CookieJar,
     peers: BTreeMap<Incarnation, PeerSessions>,
+    limits: PeerLimits,
+    /// The handshakes that other nodes begin.
     budget: HandshakeBudget,
+    /// The handshakes that this node begins with whichever node answers at an address. Such answers can come from forged
+    /// addresses, so they must not use up the other budget.
+    dial_budget: HandshakeBudget,
+    /// The earliest time for the next warning about a full share.
+    warn_at: Instant,
     answers: VecDeque<Transmit>,
     opened: VecDeque<OpenedSession>,
 }
 
 impl Sessions {
-    pub(super) fn new(keys: NodeKeys) -> Sessions {
+    pub(super) fn new(keys: NodeKeys, limits: PeerLimits) -> Sessions {
         let mut rng = keys.rng("datagrams");
         Sessions {
             me: keys.incarnation(),
@@ -64,7 +75,10 @@ impl Sessions {
             keys,
             rng,
             peers: BTreeMap::new(),
+            limits,
             budget: HandshakeBudget::default(),
+            dial_budget: HandshakeBudget::default(),
+            warn_at: Instant::ZERO,
             answers: VecDeque::new(),
             opened: VecDeque::new(),
         }
@@ -177,6 +191,18 @@ impl Sessions {
         Some(self.peers.entry(node).or_insert_with(|| PeerSessions::new(now)))
     }
 
+    /// Keeps a node that has just proven its user, if the limits allow it.
+    fn admit(&mut self, now: Instant, node: Incarnation, from: SocketAddr) -> Option<()> {
+        let Err(limit) = shares::admit(&mut self.peers, now, node, &self.limits) else { return Some(()) };
+        if now >= self.warn_at {
+            self.warn_at = now + WARN_EVERY;
+            log::warn!(
+                "refusing a node at {from}: too many like it are connected; to admit more, raise {limit}"
+            );
+        }
+        None
+    }
+
     fn answer(&mut self, to: SocketAddr, bytes: Vec<u8>) {
         if self.answers.len() < HANDSHAKE_ANSWERS_MAX {
             self.answers.push_back(Transmit { to, bytes, segment: None });
@@ -217,14 +243,18 @@ impl Sessions {
         let (echo, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let (cookie, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let key = PublicNodeKey(*rest.first_chunk()?);
-        let is_asked =
-            [Some(header.from), None].iter().any(|&to| self.jar.accepts(now, &asked(to, *asked_at), echo));
-        if !is_asked || key.incarnation() != header.from {
+        let was_asked = |to| self.jar.accepts(now, &asked(to, *asked_at), echo);
+        let is_expected =
+            was_asked(Some(header.from)) || was_asked(None) && self.dial_budget.take(now, from, &self.limits);
+        if !is_expected || key.incarnation() != header.from {
             return None;
         }
         let peer = self.peer(now, header.from)?;
         if peer.is_trying(now) || !peer.needs_session(now) {
             return Some(());
+        }
+        if peer.certificate.is_none() {
+            peer.origin = Some(PeerOrigin::of(header, from));
         }
         // The clock only rises, and a restarted node is another one.
         let number = now.as_micros();
@@ -251,7 +281,9 @@ impl Sessions {
         body: &[u8],
     ) -> Option<()> {
         let (cookie, message): (&Cookie, _) = body.split_first_chunk()?;
-        if !self.jar.accepts(now, &proven(header.from, from), cookie) || !self.budget.take(now, from) {
+        if !self.jar.accepts(now, &proven(header.from, from), cookie)
+            || !self.budget.take(now, from, &self.limits)
+        {
             return None;
         }
         let response = Response::new(&self.keys, header.from, self.rng.bytes(), message)?;
@@ -268,8 +300,13 @@ impl Sessions {
             return None;
         }
         let (message, keys) = response.accept(&Answer { session, certificate })?;
+        let is_new = peer.certificate.is_none();
         (peer.newest_offer, peer.certificate) = (Some(offer.number), Some(offer.certificate));
         peer.expect(now, PeerSession::new(now, (session, offer.session), keys, false));
+        if is_new {
+            peer.origin = Some(PeerOrigin::of(header, from));
+            self.admit(now, header.from, from)?;
+        }
         let mut datagram = self.header(DatagramKind::Respond, Some(header.from));
         datagram.extend(offer.session.to_le_bytes());
         datagram.extend(message);
@@ -281,11 +318,15 @@ impl Sessions {
     fn handle_respond(&mut self, now: Instant, header: &Header, from: SocketAddr, body: &[u8]) -> Option<()> {
         let (session, message) = body.split_first_chunk()?;
         let peer = self.peers.get_mut(&header.from)?;
+        let is_new = peer.certificate.is_none();
         if !peer.handle_answer(now, u32::from_le_bytes(*session), message) {
             return None;
         }
         if header.hops == 0 {
             peer.address = Some(from);
+        }
+        if is_new {
+            self.admit(now, header.from, from)?;
         }
         let is_relayed = header.hops > 0;
         self.opened.push_back(OpenedSession { node: header.from, address: from, is_relayed });

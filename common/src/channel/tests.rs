@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::*;
-use crate::base::limits::{HANDSHAKES_OF_ADDRESS, SESSIONS_MAX};
+use crate::base::limits::{SESSIONS_MAX, SUSPECT_AFTER};
 use crate::identity::{KeyPair, UserSecret};
 use crate::wire::{Frame, Unpacker, VERSION, mesh::Ping};
 
@@ -16,7 +16,7 @@ fn address(n: u8) -> SocketAddr {
 fn channel(n: u8) -> Channel {
     let name = format!("user{n}").parse().unwrap();
     let keys = NodeKeys::new(&UserSecret::from_bytes(&[n; 32]), name, [n; 32]);
-    Channel::new(Protection::Sealed(Box::new(keys)))
+    Channel::new(Protection::Sealed(Box::new(keys)), PeerLimits::default())
 }
 
 /// A network of channels whose datagrams arrive at once.
@@ -277,34 +277,87 @@ fn a_handshake_from_a_forged_address_is_not_even_read() {
     assert_eq!(wire.received, [(1, 5), (0, 6)], "the session is as it was");
 }
 
+/// Returns one of many nodes of one of many users.
+fn node_of(user: u32, node: u32) -> Channel {
+    let bytes = |n: u32| std::array::from_fn(|at| n.to_le_bytes().get(at).copied().unwrap_or(0xee));
+    let keys = NodeKeys::new(&UserSecret::from_bytes(&bytes(user)), "eve".parse().unwrap(), bytes(node));
+    Channel::new(Protection::Sealed(Box::new(keys)), PeerLimits::default())
+}
+
+/// Runs a handshake in which both sides see this address and hop count. Returns whether both keep the session.
+fn connects(
+    now: Instant,
+    initiator: &mut Channel,
+    responder: &mut Channel,
+    at: SocketAddr,
+    hops: u8,
+) -> bool {
+    let pass = |mut transmit: Transmit, to: &mut Channel| {
+        transmit.bytes[Header::HOPS] = hops;
+        _ = to.open(now, at, &mut transmit.bytes);
+        to.poll_transmit()
+    };
+    let mut next = initiator.seal(now, responder.me, at, initiator.packer(responder.me));
+    while let Some(transmit) = next {
+        next = pass(transmit, responder).and_then(|answer| pass(answer, initiator));
+    }
+    initiator.certificate(responder.me).is_some() && responder.certificate(initiator.me).is_some()
+}
+
 #[test]
 fn unknown_nodes_cannot_fill_the_table_or_close_a_session() {
     let mut wire = ChannelNet::new(2);
     wire.open(0, 1);
-    for n in 0..2 * SESSIONS_MAX {
-        let keys = NodeKeys::new(&UserSecret::from_bytes(&[9; 32]), "eve".parse().unwrap(), {
-            let mut random = [9; 32];
-            random[..8].copy_from_slice(&(n as u64).to_le_bytes());
-            random
-        });
-        let mut eve = Channel::new(Protection::Sealed(Box::new(keys)));
-        let now = wire.now;
-        let target = wire.channels[1].me;
-        let packer = eve.packer(target);
-        let mut next = eve.seal(now, target, address(1), packer).map(|transmit| transmit.bytes);
-        while let Some(mut bytes) = next.take() {
-            _ = wire.channels[1].open(now, address(9), &mut bytes);
-            let Some(mut answer) = wire.channels[1].poll_transmit() else { break };
-            _ = eve.open(now, address(1), &mut answer.bytes);
-            next = eve.poll_transmit().map(|transmit| transmit.bytes);
-        }
-        if n % HANDSHAKES_OF_ADDRESS as usize == 0 {
-            wire.after(Duration::from_secs(1));
-        }
+    for n in 0..2 * SESSIONS_MAX as u32 {
+        connects(wire.now, &mut node_of(n, n), &mut wire.channels[1], address(n as u8), 0);
+        wire.after(Duration::from_millis(10));
     }
-    assert!(wire.channels[1].sessions.as_ref().unwrap().len() <= SESSIONS_MAX);
+    assert_eq!(wire.channels[1].sessions.as_ref().unwrap().len(), SESSIONS_MAX);
     wire.send(0, 1, 5);
     assert_eq!(wire.received, [(1, 5)]);
+}
+
+#[test]
+fn one_network_gets_its_share_of_sessions_whichever_side_begins() {
+    let (now, share) = (Instant::ZERO, PeerLimits::default().network_nodes);
+    let admitted = |at: fn(u32) -> SocketAddr, hops| {
+        let mut me = channel(0);
+        let connected = (0..2 * share).filter(|&n| match n % 2 {
+            0 => connects(now, &mut node_of(n, n), &mut me, at(n), hops),
+            _ => connects(now, &mut me, &mut node_of(n, n), at(n), hops),
+        });
+        let count = connected.count() as u32;
+        assert!(connects(now, &mut channel(1), &mut me, address(200), 0), "another network has room");
+        count
+    };
+    assert_eq!(admitted(|n| ([10, 0, 0, 9], n as u16).into(), 0), share);
+    assert_eq!(admitted(|n| ([0x2001, 0xdb8, 0, 0, 0, 0, 0, n as u16], 1).into(), 0), share);
+    assert_eq!(admitted(|n| address(n as u8), 1), share, "all relays together");
+    assert_eq!(admitted(|n| ([127, 0, 0, 1], n as u16).into(), 0), 2 * share, "this machine has no limit");
+}
+
+#[test]
+fn one_user_gets_a_share_of_sessions_and_replaces_nodes_that_are_gone() {
+    let (mut me, share) = (channel(0), PeerLimits::default().user_nodes);
+    for (now, nodes) in [(Instant::ZERO, 0..50), (Instant::ZERO + SUSPECT_AFTER, 50..100)] {
+        let connected = nodes.filter(|&n| connects(now, &mut node_of(7, n), &mut me, address(n as u8), 0));
+        assert_eq!(connected.count() as u32, share);
+        assert_eq!(me.certificates().count() as u32, share);
+    }
+}
+
+#[test]
+fn many_answers_to_one_question_cause_few_handshakes_and_lock_no_network_out() {
+    let (now, mut me, limit) = (Instant::ZERO, channel(0), PeerLimits::default().network_handshakes);
+    let question = me.seal_for_address(now, address(9), |_| {}).unwrap();
+    let handshakes = (0..2 * limit).filter(|&n| {
+        let mut eve = node_of(n, n);
+        _ = eve.open(now, address(0), &mut question.bytes.clone());
+        _ = me.open(now, address(1), &mut eve.poll_transmit().unwrap().bytes);
+        me.poll_transmit().is_some()
+    });
+    assert_eq!(handshakes.count() as u32, limit);
+    assert!(connects(now, &mut channel(1), &mut me, address(1), 0));
 }
 
 /// Each datagram takes two seconds in one direction.

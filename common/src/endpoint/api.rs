@@ -8,7 +8,9 @@ use thiserror::Error;
 
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, UserName};
-use crate::base::limits::{DELIVERIES_MAX, GROUPS_MAX, HISTORY_MAX, STORE_MESSAGES, SUSPECT_AFTER};
+use crate::base::limits::{
+    DELIVERIES_MAX, GROUPS_MAX, HISTORY_MAX, PeerLimits, STORE_MESSAGES, SUSPECT_AFTER,
+};
 use crate::base::member::NodeContact;
 use crate::channel::Protection;
 use crate::identity::{NodeKeys, SecretRng, UserSecret};
@@ -36,6 +38,8 @@ pub struct Config {
     /// more would wait, the senders pause. The usual value, and the largest, is
     /// [`limits::DELIVERIES_MAX`](crate::base::limits::DELIVERIES_MAX).
     pub deliveries: usize,
+    /// How much of this node one network or one user can take.
+    pub limits: PeerLimits,
     /// Seed for random back-offs.
     pub seed: u64,
 }
@@ -63,6 +67,7 @@ impl Config {
             history: HISTORY_MAX,
             store: STORE_MESSAGES,
             deliveries: DELIVERIES_MAX,
+            limits: PeerLimits::default(),
             seed,
         }
     }

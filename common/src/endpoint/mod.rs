@@ -156,7 +156,7 @@ impl Endpoint {
             conversations: Conversations::new(me, config.suspect_after),
             datagrams: AppDatagrams::default(),
             names: UserNames::default(),
-            channel: Channel::new(config.protection.clone()),
+            channel: Channel::new(config.protection.clone(), config.limits),
             mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
             groups: BTreeMap::new(),
             former: FormerGroups::default(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::background::{self, Background};
 use super::{Error, Node};
 use crate::base::id::UserName;
+use crate::base::limits::PeerLimits;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
 use crate::io::{Driver, dialable, random_bytes};
@@ -18,6 +19,7 @@ pub struct NodeBuilder {
     peers: Vec<String>,
     discover: bool,
     suspect_after: Option<Duration>,
+    limits: PeerLimits,
     user: Option<UserSecret>,
 }
 
@@ -29,6 +31,7 @@ impl NodeBuilder {
             peers: Vec::new(),
             discover: false,
             suspect_after: None,
+            limits: PeerLimits::default(),
             user: None,
         }
     }
@@ -68,6 +71,13 @@ impl NodeBuilder {
         self
     }
 
+    /// Limits how much of this node one network or one user can take.
+    #[must_use]
+    pub fn limits(mut self, limits: PeerLimits) -> NodeBuilder {
+        self.limits = limits;
+        self
+    }
+
     /// Opens the socket and starts the node's thread.
     pub fn start(self) -> Result<Node, Error> {
         let name = UserName::unmarked_from(&self.name)
@@ -84,6 +94,7 @@ impl NodeBuilder {
         };
         config.addresses = dialable(bound, &[]);
         config.suspect_after = self.suspect_after.unwrap_or(config.suspect_after);
+        config.limits = self.limits;
         let mut endpoint = Endpoint::new(config, driver.now());
         for peer in &self.peers {
             endpoint.add_peer(driver.now(), resolve(peer)?);

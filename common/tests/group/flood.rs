@@ -40,6 +40,7 @@ impl Busy {
                 history: HISTORY_MAX,
                 store: STORE_MESSAGES,
                 deliveries: DELIVERIES_MAX,
+                limits: decury::PeerLimits::default(),
                 seed: n,
             };
             let mut endpoint = Endpoint::new(config, busy.now);

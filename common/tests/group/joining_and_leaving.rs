@@ -95,6 +95,7 @@ fn a_lone_leaver_gets_all_its_own_messages_however_slowly_it_reads() {
         history: 0,
         store: 0,
         deliveries: 2,
+        limits: decury::PeerLimits::default(),
         seed: 1,
     };
     let mut endpoint = Endpoint::new(config, now);

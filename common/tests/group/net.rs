@@ -101,6 +101,7 @@ impl EndpointNet {
             history: decury::base::limits::HISTORY_MAX,
             store: decury::base::limits::STORE_MESSAGES,
             deliveries: decury::base::limits::DELIVERIES_MAX,
+            limits: decury::PeerLimits::default(),
             seed: n,
         };
         let mut endpoint = Endpoint::new(config, self.now);

@@ -119,8 +119,11 @@ fn a_node_cannot_speak_for_another() {
     let mut net = sealed(2);
     net.run_for(ms(1_000));
     let keys = NodeKeys::new(&UserSecret::from_bytes(&[66; 32]), "eve".parse().unwrap(), [66; 32]);
-    let (mut eve, now, other) =
-        (Channel::new(Protection::Sealed(Box::new(keys))), net.now, net.incarnation(2));
+    let (mut eve, now, other) = (
+        Channel::new(Protection::Sealed(Box::new(keys)), decury::PeerLimits::default()),
+        net.now,
+        net.incarnation(2),
+    );
     let view = net.nodes[&address(1)].view("lobby".parse().unwrap()).unwrap();
     let victim = net.incarnation(1);
     let refused = |net: &EndpointNet| net.nodes[&address(1)].stats().datagrams_refused;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use decury::PeerLimits;
 use decury::base::address::Addresses;
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
@@ -34,6 +35,8 @@ pub struct SessionConfig {
     pub discover: bool,
     /// Time without a message after which a member is suspected.
     pub suspect_after: Duration,
+    /// How much of this node one network or one user can take.
+    pub limits: PeerLimits,
     /// The seed of all random back-offs.
     pub seed: u64,
     /// The injected faults in force from the start.

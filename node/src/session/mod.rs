@@ -191,6 +191,7 @@ impl Session {
             history: HISTORY_MAX,
             store: STORE_MESSAGES,
             deliveries: DELIVERIES_MAX,
+            limits: config.limits,
             seed: config.seed,
         };
         let (certificate, protection) = introduction(&config, &restored);

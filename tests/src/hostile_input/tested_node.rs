@@ -47,6 +47,7 @@ impl TestedNode {
             peers,
             discover: false,
             suspect_after: Duration::from_secs(2),
+            limits: decury::PeerLimits::default(),
             seed: 1,
             faults: Vec::new(),
             patient: true,

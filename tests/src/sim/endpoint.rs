@@ -95,6 +95,7 @@ impl EndpointHost {
             history: HISTORY,
             store,
             deliveries: deliveries(boot.seed),
+            limits: decury::PeerLimits::default(),
             seed: boot.seed,
         };
         EndpointHost {

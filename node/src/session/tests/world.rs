@@ -230,6 +230,7 @@ impl SessionWorld {
             peers: self.peers.iter().copied().map(HostName::from).collect(),
             discover: self.discover,
             suspect_after: Duration::from_secs(2),
+            limits: decury::PeerLimits::default(),
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
             patient,

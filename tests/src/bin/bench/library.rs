@@ -124,6 +124,7 @@ impl LibraryMember {
             history: HISTORY_MAX,
             store: STORE_MESSAGES,
             deliveries: DELIVERIES_MAX,
+            limits: decury::PeerLimits::default(),
             seed: me as u64,
         };
         let mut endpoint = Endpoint::new(config, now);

@@ -329,6 +329,7 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         peers: known.peers.iter().copied().map(HostName::from).collect(),
         discover: false,
         suspect_after: known.suspect_after,
+        limits: decury::PeerLimits::default(),
         seed: boot.seed,
         faults: Vec::new(),
         patient: true,
