@@ -112,7 +112,9 @@ impl Session {
             Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { path } => self.export(re, path),
-            Command::SendFile { chats, path } => self.offer_file(re, &chats, path),
+            Command::SendFile { chats, path } => {
+                self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
+            }
             Command::Files => core.emit(SessionEvent::Files { re, files: self.files.list() }),
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
@@ -440,5 +442,13 @@ impl Session {
             Some(FaultChange::Add(_)) | None => {}
         }
         self.core.emit(SessionEvent::Faults { re, rules: self.faults.rules().to_vec() });
+    }
+
+    /// Verifies a user, and passes a new name on.
+    fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
+        if let Some(renamed) = self.core.verify(re, user, code) {
+            self.private.rename(renamed.from, renamed.to);
+            self.groups.show_renamed(&mut self.core, renamed.to);
+        }
     }
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NamedNode;
 use decury::base::time::Instant;
-use decury::endpoint::{Message, SendError, StoredMessage, ViewInfo};
+use decury::endpoint::{Cause, Message, SendError, StoredMessage, ViewInfo};
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
@@ -394,5 +394,16 @@ impl Groups {
             Some(GroupState::Leaving(_)) | None => {}
         }
         GroupOutcome::default()
+    }
+
+    /// Shows the views whose members have other names from now on.
+    pub(super) fn show_renamed(&self, core: &mut Core, name: UserName) {
+        for group in self.joined() {
+            let view = core.endpoint.view(group);
+            if let Some(view) = view.filter(|view| view.names().any(|member| member.unmarked() == name)) {
+                let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
+                core.emit(SessionEvent::View { group, view, joined, left, cause });
+            }
+        }
     }
 }

@@ -8,7 +8,8 @@ use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
-use super::Session;
+use super::files::{FileReply, FileTask, NewOffer};
+use super::{Chat, Session, group_codec};
 
 impl Session {
     /// Detects a pause: a call that comes much later than the session requested. Must run before any other deadline.
@@ -77,6 +78,28 @@ impl Session {
             self.handle_peer_changes(now);
             self.foreign_traffic.check(&mut self.core, now);
         }
+    }
+
+    /// Returns the next task for the disk that concerns a file of the user.
+    ///
+    /// Drain it like [`Machine::poll_transmit`](decury::machine::Machine::poll_transmit).
+    pub fn poll_file_task(&mut self) -> Option<FileTask> {
+        self.files.poll_task()
+    }
+
+    /// Handles the answer to such a task.
+    pub fn handle_file_reply(&mut self, now: Instant, reply: FileReply) {
+        if self.core.phase.has_ended() {
+            return;
+        }
+        if let Some(NewOffer { re, chat, offer }) = self.files.handle_reply(&mut self.core, now, reply) {
+            match chat {
+                Chat::Group(group) => self.send_to(now, re, group, group_codec::encode_offer(&offer)),
+                Chat::User(to) => self.write(now, re, to, offer.encode()),
+            }
+            self.drain_tracker(now);
+        }
+        self.phase_due(now);
     }
 }
 

@@ -35,7 +35,6 @@ mod figures;
 mod file_offer;
 mod file_report;
 mod files;
-mod files_in_chats;
 mod foreign_traffic;
 pub(crate) mod group_codec;
 mod group_mail;
@@ -329,7 +328,7 @@ impl Session {
     /// the user, [`Session::handle_shown`] must be called.
     pub fn poll_event(&mut self, now: Instant) -> Option<SessionEvent> {
         let event = self.next_event(now)?;
-        self.note_offer(&event);
+        self.files.note_offer(&mut self.core, &event);
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);

@@ -5,12 +5,18 @@
 //! after all, on a new computer, both compare a code, and the name changes to the new key.
 
 use decury::base::id::{Incarnation, UserName};
-use decury::endpoint::Cause;
 use decury::identity::{Certificate, UserKey};
 
 use super::core::Core;
 use super::journal_record::KnownUser;
-use super::{ErrorCode, JournalRecord, Notice, Session, SessionEvent};
+use super::{ErrorCode, JournalRecord, Notice};
+
+/// A user whose name has lost its mark, because the codes match.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RenamedUser {
+    pub(super) from: UserName,
+    pub(super) to: UserName,
+}
 
 impl Core {
     /// Notices other users who appear under known names.
@@ -66,43 +72,37 @@ impl Core {
         let mut present = self.endpoint.users_in_reach().into_iter();
         present.find(|other| other.is_marked() && !user.is_marked() && other.unmarked() == user)
     }
-}
 
-impl Session {
     /// Shows the code that this user must compare with another one, or checks the code that the other one has read out.
-    pub(super) fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
-        let core = &mut self.core;
-        let user = core.known_users.called(user);
+    #[must_use]
+    pub(super) fn verify(
+        &mut self,
+        re: Option<u64>,
+        user: UserName,
+        code: Option<&str>,
+    ) -> Option<RenamedUser> {
+        let user = self.known_users.called(user);
         let in_reach =
-            || core.endpoint.certificates().find(|known| known.name == user).map(|known| known.user);
-        let Some(key) = core.known_users.key(user).or_else(in_reach) else {
+            || self.endpoint.certificates().find(|known| known.name == user).map(|known| known.user);
+        let Some(key) = self.known_users.key(user).or_else(in_reach) else {
             let text = format!("{user} has not been here yet; !verify works once you have met");
-            return core.error(re, ErrorCode::NoSuchUser, text);
+            self.error(re, ErrorCode::NoSuchUser, text);
+            return None;
         };
-        let mine = core.me.safety_code(&key);
-        let Some(code) = code else { return core.notice(re, Notice::VerifyCode { user, code: mine }) };
+        let mine = self.me.safety_code(&key);
+        let Some(code) = code else {
+            self.notice(re, Notice::VerifyCode { user, code: mine });
+            return None;
+        };
         if digits(code) != digits(&mine) {
             let text = format!("the codes differ, so you may not be connected to {user}; yours is {mine}");
-            return core.error(re, ErrorCode::KeyMismatch, text);
+            self.error(re, ErrorCode::KeyMismatch, text);
+            return None;
         }
         let name = user.unmarked();
-        core.know_user(KnownUser { user: name, key, is_verified: true });
-        core.notice(re, Notice::Verified { user: name });
-        if user != name {
-            self.private.rename(user, name);
-            self.show_renamed(name);
-        }
-    }
-
-    /// Shows the views whose members have other names from now on.
-    fn show_renamed(&mut self, name: UserName) {
-        for group in self.groups.joined().collect::<Vec<_>>() {
-            let view = self.core.endpoint.view(group);
-            if let Some(view) = view.filter(|view| view.names().any(|member| member.unmarked() == name)) {
-                let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
-                self.core.emit(SessionEvent::View { group, view, joined, left, cause });
-            }
-        }
+        self.know_user(KnownUser { user: name, key, is_verified: true });
+        self.notice(re, Notice::Verified { user: name });
+        (user != name).then_some(RenamedUser { from: user, to: name })
     }
 }
 

@@ -19,9 +19,9 @@ mod task;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::{Incarnation, UserName};
+use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::ReceivedDatagram;
+use decury::endpoint::{Message, ReceivedDatagram};
 use decury::machine::Wakeup;
 
 use super::core::Core;
@@ -77,7 +77,17 @@ impl Files {
     }
 
     /// Reads a file in order to offer it. [`Files::handle_reply`] returns the offer.
-    pub(super) fn prepare(&mut self, re: Option<u64>, chat: Chat, path: PathBuf) {
+    ///
+    /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
+    pub(super) fn prepare(
+        &mut self,
+        re: Option<u64>,
+        chats: &[Chat],
+        path: PathBuf,
+        is_joined: impl Fn(GroupName) -> bool,
+    ) {
+        let joined = chats.iter().find(|chat| matches!(chat, Chat::Group(group) if is_joined(*group)));
+        let Some(&chat) = joined.or(chats.last()) else { return };
         let number = self.known.next_number();
         self.tasks.push_back(FileTask::Describe { number, path });
         self.unread.insert(number, UnreadFile { re, chat });
@@ -93,15 +103,22 @@ impl Files {
         std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
     }
 
+    /// Makes the files known that an event offers.
+    pub(super) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
+        let (from, to, text, is_old) = match event {
+            SessionEvent::Message {
+                message: Message { from, group, caught_up, .. }, text, again, ..
+            } => (*from, Chat::Group(*group), text, *caught_up || *again),
+            SessionEvent::Private { from, to, text, again, .. } => (*from, Chat::User(*to), text, *again),
+            _ => return,
+        };
+        if let Some(offer) = text.offer() {
+            self.handle_offer(core, from, to, offer, is_old);
+        }
+    }
+
     /// Handles a message with an offer, which the user can accept from now on. `is_old` messages may come again.
-    pub(super) fn handle_offer(
-        &mut self,
-        core: &mut Core,
-        from: UserName,
-        to: Chat,
-        offer: &FileOffer,
-        is_old: bool,
-    ) {
+    fn handle_offer(&mut self, core: &mut Core, from: UserName, to: Chat, offer: &FileOffer, is_old: bool) {
         if from != core.config.name && !self.known.has(from, to, offer, is_old) {
             let number = self.known.next_number();
             self.add(core, None, FileReport::new(number, from, to, offer.clone()));
