@@ -13,7 +13,7 @@ use decury_tracker::protocol::figures::Figures;
 
 use super::alerts::Alerts;
 use super::error_code::ErrorCode;
-use super::faults::FaultRule;
+use super::fault_rule::FaultRule;
 use super::file_report::FileReport;
 use super::host_name::HostName;
 use super::invitation::Invitation;

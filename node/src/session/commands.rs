@@ -9,14 +9,13 @@ use decury::base::time::Instant;
 use decury::endpoint::SendError;
 use decury::order::Order;
 
-use super::faults::RULES_MAX;
 use super::group_state::{GroupState, JoinIntent};
 use super::list_requests::{UserSearch, emit_own_members};
 use super::private::WriteOutcome;
 use super::secret_groups::SECRET_NAME_MAX;
 use super::{
-    Chat, Command, ErrorCode, FaultChange, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice,
-    Session, SessionEvent, progress,
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Session,
+    SessionEvent, progress,
 };
 use super::{group_codec, groups};
 
@@ -98,15 +97,10 @@ impl Session {
             Command::Private { to, text } => self.write(now, re, to, text),
             Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
             Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
-            Command::Info { message } => {
-                let Some(id) = self.groups.resolve(None, message) else {
-                    return core.error(re, ErrorCode::BadCommand, groups::unknown(message));
-                };
-                let of = |group| progress::spread(core, &self.keeper, group, id);
-                let members =
-                    self.groups.joined().map(of).find(|found| !found.is_empty()).unwrap_or_default();
-                core.emit(SessionEvent::Info { re, id, members });
-            }
+            Command::Info { message } => match self.groups.resolve(None, message) {
+                Some(id) => progress::emit_info(core, &self.keeper, re, id, self.groups.joined()),
+                None => core.error(re, ErrorCode::BadCommand, groups::unknown(message)),
+            },
             Command::Notify { of } => core.notice(re, Notice::Alerts { of }),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
@@ -137,7 +131,7 @@ impl Session {
                 let figures = Box::new(core.figures.figures(now, &core.endpoint));
                 core.emit(SessionEvent::Figures { re, figures });
             }
-            Command::Fault { change } => self.fault(now, re, change),
+            Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
             Command::Refuse { code, text } => core.error(re, code, text),
             Command::Quit => self.finish(now),
@@ -430,18 +424,6 @@ impl Session {
             Chat::User(user) => self.private.has_unsent(user),
         };
         is_sending || self.waiting.iter().any(waits)
-    }
-
-    fn fault(&mut self, now: Instant, re: Option<u64>, change: Option<FaultChange>) {
-        match change {
-            Some(FaultChange::Add(rule)) if !self.faults.add(rule) => {
-                let text = format!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
-                return self.core.error(re, ErrorCode::BadCommand, text);
-            }
-            Some(FaultChange::Clear) => self.faults.clear(now),
-            Some(FaultChange::Add(_)) | None => {}
-        }
-        self.core.emit(SessionEvent::Faults { re, rules: self.faults.rules().to_vec() });
     }
 
     /// Verifies a user, and passes a new name on.

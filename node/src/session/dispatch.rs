@@ -5,11 +5,11 @@ use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury_tracker::protocol::messages::TrackerContact;
 
+use super::Session;
 use super::group_state::JoinIntent;
 use super::groups::GroupOutcome;
 use super::mailbox::MailRead;
 use super::tracker_client::{QuestionFailure, Reply};
-use super::{Notice, Session};
 
 impl Session {
     /// Joins a group.
@@ -60,24 +60,10 @@ impl Session {
             self.mailbox.remove(&mut self.core, now, &numbers);
         }
         if self.mailbox.was_full() {
-            self.report_full_mailbox();
+            let wished = self.keeper.wished(&self.core);
+            self.mailbox.report_full(&mut self.core, &wished, |group| groups.is_member(group));
         }
         false
-    }
-
-    /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
-    fn report_full_mailbox(&mut self) {
-        let wished = self.keeper.wished(&self.core);
-        if !wished.iter().all(|group| self.groups.is_member(*group)) {
-            return;
-        }
-        self.mailbox.forget_full();
-        for group in wished {
-            // Other members have sent what did not fit.
-            if self.core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
-                self.core.notice(None, Notice::HistoryGap { group });
-            }
-        }
     }
 
     /// Stores messages for absent members when it is this node's turn.

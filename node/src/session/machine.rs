@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 
 use decury::base::address::{outside_address, outside_node};
-use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
@@ -41,19 +40,9 @@ impl Session {
         own.into_iter().fold(None, Wakeup::earliest)
     }
 
-    /// Returns the users known to be at an address, if a fault rule names users.
-    fn users_at(&self, address: SocketAddr) -> Vec<UserName> {
-        if !self.faults.names_users() {
-            return Vec::new();
-        }
-        let names = |node| [self.core.endpoint.name_of(node), self.faults.name_of(node)];
-        let nodes = outside_node(&address).into_iter().chain(self.core.endpoint.nodes_at(address));
-        nodes.flat_map(names).flatten().collect()
-    }
-
     /// Handles a datagram from the UDP socket or from the tracker, unless a fault keeps it.
     fn handle_arrival(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
-        let users = self.users_at(from);
+        let users = self.faults.users_at(&self.core, from);
         if self.faults.handle_datagram(now, from, &users, bytes) {
             self.receive(now, from, bytes);
         }

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_tracker::limits::{
@@ -204,9 +204,23 @@ impl MailboxReader {
         self.was_full && !self.has_more && !self.is_reading
     }
 
-    /// Notes that the user knows that the mailbox was full.
-    pub(super) fn forget_full(&mut self) {
+    /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
+    pub(super) fn report_full(
+        &mut self,
+        core: &mut Core,
+        wished: &[GroupName],
+        is_member: impl Fn(GroupName) -> bool,
+    ) {
+        if !wished.iter().all(|group| is_member(*group)) {
+            return;
+        }
         (self.was_full, self.bytes) = (false, 0);
+        for &group in wished {
+            // Other members have sent what did not fit.
+            if core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
+                core.notice(None, Notice::HistoryGap { group });
+            }
+        }
     }
 
     fn keep(&mut self, core: &Core, numbers: &[u64]) {

@@ -30,6 +30,7 @@ mod dispatch;
 mod duplicates;
 mod error_code;
 mod events;
+mod fault_rule;
 mod faults;
 mod figures;
 mod file_offer;
@@ -99,7 +100,7 @@ pub use api::{
 };
 pub use config::{SessionConfig, TrackerChoice};
 pub use error_code::ErrorCode;
-pub use faults::{BadFaultRule, FaultRule, FaultSource};
+pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
 pub use file_offer::{FileHash, FileOffer, file_name, size};
 pub use file_report::{FileReport, FileState};
 pub use files::{FILES_MAX, FileReply, FileTask, FoundFile};

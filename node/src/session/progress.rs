@@ -80,12 +80,20 @@ impl WatchedMessage {
     }
 }
 
-/// Returns how far a message has come at the other members, and then for those who are away.
-pub(super) fn spread(
-    core: &Core,
+/// Reports how far a message has come, in the first of these groups that knows it.
+pub(super) fn emit_info(
+    core: &mut Core,
     keeper: &Keeper,
-    group: GroupName,
+    re: Option<u64>,
     id: MessageId,
-) -> Vec<(UserName, Spread)> {
+    groups: impl Iterator<Item = GroupName>,
+) {
+    let of = |group| spread(core, keeper, group, id);
+    let members = groups.map(of).find(|found| !found.is_empty()).unwrap_or_default();
+    core.emit(SessionEvent::Info { re, id, members });
+}
+
+/// Returns how far a message has come at the other members, and then for those who are away.
+fn spread(core: &Core, keeper: &Keeper, group: GroupName, id: MessageId) -> Vec<(UserName, Spread)> {
     core.endpoint.spread(group, id).into_iter().chain(keeper.spread(group, id)).collect()
 }

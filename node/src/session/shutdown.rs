@@ -72,9 +72,7 @@ impl Session {
         self.core.emit_first(|core| {
             core.emit(SessionEvent::Ready { user, udp, tracker, key });
             self.shown.show_again(core);
-            if !self.faults.rules().is_empty() {
-                core.emit(SessionEvent::Faults { re: None, rules: self.faults.rules().to_vec() });
-            }
+            self.faults.announce(core);
             self.private.announce_outbox(core);
         });
     }

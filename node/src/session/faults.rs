@@ -4,11 +4,10 @@
 //! (`decury::fault`), and use a seeded generator. Delayed datagrams wait here in the order of their arrival to
 //! come. Their total size is limited. Datagrams beyond the limit are lost, as in a real network.
 
-mod spec;
-
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
+use decury::base::address::outside_node;
 use decury::base::id::{Incarnation, UserName};
 use decury::base::limits::PEERS_MAX;
 use decury::base::rng::Rng;
@@ -16,7 +15,9 @@ use decury::base::time::Instant;
 use decury::fault::Fate;
 use decury::machine::Wakeup;
 
-pub use spec::{BadFaultRule, FaultRule, FaultSource};
+use super::core::Core;
+use super::fault_rule::{FaultRule, FaultSource};
+use super::{ErrorCode, FaultChange, SessionEvent};
 
 /// Largest number of rules in force at the same time.
 pub(super) const RULES_MAX: usize = 32;
@@ -52,13 +53,39 @@ impl FaultInjector {
     }
 
     /// Returns the rules in force.
-    pub(super) fn rules(&self) -> &[FaultRule] {
+    fn rules(&self) -> &[FaultRule] {
         &self.rules
+    }
+
+    /// Changes the rules as the user asks, and lists those in force.
+    pub(super) fn change(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        re: Option<u64>,
+        change: Option<FaultChange>,
+    ) {
+        match change {
+            Some(FaultChange::Add(rule)) if !self.add(rule) => {
+                let text = format!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
+                return core.error(re, ErrorCode::BadCommand, text);
+            }
+            Some(FaultChange::Clear) => self.clear(now),
+            Some(FaultChange::Add(_)) | None => {}
+        }
+        core.emit(SessionEvent::Faults { re, rules: self.rules().to_vec() });
+    }
+
+    /// Lists the rules that the session starts with, if there are any.
+    pub(super) fn announce(&self, core: &mut Core) {
+        if !self.rules.is_empty() {
+            core.emit(SessionEvent::Faults { re: None, rules: self.rules.clone() });
+        }
     }
 
     /// Adds a rule. Returns false if there are too many.
     #[must_use]
-    pub(super) fn add(&mut self, rule: FaultRule) -> bool {
+    fn add(&mut self, rule: FaultRule) -> bool {
         let fits = self.rules.len() < RULES_MAX;
         if fits {
             self.rules.push(rule);
@@ -67,7 +94,7 @@ impl FaultInjector {
     }
 
     /// Removes all rules. Delayed datagrams arrive now.
-    pub(super) fn clear(&mut self, now: Instant) {
+    fn clear(&mut self, now: Instant) {
         self.rules.clear();
         let waiting = std::mem::take(&mut self.waiting);
         self.waiting = (0..).map(|number| (now, number)).zip(waiting.into_values()).collect();
@@ -83,13 +110,23 @@ impl FaultInjector {
         }
     }
 
+    /// Returns the users known to be at an address, if a fault rule names users.
+    pub(super) fn users_at(&self, core: &Core, address: SocketAddr) -> Vec<UserName> {
+        if !self.names_users() {
+            return Vec::new();
+        }
+        let names = |node| [core.endpoint.name_of(node), self.name_of(node)];
+        let nodes = outside_node(&address).into_iter().chain(core.endpoint.nodes_at(address));
+        nodes.flat_map(names).flatten().collect()
+    }
+
     /// Returns the user behind a node.
-    pub(super) fn name_of(&self, node: Incarnation) -> Option<UserName> {
+    fn name_of(&self, node: Incarnation) -> Option<UserName> {
         self.known_users.iter().find(|(known, _)| *known == node).map(|&(_, name)| name)
     }
 
     /// Whether a rule names a user. Then the senders of datagrams must be known.
-    pub(super) fn names_users(&self) -> bool {
+    fn names_users(&self) -> bool {
         self.rules.iter().any(|rule| matches!(rule.from(), Some(FaultSource::User(_))))
     }
 
