@@ -1,77 +1,17 @@
-//! Executes input lines, each when its command is possible.
-
-use std::collections::VecDeque;
+//! Passes each input line to the part of the session that executes it.
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
-use decury::base::member::NodeContact;
 use decury::base::time::Instant;
-use decury::endpoint::SendError;
-use decury::order::Order;
 
-use super::group_state::{GroupState, JoinIntent};
+use super::group_commands::{GroupAction, GroupCommand, GroupFollowUp};
 use super::list_requests::{UserSearch, emit_own_members};
 use super::private::WriteOutcome;
-use super::secret_groups::SECRET_NAME_MAX;
+use super::waiting_lines::WaitingLine;
 use super::{
-    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Session,
-    SessionEvent, progress,
+    Chat, Command, ErrorCode, HostName, InputLine, Invitation, MessageRef, Notice, Session, SessionEvent,
+    group_codec, groups, progress,
 };
-use super::{group_codec, groups};
-
-/// The number of lines that can wait. Further lines fail with `busy`.
-const WAITING_MAX: usize = 64;
-
-/// A command for a known group. It may not be possible yet.
-#[derive(Clone, Debug)]
-pub(super) struct GroupCommand {
-    re: Option<u64>,
-    group: GroupName,
-    action: GroupAction,
-}
-
-/// A line that waits until its command is possible.
-#[derive(Clone, Debug)]
-pub(super) enum WaitingLine {
-    /// The line waits for its group.
-    Task(GroupCommand),
-    /// The line waits for room behind other private messages.
-    Private { re: Option<u64>, to: UserName, text: Bytes },
-    /// The request waits until the user's own earlier messages are in the history.
-    History { re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart },
-    /// The search waits until other requests are answered.
-    Search { re: Option<u64>, words: Vec<String> },
-}
-
-/// The operation on the group.
-#[derive(Clone, Debug)]
-enum GroupAction {
-    Join(Option<Order>),
-    Switch,
-    Invite,
-    Send(Bytes),
-    Members,
-    Why,
-    Keep { is_on: bool },
-    Leave,
-}
-
-impl WaitingLine {
-    /// Returns the line's number.
-    pub(super) fn re(&self) -> Option<u64> {
-        match self {
-            WaitingLine::Task(task) => task.re,
-            WaitingLine::Private { re, .. }
-            | WaitingLine::History { re, .. }
-            | WaitingLine::Search { re, .. } => *re,
-        }
-    }
-
-    /// Whether the line waits for this group.
-    pub(super) fn is_for(&self, group: GroupName) -> bool {
-        matches!(self, WaitingLine::Task(task) if task.group == group)
-    }
-}
 
 impl Session {
     /// Executes a command. At least one event with the line's number answers it.
@@ -82,13 +22,13 @@ impl Session {
         let core = &mut self.core;
         let waiting = self.waiting.len();
         match command {
-            Command::Join { group, order } => {
-                self.act(now, GroupCommand { re, group, action: GroupAction::Join(order) })
+            Command::Join { group, order } => self.act_on(now, re, Some(group), GroupAction::Join(order)),
+            Command::Switch { group } => self.act_on(now, re, Some(group), GroupAction::Switch),
+            Command::CreateSecret { group, order } => {
+                if self.groups.create_key(core, re, group, order) {
+                    self.act_on(now, re, Some(group), GroupAction::Join(order));
+                }
             }
-            Command::Switch { group } => {
-                self.act(now, GroupCommand { re, group, action: GroupAction::Switch })
-            }
-            Command::CreateSecret { group, order } => self.create_secret(now, re, group, order),
             Command::Invite { group } => self.act_on(now, re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(now, re, &invitation),
             Command::Send { group, text } => {
@@ -136,8 +76,8 @@ impl Session {
             Command::Refuse { code, text } => core.error(re, code, text),
             Command::Quit => self.finish(now),
         }
-        if let Some(WaitingLine::Task(task)) = self.waiting.get(waiting) {
-            self.explain_wait(task.group);
+        if let Some(group) = self.waiting.group_at(waiting) {
+            self.groups.explain_wait(&mut self.core, group);
         }
         self.drain_tracker(now);
     }
@@ -157,26 +97,12 @@ impl Session {
     ///
     /// Unlike piped input, such a line does not wait for lines about groups that this node is joining.
     pub fn wants_aside(&self) -> bool {
-        let waits_for_room = |line: &WaitingLine| match line {
-            WaitingLine::Task(task) => self.groups.is_member(task.group),
-            WaitingLine::Private { .. } => true,
-            WaitingLine::History { .. } | WaitingLine::Search { .. } => false,
-        };
-        self.has_room() && !self.waiting.iter().any(waits_for_room)
-    }
-
-    /// Explains why a line for this group waits, if the wait may be long.
-    fn explain_wait(&mut self, group: GroupName) {
-        if self.core.lacks_tracker()
-            && matches!(self.groups.get(group), Some(GroupState::Asking(_) | GroupState::Waiting(_)))
-        {
-            self.core.notice(None, Notice::NotInYet { group });
-        }
+        self.has_room() && !self.waiting.awaits_room(|group| self.groups.is_member(group))
     }
 
     /// Executes the waiting lines whose commands are possible now.
     pub(super) fn retry_waiting(&mut self, now: Instant) {
-        for line in std::mem::take(&mut self.waiting) {
+        for line in self.waiting.take() {
             match line {
                 WaitingLine::Task(task) => self.act(now, task),
                 WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
@@ -186,29 +112,15 @@ impl Session {
         }
     }
 
-    /// Queues a line until its command is possible, if there is room.
-    pub(super) fn defer(&mut self, line: WaitingLine) {
-        match self.waiting.len() {
-            0..WAITING_MAX => self.waiting.push_back(line),
-            _ => self.core.error(line.re(), ErrorCode::Busy, SendError::Busy.to_string()),
-        }
-    }
-
-    /// Answers the lines that wait for a group that this node could not join.
-    pub(super) fn refuse_waiting(&mut self, group: GroupName) {
-        let waiting = std::mem::take(&mut self.waiting).into_iter();
-        let (lost, rest): (VecDeque<WaitingLine>, _) = waiting.partition(|line| line.is_for(group));
-        self.waiting = rest;
-        lost.into_iter().for_each(|line| self.core.not_a_member(line.re(), group));
-    }
-
     /// Writes a private message. It is sent, queued or refused.
     pub(super) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
         let to = self.core.known_users.called(to);
         match self.private.write(&mut self.core, re, to, text) {
             WriteOutcome::Done => {}
             WriteOutcome::LookForReceiver => self.look_for(now, to),
-            WriteOutcome::NoRoom(text) => self.defer(WaitingLine::Private { re, to, text }),
+            WriteOutcome::NoRoom(text) => {
+                self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text })
+            }
         }
     }
 
@@ -234,157 +146,42 @@ impl Session {
 
     /// Executes an action on a group, by default the current one.
     fn act_on(&mut self, now: Instant, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
-        match group.or(self.groups.current()) {
-            Some(group) => self.act(now, GroupCommand { re, group, action }),
-            None => {
-                let text = "no current group; use !j GROUP to join one, or !w GROUP to switch";
-                self.core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
-            }
+        if let Some(group) = self.groups.target(&mut self.core, re, group) {
+            self.act(now, GroupCommand { re, group, action });
         }
     }
 
+    /// Passes a command to the groups, and its rest to the other parts.
     fn act(&mut self, now: Instant, task: GroupCommand) {
-        match self.groups.get(task.group) {
-            None => self.act_outside(now, task),
-            Some(&GroupState::Member { order, since, .. }) if self.core.journal.is_released(since) => {
-                self.act_inside(now, task, order);
+        let GroupCommand { re, group, .. } = task;
+        let core = &mut self.core;
+        match self.groups.execute(core, now, task) {
+            GroupFollowUp::Done => {}
+            GroupFollowUp::Wait(action) => {
+                self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
             }
-            Some(GroupState::Member { .. }) => self.defer(WaitingLine::Task(task)),
-            Some(_) => self.act_in_transition(now, task),
-        }
-    }
-
-    /// Handles a command for a group that is being joined or left.
-    ///
-    /// A request to join replaces an automatic one. The group can become current, so that text is queued for it.
-    /// While no tracker has answered the join, the group can be forgotten. Everything else waits.
-    fn act_in_transition(&mut self, now: Instant, task: GroupCommand) {
-        let GroupCommand { re, group, ref action } = task;
-        if let GroupAction::Join(order) = *action
-            && self.groups.adopt(re, group, order)
-        {
-            self.groups.set_current(&mut self.core, Some(group));
-            return self.explain_wait(group);
-        }
-        match (action, self.groups.get(group)) {
-            // The next lines must wait for this group and must not go to the former one.
-            (GroupAction::Switch, Some(state)) if state.is_joining() => {
-                self.groups.switch(&mut self.core, re, group);
+            GroupFollowUp::Retry => self.retry_waiting(now),
+            GroupFollowUp::Joining(outcome) => {
+                self.apply_outcome(now, group, outcome);
+                self.groups.explain_join(&mut self.core, re, group);
             }
-            (GroupAction::Leave, Some(GroupState::Waiting(_))) => self.forget(now, re, group),
-            _ => self.defer(WaitingLine::Task(task)),
-        }
-    }
-
-    fn forget(&mut self, now: Instant, re: Option<u64>, group: GroupName) {
-        self.groups.forget(&mut self.core, re, group);
-        self.retry_waiting(now);
-    }
-
-    fn act_outside(&mut self, now: Instant, task: GroupCommand) {
-        let GroupCommand { re, group, action } = task;
-        match action {
-            GroupAction::Join(_) if group.is_alias() => {
-                let text = format!("#{group} is a secret group; ask one of its members for an invitation");
-                self.core.error(re, ErrorCode::NotInvited, text);
-            }
-            GroupAction::Join(order) => {
-                self.groups.set_current(&mut self.core, Some(group));
-                self.join(now, group, JoinIntent { re, order, is_misled: false });
-                let is_asking = matches!(self.groups.get(group), Some(GroupState::Asking(_)));
-                if re.is_some() && is_asking && self.core.lacks_tracker() {
-                    self.core.notice(None, Notice::TrackerAwaited { group: Some(group) });
-                }
-            }
-            GroupAction::Leave if self.core.journal.returns_to(group) => self.forget(now, re, group),
-            GroupAction::Send(_) | GroupAction::Keep { .. } => self.core.not_a_member(re, group),
-            GroupAction::Members => self.lists.list_members(&mut self.core, now, re, group),
-            GroupAction::Switch | GroupAction::Why | GroupAction::Invite => {
-                self.lists.reject(&mut self.core, now, re, group, false);
-            }
-            GroupAction::Leave => self.lists.reject(&mut self.core, now, re, group, true),
-        }
-    }
-
-    fn act_inside(&mut self, now: Instant, task: GroupCommand, order: Order) {
-        let GroupCommand { re, group, action } = task;
-        match action {
-            GroupAction::Join(wanted) => {
-                self.groups.switch(&mut self.core, re, group);
-                self.core.compare_orders(re, group, order, wanted);
-            }
-            GroupAction::Switch => self.groups.switch(&mut self.core, re, group),
-            GroupAction::Invite => {
-                let text = self.core.invitation(group, order).to_string();
-                self.core.emit(SessionEvent::Invite { re, group, text });
-            }
-            GroupAction::Send(text) => {
-                if let Some(text) = self.groups.send(&mut self.core, now, re, group, text) {
-                    self.defer(WaitingLine::Task(GroupCommand {
-                        re,
-                        group,
-                        action: GroupAction::Send(text),
-                    }));
-                }
-            }
-            GroupAction::Keep { .. } if self.core.config.is_guest => {
-                let text = "guests have no account at the tracker, so it stores nothing for you";
-                self.core.error(re, ErrorCode::BadCommand, text.to_owned());
-            }
-            GroupAction::Keep { is_on: true } if self.core.config.trackers.is_empty() => {
-                let text = "the messages would be stored at a tracker, and this node uses none";
-                self.core.error(re, ErrorCode::BadCommand, text.to_owned());
-            }
-            GroupAction::Keep { is_on } => {
-                let wish = is_on.then(|| self.core.letters.wish(self.core.secrets.id(group, order)));
-                self.send_to(now, re, group, group_codec::encode_wish(wish));
-            }
-            GroupAction::Members => self.list_members(re, group),
-            GroupAction::Why => {
-                let waiting = self.core.endpoint.held(group);
-                self.core.emit(SessionEvent::Held { re, group, waiting });
-            }
-            GroupAction::Leave => {
-                if self.keeper.is_wished(&self.core, group) {
-                    // The others need not store anything for a user who has left for good.
-                    if let Ok(id) = self.core.endpoint.send(now, group, group_codec::encode_wish(None)) {
-                        self.core.emit_at_once(SessionEvent::Sent { re: None, group, id });
-                    }
-                }
-                let outcome = self.groups.leave_on_request(&mut self.core, now, re, group);
+            GroupFollowUp::Leave => {
+                self.keeper.withdraw_wish(core, now, group);
+                let outcome = self.groups.leave_on_request(core, now, re, group);
                 self.apply_outcome(now, group, outcome);
             }
+            GroupFollowUp::ListOwnMembers => self.list_members(re, group),
+            GroupFollowUp::ListOtherMembers => self.lists.list_members(core, now, re, group),
+            GroupFollowUp::Reject { leaves } => self.lists.reject(core, now, re, group, leaves),
         }
-    }
-
-    /// Creates a secret group, unless this node is in it already.
-    fn create_secret(&mut self, now: Instant, re: Option<u64>, group: GroupName, order: Option<Order>) {
-        if group.as_str().len() > SECRET_NAME_MAX {
-            let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
-            return self.core.error(re, ErrorCode::BadName, text);
-        }
-        if self.groups.get(group).is_none() {
-            self.core.secrets.create(group, order.unwrap_or_default());
-        } else if !self.core.secrets.contains(group) {
-            return self.in_another_group(re, group);
-        }
-        self.act(now, GroupCommand { re, group, action: GroupAction::Join(order) });
-    }
-
-    /// Rejects a line that means another group with the name of one that this node is in.
-    fn in_another_group(&mut self, re: Option<u64>, group: GroupName) {
-        let text = format!("you are in another group called #{group}; leave it first, with !e {group}");
-        self.core.error(re, ErrorCode::AlreadyJoined, text);
     }
 
     /// Joins the group of an invitation through the node that wrote it.
     fn accept(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
-        let &Invitation { inviter, group, order, key, ref addresses, .. } = invitation;
+        let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
         let is_mine = inviter == self.core.endpoint.incarnation();
-        if self.groups.get(group).is_none() {
-            self.core.secrets.set(group, key, order);
-        } else if self.core.secrets.key(group) != key {
-            return self.in_another_group(re, group);
+        if !self.groups.accept_key(&mut self.core, re, invitation) {
+            return;
         }
         if !is_mine {
             self.peers.look_for_inviter(&mut self.core, now, addresses);
@@ -396,10 +193,7 @@ impl Session {
         if is_mine || self.groups.get(group).is_some() {
             return self.act(now, GroupCommand { re, group, action: GroupAction::Join(Some(order)) });
         }
-        self.groups.set_current(&mut self.core, Some(group));
-        let intent = JoinIntent { re, order: Some(order), is_misled: false };
-        let contact = NodeContact { incarnation: inviter, addresses: addresses.iter().copied().collect() };
-        let outcome = self.groups.join_through(&mut self.core, now, group, intent, contact);
+        let outcome = self.groups.join_invited(&mut self.core, now, re, invitation);
         self.apply_outcome(now, group, outcome);
     }
 
@@ -410,20 +204,12 @@ impl Session {
 
     /// Whether a message that the user typed for this conversation is not in its history yet.
     pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
-        let waits = |line: &WaitingLine| match (line, chat) {
-            (
-                WaitingLine::Task(GroupCommand { group, action: GroupAction::Send(_), .. }),
-                Chat::Group(its),
-            ) => *group == its,
-            (WaitingLine::Private { to, .. }, Chat::User(user)) => *to == user,
-            _ => false,
-        };
         let is_sending = match chat {
             Chat::Group(group) if !self.groups.is_member(group) => return false,
             Chat::Group(group) => self.groups.awaits_delivery(group),
             Chat::User(user) => self.private.has_unsent(user),
         };
-        is_sending || self.waiting.iter().any(waits)
+        is_sending || self.waiting.has_message(chat)
     }
 
     /// Verifies a user, and passes a new name on.

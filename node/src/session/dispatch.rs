@@ -27,7 +27,7 @@ impl Session {
             }
         }
         if outcome.has_failed {
-            self.refuse_waiting(group);
+            self.waiting.refuse(&mut self.core, group);
         }
         if outcome.may_retry {
             self.retry_waiting(now);

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use decury::base::time::Instant;
 
-use super::commands::WaitingLine;
 use super::journal::PendingQuery;
 use super::journal_record::{
     Chat, ExportRequest, FoundMessage, HistoryPart, HistoryResult, StoreReply, StoreTask, StoreTrouble,
 };
+use super::waiting_lines::WaitingLine;
 use super::{ErrorCode, Notice, Session, SessionEvent};
 
 impl Session {
@@ -68,7 +68,7 @@ impl Session {
             (false, _) => {}
         }
         if !self.core.journal.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
-            return self.defer(WaitingLine::History { re, chats, last, part });
+            return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
         }
         self.core.journal.query_history(re, chats, last, part);
     }
@@ -79,7 +79,7 @@ impl Session {
     pub(super) fn search(&mut self, re: Option<u64>, words: Vec<String>) {
         let is_behind = self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
         if is_behind || !self.core.journal.has_room() {
-            return self.defer(WaitingLine::Search { re, words });
+            return self.waiting.defer(&mut self.core, WaitingLine::Search { re, words });
         }
         self.core.journal.search(re, words);
     }

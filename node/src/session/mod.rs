@@ -38,6 +38,7 @@ mod file_report;
 mod files;
 mod foreign_traffic;
 pub(crate) mod group_codec;
+mod group_commands;
 mod group_mail;
 mod group_state;
 mod groups;
@@ -82,8 +83,8 @@ mod text;
 mod tracker_adoption;
 pub mod tracker_client;
 mod user_verification;
+mod waiting_lines;
 
-use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 use decury::base::address::Addresses;
@@ -117,7 +118,6 @@ pub use text::Text;
 
 use self::core::Core;
 use address_book::AddressBook;
-use commands::WaitingLine;
 use faults::FaultInjector;
 use files::Files;
 use foreign_traffic::ForeignTraffic;
@@ -142,6 +142,7 @@ use shown_events::ShownEvents;
 use sleep::SleepDetector;
 use tracker_adoption::TrackerAdoption;
 use tracker_client::{KnownTrackers, TrackerClient};
+use waiting_lines::WaitingLines;
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
 const EVENTS_MAX: usize = 64;
@@ -158,8 +159,6 @@ pub struct Session {
     files: Files,
     keeper: Keeper,
     group_mail: GroupMail,
-    /// Lines that cannot be executed yet, oldest first.
-    waiting: VecDeque<WaitingLine>,
     private: PrivateMessages,
     mailbox: MailboxReader,
     peers: Peers,
@@ -167,6 +166,7 @@ pub struct Session {
     adoption: TrackerAdoption,
     reachability: Reachability,
     lists: ListRequests,
+    waiting: WaitingLines,
     addresses: OwnAddresses,
     address_book: AddressBook,
     name_conflicts: NameConflicts,
@@ -219,7 +219,6 @@ impl Session {
             files: Files::new(std::mem::take(&mut restored.files)),
             keeper: Keeper::new(std::mem::take(&mut restored.wishes), &restored.former),
             group_mail: GroupMail::default(),
-            waiting: VecDeque::new(),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
             mailbox: MailboxReader::default(),
             peers: Peers::default(),
@@ -227,6 +226,7 @@ impl Session {
             adoption: TrackerAdoption::default(),
             reachability: Reachability::default(),
             lists: ListRequests::default(),
+            waiting: WaitingLines::default(),
             addresses: OwnAddresses::default(),
             address_book: AddressBook::default(),
             name_conflicts: NameConflicts::default(),

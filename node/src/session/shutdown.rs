@@ -99,9 +99,7 @@ impl Session {
     /// Starts to leave all groups. Every unanswered line gets its answer.
     fn leave_all(&mut self, now: Instant, end: Instant) {
         self.core.phase = SessionPhase::Leaving { end };
-        for line in std::mem::take(&mut self.waiting) {
-            self.core.abandoned(line.re());
-        }
+        self.waiting.give_up(&mut self.core);
         self.private.give_up(&mut self.core);
         self.files.give_up(&mut self.core);
         self.abandon_queries();

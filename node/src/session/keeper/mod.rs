@@ -24,7 +24,7 @@ use super::core::Core;
 use super::keep_wish::{KeepWish, Ticket};
 use super::posted_letters::PostedLetter;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
-use super::{AccountNotice, ErrorCode, JournalRecord, Notice, group_codec, private_codec};
+use super::{AccountNotice, ErrorCode, JournalRecord, Notice, SessionEvent, group_codec, private_codec};
 use absent::{AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use latest::LatestMessages;
 use report::{KeeperReport, MessageRange};
@@ -303,6 +303,16 @@ impl Keeper {
             return true;
         }
         false
+    }
+
+    /// Withdraws the user's wish before the user leaves a group.
+    pub(super) fn withdraw_wish(&self, core: &mut Core, now: Instant, group: GroupName) {
+        if self.is_wished(core, group) {
+            // The others need not store anything for a user who has left for good.
+            if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_wish(None)) {
+                core.emit_at_once(SessionEvent::Sent { re: None, group, id });
+            }
+        }
     }
 }
 
