@@ -35,6 +35,18 @@ pub(crate) struct LimitArgs {
     /// MiB that one network may put into mailboxes in a day
     #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_NETWORK_MAIL", default_value = "256")]
     network_mail: usize,
+
+    /// Names under which one user's key is signed in at a time
+    #[arg(long, value_name = "N", env = "DECURY_TRACKER_USER_NAMES", default_value = "16")]
+    user_names: usize,
+
+    /// Accounts that one user's key may create in a day
+    #[arg(long, value_name = "N", env = "DECURY_TRACKER_USER_ACCOUNTS", default_value = "64")]
+    user_accounts: usize,
+
+    /// MiB that one user's key may put into mailboxes in a day
+    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_USER_MAIL", default_value = "64")]
+    user_mail: usize,
 }
 
 impl LimitArgs {
@@ -48,6 +60,9 @@ impl LimitArgs {
             network_groups: self.network_groups,
             network_accounts: self.network_accounts,
             network_mail_bytes: self.network_mail.saturating_mul(1024 * 1024),
+            user_names: self.user_names,
+            user_accounts: self.user_accounts,
+            user_mail_bytes: self.user_mail.saturating_mul(1024 * 1024),
         }
     }
 }

@@ -77,10 +77,16 @@ pub const NETWORK_GROUPS: usize = ALL_GROUPS_MAX / NETWORK_SHARE;
 pub const NETWORK_ACCOUNTS: usize = CONNECTIONS / NETWORK_SHARE;
 /// Bytes that one network may put into mailboxes in a day.
 pub const NETWORK_MAIL_BYTES: usize = ALL_MAILBOXES_BYTES / NETWORK_SHARE;
-/// Time after which the accounts and letters of each network are counted from zero.
+/// Names under which one key is signed in at a time. Each has one connection and its own groups.
+pub const USER_NAMES: usize = 16;
+/// Accounts that one key may create in a day. Attempts that the store fails to save count too.
+pub const USER_ACCOUNTS: usize = 64;
+/// Bytes that one key may put into mailboxes in a day.
+pub const USER_MAIL_BYTES: usize = NETWORK_MAIL_BYTES / 4;
+/// Time after which the accounts and letters of each network and key are counted from zero.
 pub const QUOTA_PERIOD: Duration = Duration::from_secs(24 * 60 * 60);
-/// Networks whose accounts and letters are counted. A further one begins a new period.
-pub const QUOTA_NETWORKS_MAX: usize = 65_536;
+/// Networks, or keys, whose accounts and letters are counted. A further one begins a new period.
+pub const QUOTA_HOLDERS_MAX: usize = 65_536;
 
 /// Bytes of the path of a backup.
 pub const PATH_MAX: usize = 4_096;
@@ -110,6 +116,12 @@ pub struct TrackerLimits {
     pub network_accounts: usize,
     /// Bytes that one network may put into mailboxes in a day.
     pub network_mail_bytes: usize,
+    /// Names under which one key is signed in at a time.
+    pub user_names: usize,
+    /// Accounts that one key may create in a day.
+    pub user_accounts: usize,
+    /// Bytes that one key may put into mailboxes in a day.
+    pub user_mail_bytes: usize,
 }
 
 impl Default for TrackerLimits {
@@ -122,6 +134,9 @@ impl Default for TrackerLimits {
             network_groups: NETWORK_GROUPS,
             network_accounts: NETWORK_ACCOUNTS,
             network_mail_bytes: NETWORK_MAIL_BYTES,
+            user_names: USER_NAMES,
+            user_accounts: USER_ACCOUNTS,
+            user_mail_bytes: USER_MAIL_BYTES,
         }
     }
 }

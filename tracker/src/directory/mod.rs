@@ -14,6 +14,7 @@ mod accounts;
 mod command;
 mod creators;
 mod group;
+mod key_names;
 mod mailbox;
 mod mailboxes;
 mod runs;
@@ -76,6 +77,8 @@ struct NodeOfUser {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Directory {
     users: BTreeMap<UserName, SignedInUser>,
+    /// The names of these users, by key.
+    key_names: BTreeMap<UserKey, Vec<UserName>>,
     /// The newest connection of each user.
     sessions: BTreeMap<SessionId, UserName>,
     groups: BTreeMap<GroupName, TrackedGroup>,
@@ -284,6 +287,7 @@ impl Directory {
         let user =
             SignedInUser { session, since_us, connected, incarnation, key, superseded, addresses, groups };
         self.users.insert(name, user);
+        self.key_names.entry(key).or_default().push(name);
         self.sessions.insert(session, name);
         outcome
     }
@@ -539,6 +543,7 @@ impl Directory {
     }
 
     fn remove_user(&mut self, name: UserName) {
+        self.release_name(name);
         let Some(user) = self.users.get(&name) else { return };
         self.sessions.remove(&user.session);
         user.groups.clone().into_iter().for_each(|group| self.remove_place(name, group));

@@ -349,7 +349,7 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
             TrackerRequest::DeleteAccount => Err(TrackerRefusal::NoAccount),
             TrackerRequest::Post { to, part } => match self.posting(now, stream, to, &part) {
-                // The part would have gone to the store, had the quota of its network allowed it.
+                // The part would have gone to the store, had the quotas allowed it.
                 Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
                 known => known.map(|_| TrackerAnswer::Done),
             },
@@ -386,6 +386,10 @@ impl<S: DirectoryStore> Server<S> {
         if !self.is_proven(stream, &sign_in) {
             log::warn!("refused to sign in {name} from {peer}: the node's keys are invalid");
             return Err(TrackerRefusal::NotProven);
+        }
+        if !self.has_room_for_name(stream, &sign_in.certificate) {
+            log::info!("refused to sign in {name} from {peer}: the key has reached --user-names");
+            return Err(TrackerRefusal::TrackerFull);
         }
         add_observed(&mut sign_in.addresses, observed);
         self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in)))

@@ -1,16 +1,20 @@
-//! Limits the groups, accounts and letters that one network adds. Keys cost nothing, so only addresses can limit them.
+//! Limits the names, groups, accounts and letters that one network or one key adds.
 //!
-//! Groups count while they exist. Accounts and letters are stored without an address, so they count for a day. Clients on
-//! the tracker's own machine have no quotas.
+//! Keys cost nothing, so only the limits for networks stop an attacker. Those for keys protect the users of a network from
+//! each other.
+//!
+//! Names and groups count while they exist. Accounts and letters are stored without an address, so they count for a day.
+//! Clients on the tracker's own machine have no quotas.
 
 use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
+use decury::identity::{Certificate, UserKey};
 
-use super::Server;
+use super::{Server, session};
 use crate::directory::DirectoryChange;
-use crate::limits::{MAIL_ITEM_COST, QUOTA_NETWORKS_MAX, QUOTA_PERIOD, TrackerLimits};
+use crate::limits::{MAIL_ITEM_COST, QUOTA_HOLDERS_MAX, QUOTA_PERIOD, TrackerLimits};
 use crate::network::ClientNetwork;
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
 use crate::store::DirectoryStore;
@@ -23,41 +27,63 @@ pub(super) struct DailyQuotas {
     mail_bytes: DailyQuota,
 }
 
-/// The amount of one thing that each network has requested in the current period.
+/// The quota of one thing, for networks and for keys.
 #[derive(Clone, Debug)]
 struct DailyQuota {
+    networks: DailyUsage<ClientNetwork>,
+    keys: DailyUsage<UserKey>,
+}
+
+/// The amount that each holder, a network or a key, has requested in the current period.
+#[derive(Clone, Debug)]
+struct DailyUsage<H> {
     limit: usize,
     /// The option that sets the limit, for the log.
     option: &'static str,
     since: Instant,
-    requested: BTreeMap<ClientNetwork, usize>,
+    requested: BTreeMap<H, usize>,
 }
 
 impl DailyQuotas {
     pub(super) fn new(limits: &TrackerLimits) -> DailyQuotas {
-        let quota =
-            |limit, option| DailyQuota { limit, option, since: Instant::ZERO, requested: BTreeMap::new() };
         DailyQuotas {
-            accounts: quota(limits.network_accounts, "--network-accounts"),
-            mail_bytes: quota(limits.network_mail_bytes, "--network-mail"),
+            accounts: DailyQuota {
+                networks: DailyUsage::new(limits.network_accounts, "--network-accounts"),
+                keys: DailyUsage::new(limits.user_accounts, "--user-accounts"),
+            },
+            mail_bytes: DailyQuota {
+                networks: DailyUsage::new(limits.network_mail_bytes, "--network-mail"),
+                keys: DailyUsage::new(limits.user_mail_bytes, "--user-mail"),
+            },
         }
     }
 }
 
 impl DailyQuota {
-    /// Counts an amount. Returns whether the network is still within the limit.
-    fn take(&mut self, now: Instant, network: ClientNetwork, amount: usize) -> bool {
-        if now.since(self.since) >= QUOTA_PERIOD || self.requested.len() > QUOTA_NETWORKS_MAX {
+    /// Counts an amount. Returns whether both limits allow it.
+    ///
+    /// If the key or the network is beyond its limit, the amount does not count for the other one.
+    fn take(&mut self, now: Instant, network: ClientNetwork, key: UserKey, amount: usize) -> bool {
+        let is_network_within = self.networks.take(now, network, 0);
+        is_network_within && self.keys.take(now, key, amount) && self.networks.take(now, network, amount)
+    }
+}
+
+impl<H: Ord> DailyUsage<H> {
+    fn new(limit: usize, option: &'static str) -> DailyUsage<H> {
+        DailyUsage { limit, option, since: Instant::ZERO, requested: BTreeMap::new() }
+    }
+
+    /// Counts an amount. Returns whether the holder is still within the limit.
+    fn take(&mut self, now: Instant, holder: H, amount: usize) -> bool {
+        if now.since(self.since) >= QUOTA_PERIOD || self.requested.len() > QUOTA_HOLDERS_MAX {
             (self.since, self.requested) = (now, BTreeMap::new());
         }
-        let requested = self.requested.entry(network).or_default();
+        let requested = self.requested.entry(holder).or_default();
         let was_within = *requested <= self.limit;
         *requested = requested.saturating_add(amount);
         if was_within && *requested > self.limit {
-            log::warn!(
-                "a network has used up its quota for today; if it has many users, raise {}",
-                self.option
-            );
+            log::warn!("a client has reached a quota for today; to allow more, raise {}", self.option);
         }
         *requested <= self.limit
     }
@@ -70,13 +96,24 @@ impl<S: DirectoryStore> Server<S> {
         (!ip.is_loopback()).then(|| ClientNetwork::of(ip))
     }
 
-    /// Counts a request that changes the store. Returns whether the quota of its network allows it.
+    /// Whether the limit of names for one key allows a sign-in.
+    pub(super) fn has_room_for_name(&self, stream: StreamId, certificate: &Certificate) -> bool {
+        let names = self.directory.names_of(certificate.user);
+        self.remote_network(stream).is_none()
+            || names.contains(&certificate.name)
+            || names.len() < self.config.limits.user_names
+    }
+
+    /// Counts a request that changes the store. Returns whether the quotas of its key and its network allow it.
     pub(super) fn take_quota(&mut self, now: Instant, stream: StreamId, request: &TrackerRequest) -> bool {
         self.remote_network(stream).is_none_or(|network| match request {
-            TrackerRequest::SignIn(_) => self.quotas.accounts.take(now, network, 1),
-            TrackerRequest::Post { part, .. } => {
-                self.quotas.mail_bytes.take(now, network, part.sealed.len() + MAIL_ITEM_COST)
+            TrackerRequest::SignIn(sign_in) => {
+                self.has_room_for_name(stream, &sign_in.certificate)
+                    && self.quotas.accounts.take(now, network, sign_in.certificate.user, 1)
             }
+            TrackerRequest::Post { part, .. } => self.directory.key_of(session(stream)).is_some_and(|key| {
+                self.quotas.mail_bytes.take(now, network, key, part.sealed.len() + MAIL_ITEM_COST)
+            }),
             _ => true,
         })
     }

@@ -75,3 +75,40 @@ fn a_connection_has_the_rates_that_the_operator_has_set() {
     use_up(world.now);
     assert_eq!(use_up(world.now + Duration::from_secs(1)), (3, 2));
 }
+
+#[test]
+fn letters_beyond_the_quota_of_their_key_do_not_count_for_the_network() {
+    let letter = 10 + MAIL_ITEM_COST;
+    let limits = TrackerLimits { user_mail_bytes: letter, network_mail_bytes: 2 * letter, ..config().limits };
+    let mut world = ServerWorld::with_limits(limits);
+    for (name, stream) in [("ann", 1), ("bob", 2), ("cid", 3)] {
+        world.comes_from(SCHOOL, name, stream);
+    }
+    let refusals =
+        [(1, 1), (1, 2), (3, 3)].map(|(stream, count)| world.ask(stream, post(count, 0, 1, 10)).err());
+    assert_eq!(refusals, [None, Some(TrackerRefusal::MailboxFull), None]);
+    world.now += QUOTA_PERIOD;
+    assert_eq!(world.ask(1, post(2, 0, 1, 10)), Ok(TrackerAnswer::Done));
+}
+
+#[test]
+fn names_beyond_the_accounts_of_their_key_are_guests() {
+    let limits = TrackerLimits { user_accounts: 1, network_accounts: 2, ..config().limits };
+    let mut world = ServerWorld::with_limits(limits);
+    assert!(world.comes_from(SCHOOL, "ann", 1));
+    world.open(2);
+    assert!(!has_account(world.ask(2, keeping("anna", 1))));
+    assert!(world.comes_from(SCHOOL, "bob", 3));
+}
+
+#[test]
+fn a_key_with_all_its_names_gets_another_one_after_a_sign_out() {
+    let mut world = ServerWorld::with_limits(TrackerLimits { user_names: 1, ..config().limits });
+    world.sign_in(1, "ann", 1).unwrap();
+    world.open(2);
+    assert_eq!(world.ask(2, keeping("anna", 1)), Err(TrackerRefusal::TrackerFull));
+    assert!(!world.server.directory.has_account("anna".parse().unwrap()));
+    world.sign_in(3, "ann", 1).expect("the same name counts once");
+    world.bytes(3, &asked(7, TrackerRequest::SignOut));
+    assert!(has_account(world.ask(2, keeping("anna", 1))));
+}
