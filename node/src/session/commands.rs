@@ -5,12 +5,13 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 
 use super::group_commands::{GroupAction, GroupCommand, GroupFollowUp};
+use super::history_query::chats_or_current;
 use super::list_requests::{UserSearch, emit_own_members};
 use super::private::WriteOutcome;
 use super::waiting_lines::WaitingLine;
 use super::{
-    Chat, Command, ErrorCode, HostName, InputLine, Invitation, MessageRef, Notice, Session, SessionEvent,
-    group_codec, groups, progress,
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Session,
+    SessionEvent, group_codec, groups, progress,
 };
 
 impl Session {
@@ -45,7 +46,7 @@ impl Session {
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
-            Command::Export { path } => self.export(re, path),
+            Command::Export { path } => self.history.export(core, re, self.groups.current(), path),
             Command::SendFile { chats, path } => {
                 self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
             }
@@ -202,8 +203,30 @@ impl Session {
         emit_own_members(&mut self.core, re, group, self.reachability.absent_from(group));
     }
 
+    /// Requests earlier messages, by default those of the current group.
+    ///
+    /// The answer includes everything that the user typed there before, so the request may have to wait for it.
+    fn query_history(&mut self, re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart) {
+        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current()) else { return };
+        if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
+            return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
+        }
+        self.history.query(&mut self.core, re, chats, last, part);
+    }
+
+    /// Searches all conversations for messages with these words.
+    ///
+    /// Like a request for the history, this waits for what the user typed before.
+    fn search(&mut self, re: Option<u64>, words: Vec<String>) {
+        let is_behind = self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
+        if is_behind || !self.history.has_room() {
+            return self.waiting.defer(&mut self.core, WaitingLine::Search { re, words });
+        }
+        self.history.search(&mut self.core, re, words);
+    }
+
     /// Whether a message that the user typed for this conversation is not in its history yet.
-    pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
+    fn is_history_behind(&self, chat: Chat) -> bool {
         let is_sending = match chat {
             Chat::Group(group) if !self.groups.is_member(group) => return false,
             Chat::Group(group) => self.groups.awaits_delivery(group),

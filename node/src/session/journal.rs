@@ -12,25 +12,7 @@ use std::collections::{BTreeSet, VecDeque};
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 
 use super::duplicates::DuplicateFilter;
-use super::journal_record::{
-    Chat, ExportRequest, HISTORY_QUERY_MAX, HistoryPart, HistoryQuery, JournalRecord, Restored, SearchQuery,
-    StoreTask,
-};
-
-/// The number of history requests under way. At this limit, the session accepts no input.
-const QUERIES_MAX: usize = 2;
-
-/// The number of messages that a search returns.
-const SEARCH_MAX: usize = 50;
-
-/// An unanswered history request or search.
-#[derive(Clone, Debug)]
-pub(super) struct PendingQuery {
-    /// The input line behind it.
-    pub(super) re: Option<u64>,
-    /// The conversations that may have the history. A search is in all of them.
-    pub(super) chats: Vec<Chat>,
-}
+use super::journal_record::{JournalRecord, Restored, StoreTask};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
 #[derive(Clone, Debug)]
@@ -48,8 +30,6 @@ pub(super) struct Journal {
     duplicates: DuplicateFilter,
     /// Private messages to accept, each with the number of records that must be durable before.
     unaccepted: VecDeque<(u64, MessageId)>,
-    /// Unanswered history requests.
-    queries: VecDeque<PendingQuery>,
 }
 
 impl Journal {
@@ -62,7 +42,6 @@ impl Journal {
             groups: restored.groups.iter().map(|place| place.group).collect(),
             duplicates: DuplicateFilter::new(&restored.last_private),
             unaccepted: VecDeque::new(),
-            queries: VecDeque::new(),
         }
     }
 
@@ -153,46 +132,8 @@ impl Journal {
         self.unaccepted.is_empty()
     }
 
-    /// Requests earlier messages from the store. Call this only if there is room.
-    pub(super) fn query_history(
-        &mut self,
-        re: Option<u64>,
-        chats: Vec<Chat>,
-        last: usize,
-        part: HistoryPart,
-    ) {
-        self.queries.push_back(PendingQuery { re, chats: chats.clone() });
-        self.tasks.push_back(StoreTask::Query(HistoryQuery {
-            chats,
-            last: last.min(HISTORY_QUERY_MAX),
-            part,
-        }));
-    }
-
-    /// Requests the messages with these words from the store. Call this only if there is room.
-    pub(super) fn search(&mut self, re: Option<u64>, words: Vec<String>) {
-        self.queries.push_back(PendingQuery { re, chats: Vec::new() });
-        self.tasks.push_back(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX }));
-    }
-
-    /// Lets the store write a group's messages to a file. Call this only if there is room.
-    pub(super) fn export(&mut self, re: Option<u64>, request: ExportRequest) {
-        self.queries.push_back(PendingQuery { re, chats: vec![Chat::Group(request.group)] });
-        self.tasks.push_back(StoreTask::Export(request));
-    }
-
-    /// Whether there is room for another history request.
-    pub(super) fn has_room(&self) -> bool {
-        self.queries.len() < QUERIES_MAX
-    }
-
-    /// Whether a history request is unanswered.
-    pub(super) fn has_queries(&self) -> bool {
-        !self.queries.is_empty()
-    }
-
-    /// Removes and returns the oldest history request.
-    pub(super) fn take_query(&mut self) -> Option<PendingQuery> {
-        self.queries.pop_front()
+    /// Queues a request to read, behind all records so far.
+    pub(super) fn request(&mut self, task: StoreTask) {
+        self.tasks.push_back(task);
     }
 }

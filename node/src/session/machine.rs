@@ -8,7 +8,7 @@ use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use super::files::{FileReply, FileTask, NewOffer};
-use super::{Chat, Session, group_codec};
+use super::{Chat, Notice, Session, StoreReply, StoreTask, group_codec};
 
 impl Session {
     /// Detects a pause: a call that comes much later than the session requested. Must run before any other deadline.
@@ -89,6 +89,43 @@ impl Session {
             self.drain_tracker(now);
         }
         self.phase_due(now);
+    }
+
+    /// Returns the next task for the store.
+    pub fn poll_task(&mut self) -> Option<StoreTask> {
+        self.core.journal.poll_task()
+    }
+
+    /// Handles an answer of the store.
+    pub fn handle_store_reply(&mut self, now: Instant, reply: StoreReply) {
+        match reply {
+            StoreReply::Stored(records) => {
+                self.core.journal.note_stored(records);
+                self.core.accept_stored(now);
+                self.mailbox.handle_stored(&mut self.core, now);
+                self.retry_waiting(now);
+            }
+            StoreReply::Waiting(records) => {
+                self.core.journal.release(records);
+                self.retry_waiting(now);
+            }
+            StoreReply::History(answer) => {
+                self.history.handle_history(&mut self.core, answer, |group| self.groups.is_member(group));
+                self.retry_waiting(now);
+            }
+            StoreReply::Found(found) => {
+                self.history.handle_found(&mut self.core, found);
+                self.retry_waiting(now);
+            }
+            StoreReply::Exported(exported) => {
+                self.history.handle_exported(&mut self.core, exported);
+                self.retry_waiting(now);
+            }
+            StoreReply::Trouble(trouble) => self.core.notice(None, Notice::StoreTrouble { trouble }),
+            StoreReply::Working { lost } => self.core.notice(None, Notice::StoreBack { lost }),
+        }
+        self.phase_due(now);
+        self.drain_tracker(now);
     }
 }
 

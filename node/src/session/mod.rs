@@ -124,6 +124,7 @@ use foreign_traffic::ForeignTraffic;
 use group_mail::GroupMail;
 use group_state::JoinIntent;
 use groups::Groups;
+use history_query::HistoryQueries;
 use host_lookup::Lookups;
 use journal::Journal;
 use keeper::Keeper;
@@ -166,6 +167,7 @@ pub struct Session {
     adoption: TrackerAdoption,
     reachability: Reachability,
     lists: ListRequests,
+    history: HistoryQueries,
     waiting: WaitingLines,
     addresses: OwnAddresses,
     address_book: AddressBook,
@@ -226,6 +228,7 @@ impl Session {
             adoption: TrackerAdoption::default(),
             reachability: Reachability::default(),
             lists: ListRequests::default(),
+            history: HistoryQueries::default(),
             waiting: WaitingLines::default(),
             addresses: OwnAddresses::default(),
             address_book: AddressBook::default(),
@@ -309,7 +312,7 @@ impl Session {
     }
 
     fn has_room(&self) -> bool {
-        let has_room = self.core.queued() < EVENTS_MAX && self.core.journal.has_room();
+        let has_room = self.core.queued() < EVENTS_MAX && self.history.has_room();
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }
 

@@ -85,7 +85,7 @@ impl Session {
             && self.files.is_idle()
             && self.keeper.is_idle(&self.core, |group| self.groups.awaits_delivery(group))
             && !self.groups.is_joining()
-            && !self.core.journal.has_queries()
+            && self.history.is_idle()
             && !self.core.endpoint.has_unconfirmed()
     }
 
@@ -102,7 +102,7 @@ impl Session {
         self.waiting.give_up(&mut self.core);
         self.private.give_up(&mut self.core);
         self.files.give_up(&mut self.core);
-        self.abandon_queries();
+        self.history.give_up(&mut self.core);
         self.lists.give_up(&mut self.core);
         if let Some(re) = self.core.deletion.take() {
             self.core.unanswered(re);
