@@ -8,42 +8,62 @@ use super::core::Core;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, ErrorCode, Notice};
 
-impl Core {
+/// The deletion of the user's account.
+#[derive(Clone, Debug, Default)]
+pub(super) struct AccountDeletion {
+    /// The input line of a request that the tracker has not answered.
+    pending: Option<Option<u64>>,
+}
+
+impl AccountDeletion {
     /// Deletes the user's account, or asks for a confirmation.
-    pub(super) fn delete_account(
+    pub(super) fn request(
         &mut self,
+        core: &mut Core,
         now: Instant,
         re: Option<u64>,
         name: UserName,
         is_confirmed: bool,
     ) {
-        let user = self.config.name;
+        let user = core.config.name;
         if name != user {
             let text = format!("you are {user}, and can only delete your own account");
-            self.error(re, ErrorCode::BadCommand, text);
+            core.error(re, ErrorCode::BadCommand, text);
         } else if !is_confirmed {
-            self.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
+            core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
         } else {
-            self.deletion = Some(re);
-            self.tracker.ask(now, TrackerQuestion::DeleteAccount);
+            self.pending = Some(re);
+            core.tracker.ask(now, TrackerQuestion::DeleteAccount);
         }
     }
 
     /// Handles the tracker's answer. Returns whether the account is deleted, so that the session must end.
-    pub(super) fn handle_deletion(&mut self, result: &Result<Reply, QuestionFailure>) -> bool {
-        let Some(re) = self.deletion.take() else { return false };
-        let user = self.config.name;
+    pub(super) fn handle_answer(&mut self, core: &mut Core, result: &Result<Reply, QuestionFailure>) -> bool {
+        let Some(re) = self.pending.take() else { return false };
+        let user = core.config.name;
         match result {
-            Ok(_) => self.notice(re, Notice::Account(AccountNotice::Deleted { user })),
+            Ok(_) => core.notice(re, Notice::Account(AccountNotice::Deleted { user })),
             Err(QuestionFailure::Refused(TrackerRefusal::NoAccount)) => {
                 let text = format!("{user} has no account at this tracker");
-                self.error(re, ErrorCode::NoSuchUser, text);
+                core.error(re, ErrorCode::NoSuchUser, text);
             }
             Err(failure) => {
                 let text = format!("your account is not deleted: {failure}");
-                self.error(re, ErrorCode::TrackerUnavailable, text);
+                core.error(re, ErrorCode::TrackerUnavailable, text);
             }
         }
         result.is_ok()
+    }
+
+    /// Whether no request is pending.
+    pub(super) fn is_idle(&self) -> bool {
+        self.pending.is_none()
+    }
+
+    /// Answers a pending request with an error, because the session ends.
+    pub(super) fn give_up(&mut self, core: &mut Core) {
+        if let Some(re) = self.pending.take() {
+            core.unanswered(re);
+        }
     }
 }

@@ -62,7 +62,9 @@ impl Session {
             Command::Users { pattern, after } => {
                 self.lists.list_users(core, now, UserSearch { re, pattern, after });
             }
-            Command::DeleteAccount { name, is_confirmed } => core.delete_account(now, re, name, is_confirmed),
+            Command::DeleteAccount { name, is_confirmed } => {
+                self.deletion.request(core, now, re, name, is_confirmed)
+            }
             Command::Peer { host: HostName::Address(address) } => {
                 self.peers.try_address(core, now, re, address);
             }

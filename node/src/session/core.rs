@@ -46,8 +46,6 @@ pub(super) struct Core {
     events: VecDeque<(u64, SessionEvent)>,
     /// Users that were online at some time in this run.
     seen: BTreeSet<UserName>,
-    /// The input line of a pending request to delete the user's account.
-    pub(super) deletion: Option<Option<u64>>,
 }
 
 impl Core {
@@ -61,7 +59,7 @@ impl Core {
         letters: LetterKeys,
     ) -> Core {
         let phase = SessionPhase::Starting { until: now + SIGN_IN_WITHIN };
-        let (events, seen, deletion) = Default::default();
+        let (events, seen) = Default::default();
         let (figures, secrets) = (RunStatistics::new(now), SecretGroups::new(&config));
         Core {
             config,
@@ -76,7 +74,6 @@ impl Core {
             secrets,
             events,
             seen,
-            deletion,
         }
     }
 

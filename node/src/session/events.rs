@@ -3,14 +3,14 @@
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::endpoint::{self, Cause, StoredMessage, ViewInfo};
-use decury_tracker::protocol::messages::{Closing, Joined, TrackerNotice, TrackerRefusal};
+use decury_tracker::protocol::messages::{Closing, Joined, TrackerNotice};
 
-use super::group_codec;
 use super::join::node_contact;
 use super::journal_record::JournalRecord;
-use super::phase::{Ending, SessionPhase};
+use super::phase::SessionPhase;
 use super::tracker_client::{ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion};
-use super::{AccountNotice, ErrorCode, Notice, Session, SessionEvent};
+use super::{AccountNotice, Notice, Session, SessionEvent};
+use super::{group_codec, sign_in};
 
 impl Session {
     /// Handles an event of the endpoint. Returns a delivery instead of queueing it, since there are many.
@@ -110,7 +110,7 @@ impl Session {
     fn handle_tracker(&mut self, now: Instant, event: TrackerClientEvent) {
         match event {
             TrackerClientEvent::SignedIn { tracker, observed } => {
-                self.signed_in_before = true;
+                self.sign_in.handle_signed_in();
                 self.addresses.observe(&mut self.core, observed);
                 self.adoption.handle_signed_in(&mut self.core);
                 match self.core.phase {
@@ -139,12 +139,7 @@ impl Session {
                 }
             }
             TrackerClientEvent::WrongKey { tracker, expected, found } => {
-                let text = format!(
-                    "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \
-                     another program may pretend to be the tracker, or it was set up again: ask its owner for the key, and start \
-                     with --tracker-key KEY"
-                );
-                self.core.error(None, ErrorCode::KeyMismatch, text);
+                sign_in::report_wrong_key(&mut self.core, tracker, expected, found);
             }
             TrackerClientEvent::NewTracker { tracker, key } => {
                 self.core.append(JournalRecord::TrackerMet { tracker, key });
@@ -154,7 +149,12 @@ impl Session {
                 self.core.notice(None, Notice::Account(AccountNotice::NotStored { user }));
             }
             TrackerClientEvent::Lost { .. } => self.core.notice(None, Notice::TrackerLost),
-            TrackerClientEvent::Refused(refusal) => self.handle_sign_in_refused(now, refusal),
+            TrackerClientEvent::Refused(refusal) => {
+                let is_adopted = self.adoption.handle_refused(&mut self.core);
+                if let Some(ending) = self.sign_in.handle_refused(&mut self.core, refusal, is_adopted) {
+                    self.end(now, ending);
+                }
+            }
             TrackerClientEvent::Answer { number, question, result } => {
                 self.handle_answer(now, number, &question, result)
             }
@@ -167,28 +167,6 @@ impl Session {
         for (group, intent) in self.groups.unanswered() {
             self.join(now, group, intent);
         }
-    }
-
-    fn handle_sign_in_refused(&mut self, now: Instant, refusal: TrackerRefusal) {
-        let user = self.core.config.name;
-        if self.adoption.handle_refused(&mut self.core) || self.signed_in_before {
-            log::warn!("the tracker refused to sign {user} in again: {refusal}");
-            match refusal {
-                TrackerRefusal::NameTaken => self.core.notice(None, Notice::NameTaken { user }),
-                TrackerRefusal::SignedInElsewhere => self.core.notice(None, Notice::SignedInElsewhere),
-                _ => {}
-            }
-            return;
-        }
-        let (code, text) = match refusal {
-            TrackerRefusal::NameTaken => (
-                ErrorCode::NameTaken,
-                format!("the name {user} belongs to another user; choose another one with --name"),
-            ),
-            refusal => (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}")),
-        };
-        self.core.emit(SessionEvent::Refused { code, text: text.clone() });
-        self.end(now, Ending::Refused(text));
     }
 
     fn handle_answer(
@@ -236,7 +214,7 @@ impl Session {
             TrackerQuestion::Mail => self.handle_mail(now, result),
             TrackerQuestion::TakeMail { .. } | TrackerQuestion::DropMail { .. } => {}
             TrackerQuestion::DeleteAccount => {
-                if self.core.handle_deletion(&result) {
+                if self.deletion.handle_answer(&mut self.core, &result) {
                     self.finish(now);
                 }
             }

@@ -78,6 +78,7 @@ mod secret_groups;
 mod shared_errors;
 mod shown_events;
 mod shutdown;
+mod sign_in;
 mod sleep;
 mod text;
 mod tracker_adoption;
@@ -117,6 +118,7 @@ pub use sanitise::sanitise;
 pub use text::Text;
 
 use self::core::Core;
+use account::AccountDeletion;
 use address_book::AddressBook;
 use faults::FaultInjector;
 use files::Files;
@@ -140,6 +142,7 @@ use private::PrivateMessages;
 use progress::Progress;
 use reachability::Reachability;
 use shown_events::ShownEvents;
+use sign_in::SignInStatus;
 use sleep::SleepDetector;
 use tracker_adoption::TrackerAdoption;
 use tracker_client::{KnownTrackers, TrackerClient};
@@ -167,13 +170,14 @@ pub struct Session {
     adoption: TrackerAdoption,
     reachability: Reachability,
     lists: ListRequests,
+    deletion: AccountDeletion,
+    sign_in: SignInStatus,
     history: HistoryQueries,
     waiting: WaitingLines,
     addresses: OwnAddresses,
     address_book: AddressBook,
     name_conflicts: NameConflicts,
     foreign_traffic: ForeignTraffic,
-    signed_in_before: bool,
     sleep: SleepDetector,
     shown: ShownEvents,
     progress: Progress,
@@ -228,13 +232,14 @@ impl Session {
             adoption: TrackerAdoption::default(),
             reachability: Reachability::default(),
             lists: ListRequests::default(),
+            deletion: AccountDeletion::default(),
+            sign_in: SignInStatus::default(),
             history: HistoryQueries::default(),
             waiting: WaitingLines::default(),
             addresses: OwnAddresses::default(),
             address_book: AddressBook::default(),
             name_conflicts: NameConflicts::default(),
             foreign_traffic: ForeignTraffic::default(),
-            signed_in_before: false,
             sleep: SleepDetector::new(now),
             shown: ShownEvents::new(std::mem::take(&mut restored.unshown)),
             progress: Progress::default(),

@@ -80,7 +80,7 @@ impl Session {
     fn is_settled(&self) -> bool {
         self.waiting.is_empty()
             && self.lists.is_idle()
-            && self.core.deletion.is_none()
+            && self.deletion.is_idle()
             && self.private.is_idle()
             && self.files.is_idle()
             && self.keeper.is_idle(&self.core, |group| self.groups.awaits_delivery(group))
@@ -104,9 +104,7 @@ impl Session {
         self.files.give_up(&mut self.core);
         self.history.give_up(&mut self.core);
         self.lists.give_up(&mut self.core);
-        if let Some(re) = self.core.deletion.take() {
-            self.core.unanswered(re);
-        }
+        self.deletion.give_up(&mut self.core);
         for group in self.groups.names() {
             let outcome = self.groups.leave_at_end(&mut self.core, now, group);
             self.apply_outcome(now, group, outcome);
