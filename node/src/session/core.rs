@@ -4,6 +4,7 @@
 //! result, and the session passes it on.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,7 +19,7 @@ use super::invitation::most_useful;
 use super::journal::Journal;
 use super::known_users::KnownUsers;
 use super::letter_keys::LetterKeys;
-use super::phase::SessionPhase;
+use super::phase::{Ending, SessionPhase};
 use super::secret_groups::SecretGroups;
 use super::tracker_client::{TrackerClient, TrackerQuestion};
 use super::{ErrorCode, Invitation, JournalRecord, Notice, SessionConfig, SessionEvent, TrackerChoice};
@@ -120,11 +121,28 @@ impl Core {
         self.events.len()
     }
 
-    /// Queues the events of `first` before all others.
-    pub(super) fn emit_first(&mut self, first: impl FnOnce(&mut Core)) {
+    /// Starts to accept input. [`SessionEvent::Ready`] and the events of `first` come before all others.
+    pub(super) fn start(&mut self, tracker: Option<SocketAddr>, first: impl FnOnce(&mut Core)) {
+        let (user, key) = (self.config.name, self.me);
+        let udp = self.config.addresses.first().copied();
+        let udp = udp.unwrap_or(SocketAddr::from(([127, 0, 0, 1], 0)));
+        self.phase = SessionPhase::Running;
         let others = std::mem::take(&mut self.events);
+        self.emit(SessionEvent::Ready { user, udp, tracker, key });
         first(self);
         self.events.extend(others);
+    }
+
+    /// Signs out, and ends the session with its last event.
+    pub(super) fn end(&mut self, now: Instant, ending: Ending) {
+        let figures = Box::new(self.figures.figures(now, &self.endpoint));
+        let mut reported = (*figures).clone();
+        reported.groups =
+            figures.groups.iter().filter(|(group, _)| !self.secrets.had(*group)).copied().collect();
+        self.tracker.report_run(now, reported);
+        self.tracker.sign_out(now);
+        self.emit(SessionEvent::Bye { figures, why: None });
+        self.phase.end(now, ending);
     }
 
     /// Passes a record to the store.

@@ -1,14 +1,17 @@
-//! Passes on what one part of a session has for another.
+//! Passes on what one part of a session has for another, and each new phase to all parts.
+
+use std::net::SocketAddr;
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::ViewInfo;
+use decury::endpoint::{self, ViewInfo};
 use decury_tracker::protocol::messages::TrackerContact;
 
 use super::Session;
 use super::group_state::JoinIntent;
 use super::groups::GroupOutcome;
 use super::mailbox::MailRead;
+use super::phase::{Ending, SessionPhase};
 use super::tracker_client::{QuestionFailure, Reply};
 
 impl Session {
@@ -153,5 +156,89 @@ impl Session {
             self.reachability.handle_timeout(&mut self.core, now, &self.private.asked());
             self.drain_tracker(now);
         }
+    }
+
+    /// Passes the known addresses of the trackers to the tracker client.
+    pub(super) fn set_trackers(&mut self, now: Instant) {
+        let trackers = self.lookups.trackers(&self.core.config);
+        self.core.tracker.set_trackers(now, trackers);
+    }
+
+    /// Enters the next phase if its time has come or nothing is pending.
+    pub(super) fn phase_due(&mut self, now: Instant) {
+        match self.core.phase {
+            SessionPhase::Starting { until } if until <= now => self.start(None),
+            SessionPhase::Settling { until, end } if until <= now || self.is_settled() => {
+                self.leave_all(now, end)
+            }
+            SessionPhase::Leaving { end } if end <= now || self.has_left() => self.end(now, Ending::Asked),
+            _ => {}
+        }
+    }
+
+    /// Starts to accept input.
+    pub(super) fn start(&mut self, tracker: Option<SocketAddr>) {
+        self.core.start(tracker, |core| {
+            self.shown.show_again(core);
+            self.faults.announce(core);
+            self.private.announce_outbox(core);
+        });
+    }
+
+    fn is_settled(&self) -> bool {
+        self.waiting.is_empty()
+            && self.lists.is_idle()
+            && self.deletion.is_idle()
+            && self.private.is_idle()
+            && self.files.is_idle()
+            && self.keeper.is_idle(&self.core, |group| self.groups.awaits_delivery(group))
+            && !self.groups.is_joining()
+            && self.history.is_idle()
+            && !self.core.endpoint.has_unconfirmed()
+    }
+
+    /// Whether nothing is pending: all groups are left, and all private messages are confirmed in both directions.
+    ///
+    /// A group accepts the messages sent to it before this node leaves it.
+    fn has_left(&self) -> bool {
+        self.groups.is_empty() && !self.core.endpoint.has_unconfirmed() && self.core.journal.is_accepted()
+    }
+
+    /// Starts to leave all groups. Every unanswered line gets its answer.
+    pub(super) fn leave_all(&mut self, now: Instant, end: Instant) {
+        self.core.phase = SessionPhase::Leaving { end };
+        self.waiting.give_up(&mut self.core);
+        self.private.give_up(&mut self.core);
+        self.files.give_up(&mut self.core);
+        self.history.give_up(&mut self.core);
+        self.lists.give_up(&mut self.core);
+        self.deletion.give_up(&mut self.core);
+        for group in self.groups.names() {
+            let outcome = self.groups.leave_at_end(&mut self.core, now, group);
+            self.apply_outcome(now, group, outcome);
+        }
+        self.phase_due(now);
+    }
+
+    /// Ends all conversations, and then the session.
+    ///
+    /// Messages that have arrived but were not accepted stay unconfirmed.
+    pub(super) fn end(&mut self, now: Instant, ending: Ending) {
+        while let Some(event) = self.core.endpoint.poll_event() {
+            match event {
+                endpoint::Event::Confirmed { .. } | endpoint::Event::Unconfirmed { .. } => {
+                    self.private.handle_event(&mut self.core, now, event);
+                }
+                // The front end was too slow to take these deliveries before.
+                endpoint::Event::Message { .. } => {
+                    let message = self.handle_endpoint(now, event);
+                    message.into_iter().for_each(|message| self.core.emit(message));
+                }
+                _ => {}
+            }
+        }
+        self.core.endpoint.close_conversations();
+        self.private.end(&mut self.core);
+        self.core.end(now, ending);
     }
 }

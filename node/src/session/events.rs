@@ -12,7 +12,37 @@ use super::tracker_client::{ConnectionTrouble, QuestionFailure, Reply, TrackerCl
 use super::{AccountNotice, Notice, Session, SessionEvent};
 use super::{group_codec, sign_in};
 
+/// The number of events, deliveries included, that wait for durable records. At this limit, the session takes no more
+/// events from the endpoint.
+const HELD_MAX: usize = 256;
+
 impl Session {
+    /// Returns the next event that can be reported: a queued one, or else one from the endpoint.
+    pub(super) fn next_event(&mut self, now: Instant) -> Option<SessionEvent> {
+        let is_ready = !matches!(self.core.phase, SessionPhase::Starting { .. });
+        loop {
+            if is_ready && let Some(event) = self.core.poll_event() {
+                return Some(event);
+            }
+            // Events that cannot be reported yet stay in the endpoint. Otherwise a private message would be
+            // confirmed, and a crash would lose it before it is shown.
+            if !is_ready || self.core.phase.has_ended() || self.core.queued() >= HELD_MAX {
+                return None;
+            }
+            let Some(event) = self.core.endpoint.poll_event() else {
+                if self.deliver_group_mail(now) {
+                    continue;
+                }
+                return None;
+            };
+            match self.handle_endpoint(now, event) {
+                Some(event) if self.core.queued() == 0 => return Some(event),
+                Some(event) => self.core.emit(event),
+                None => {}
+            }
+        }
+    }
+
     /// Handles an event of the endpoint. Returns a delivery instead of queueing it, since there are many.
     pub(super) fn handle_endpoint(&mut self, now: Instant, event: endpoint::Event) -> Option<SessionEvent> {
         match event {

@@ -1,4 +1,4 @@
-//! Runs a session for its driver: datagrams, the tracker's streams, and deadlines.
+//! Runs a session for its driver: datagrams, the tracker's streams, the disk's tasks, and deadlines.
 
 use std::net::SocketAddr;
 

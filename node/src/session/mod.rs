@@ -9,6 +9,8 @@
 //! The session only routes. Each of its parts, such as `Groups`, `PrivateMessages`, `Peers` or `Reachability`, is a
 //! state machine with its own data. A part borrows the `Core`, which has the things that all parts use, for one call.
 //! Parts do not know each other: if a result concerns another part, the session passes it on (`dispatch.rs`).
+//! Input reaches the parts through `commands.rs` (from the user), `events.rs` (from the endpoint and the tracker client)
+//! and `machine.rs` (from the driver).
 //!
 //! Each group passes through several `GroupState`s, and the session through several `SessionPhase`s. A line that must
 //! wait, because its group is being joined or the window is full, waits in a queue. [`Session::wants_input`] then
@@ -77,7 +79,6 @@ mod sanitise;
 mod secret_groups;
 mod shared_errors;
 mod shown_events;
-mod shutdown;
 mod sign_in;
 mod sleep;
 mod text;
@@ -150,9 +151,6 @@ use waiting_lines::WaitingLines;
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
 const EVENTS_MAX: usize = 64;
-/// The number of events, deliveries included, that wait for durable records. At this limit, the session takes no more
-/// events from the endpoint.
-const HELD_MAX: usize = 256;
 
 /// A user's node.
 #[derive(Clone, Debug)]
@@ -271,12 +269,6 @@ impl Session {
         self.groups.restore_current(restored.current);
     }
 
-    /// Passes the known addresses of the trackers to the tracker client.
-    fn set_trackers(&mut self, now: Instant) {
-        let trackers = self.lookups.trackers(&self.core.config);
-        self.core.tracker.set_trackers(now, trackers);
-    }
-
     /// Returns a name with a port for the driver to resolve. The result goes to [`Session::handle_lookup`].
     pub fn poll_lookup(&mut self) -> Option<String> {
         self.lookups.poll()
@@ -344,31 +336,6 @@ impl Session {
         Some(event)
     }
 
-    fn next_event(&mut self, now: Instant) -> Option<SessionEvent> {
-        let is_ready = !matches!(self.core.phase, SessionPhase::Starting { .. });
-        loop {
-            if is_ready && let Some(event) = self.core.poll_event() {
-                return Some(event);
-            }
-            // Events that cannot be reported yet stay in the endpoint. Otherwise a private message would be
-            // confirmed, and a crash would lose it before it is shown.
-            if !is_ready || self.core.phase.has_ended() || self.core.queued() >= HELD_MAX {
-                return None;
-            }
-            let Some(event) = self.core.endpoint.poll_event() else {
-                if self.deliver_group_mail(now) {
-                    continue;
-                }
-                return None;
-            };
-            match self.handle_endpoint(now, event) {
-                Some(event) if self.core.queued() == 0 => return Some(event),
-                Some(event) => self.core.emit(event),
-                None => {}
-            }
-        }
-    }
-
     /// Handles that the front end has written this many events, counted from the first.
     pub fn handle_shown(&mut self, events: u64) {
         self.shown.handle_shown(&mut self.core, events);
@@ -382,6 +349,30 @@ impl Session {
     /// Returns the protocol's counters.
     pub fn stats(&self) -> endpoint::Stats {
         self.core.endpoint.stats()
+    }
+
+    /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds.
+    pub fn finish(&mut self, now: Instant) {
+        if self.core.phase.settle(now) {
+            self.phase_due(now);
+        }
+    }
+
+    /// Leaves all groups at once, and ends within five seconds.
+    pub fn quit(&mut self, now: Instant) {
+        if let Some(end) = self.core.phase.leave_by(now) {
+            self.leave_all(now, end);
+        }
+    }
+
+    /// Returns why the session has ended, or `None` while it continues. The last events may still be queued.
+    pub fn ended(&self) -> Option<&Ending> {
+        self.core.phase.ending()
+    }
+
+    /// Returns until when the driver waits for a slow reader of the output, or `None` while the session continues.
+    pub fn show_until(&self) -> Option<Instant> {
+        self.core.phase.show_until()
     }
 }
 

@@ -1,7 +1,17 @@
 //! The phases of a session: start, run, finish pending commands, leave the groups, end.
 
+use std::time::Duration;
+
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+
+/// The longest time that an end may take, even if peers have crashed. The driver needs the rest of the promised five
+/// seconds.
+const END_WITHIN: Duration = Duration::from_millis(3_800);
+/// The part of that time for commands that came before the end.
+const SETTLE_WITHIN: Duration = Duration::from_millis(2_000);
+/// The further time for a slow reader of the output. The rest is for the last records.
+const SHOW_WITHIN: Duration = Duration::from_millis(700);
 
 /// A session's phase.
 #[derive(Clone, Debug)]
@@ -68,5 +78,46 @@ impl SessionPhase {
             SessionPhase::Running | SessionPhase::Ended { .. } => return None,
         };
         Some(Wakeup { at, reason })
+    }
+
+    /// Stops to accept input. Returns false if that has happened before.
+    #[must_use]
+    pub(super) fn settle(&mut self, now: Instant) -> bool {
+        let is_open = matches!(self, SessionPhase::Starting { .. } | SessionPhase::Running);
+        if is_open {
+            *self = SessionPhase::Settling { until: now + SETTLE_WITHIN, end: now + END_WITHIN };
+        }
+        is_open
+    }
+
+    /// Returns when the session must end if it starts to leave now, or `None` if it has started before.
+    pub(super) fn leave_by(&self, now: Instant) -> Option<Instant> {
+        match *self {
+            SessionPhase::Starting { .. } | SessionPhase::Running => Some(now + END_WITHIN),
+            SessionPhase::Settling { end, .. } => Some(end),
+            SessionPhase::Leaving { .. } | SessionPhase::Ended { .. } => None,
+        }
+    }
+
+    /// Enters the last phase.
+    pub(super) fn end(&mut self, now: Instant, ending: Ending) {
+        let end = if let SessionPhase::Leaving { end } = *self { end } else { now };
+        *self = SessionPhase::Ended { ending, show_until: end + SHOW_WITHIN };
+    }
+
+    /// Returns why the session has ended.
+    pub(super) fn ending(&self) -> Option<&Ending> {
+        match self {
+            SessionPhase::Ended { ending, .. } => Some(ending),
+            _ => None,
+        }
+    }
+
+    /// Returns when an ended session stops waiting for the reader of the output.
+    pub(super) fn show_until(&self) -> Option<Instant> {
+        match *self {
+            SessionPhase::Ended { show_until, .. } => Some(show_until),
+            _ => None,
+        }
     }
 }
