@@ -1,4 +1,4 @@
-//! Notices: information for the user that no command asked for.
+//! Notices: information for the user that no command asked for. `ui/print_notice.rs` prints them.
 
 use std::fmt;
 use std::net::SocketAddr;

@@ -10,6 +10,7 @@ use decury::endpoint::{Cause, HeldMessage, Message, MissingNumber, Reached, Spre
 use super::file_lines::{self, FileLines};
 use super::mentions::mentions;
 use super::model::{Model, SharedModel};
+use super::print_notice::{error_line, is_about_presence, notice_line, print_line};
 use super::quotes::Quotes;
 use super::sleep_summary::AbsenceSummary;
 use super::{FrontEnd, colour, figures, markup, qr_code};
@@ -70,11 +71,6 @@ impl<M: Write, T: Write> LineMode<M, T> {
         self.model.read(|model| model.group(group).map_or(0, |group| group.members.len()))
     }
 
-    /// Whether a member stopped responding and was not removed.
-    fn was_silent(&self, group: GroupName, user: UserName) -> bool {
-        self.model.read(|model| model.group(group).is_some_and(|group| group.silent.contains(&user)))
-    }
-
     /// Formats the sender's name before a message.
     fn speaker(&self, name: UserName) -> String {
         if self.settings.colours { colour::of(name) } else { name.to_string() }
@@ -119,10 +115,6 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats an event that is not a message.
     fn words(&self, event: &SessionEvent) -> Option<String> {
-        let number = |re: &Option<u64>| match re {
-            Some(re) if !self.settings.interactive => format!("line {re}: "),
-            _ => String::new(),
-        };
         match event {
             SessionEvent::Ready { user, udp, tracker: Some(tracker), .. } => {
                 Some(format!("you are {user}, at {udp}, signed in at {tracker}"))
@@ -157,16 +149,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Figures { figures, .. } => Some(figures::table(figures)),
             SessionEvent::Faults { rules, .. } => Some(faults_listed(rules)),
             SessionEvent::Help { text, .. } => Some(text.clone()),
-            // The summary of the pause has already covered this.
-            SessionEvent::Notice { notice: Notice::Settled, .. } => None,
-            // The next view, or the last one, shows that the member is back.
-            SessionEvent::Notice { notice: Notice::PeerBack { group, user }, .. }
-                if !self.was_silent(*group, *user) =>
-            {
-                None
-            }
-            SessionEvent::Notice { notice, .. } => Some(notice.to_string()),
-            SessionEvent::Error { re, text, .. } => Some(number(re) + text),
+            SessionEvent::Notice { notice, .. } => self.model.read(|model| notice_line(notice, model)),
+            SessionEvent::Error { re, text, .. } => Some(error_line(*re, text, self.settings.interactive)),
             SessionEvent::Bye { figures, why } => {
                 self.me().map(|_| figures::farewell(figures, why.as_deref()))
             }
@@ -277,11 +261,10 @@ impl<M: Write, T: Write> LineMode<M, T> {
         interactive && is_wanted
     }
 
-    /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order. Errors are
-    /// ignored, since a closed stderr is no reason to end.
+    /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order.
     fn write_status(&mut self, words: &str) -> io::Result<()> {
         self.messages.flush()?;
-        _ = self.status.write_all(format!("{words}\n").as_bytes());
+        print_line(&mut self.status, words);
         Ok(())
     }
 
@@ -360,16 +343,6 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
         _ = self.status.flush();
         self.messages.flush()
     }
-}
-
-/// Whether an event only reports that members come or go.
-fn is_about_presence(event: &SessionEvent) -> bool {
-    use Notice::{PeerBack, PeerSuspected};
-    matches!(
-        event,
-        SessionEvent::View { .. }
-            | SessionEvent::Notice { notice: PeerSuspected { .. } | PeerBack { .. }, .. }
-    )
 }
 
 fn stored(to: UserName, excerpt: impl std::fmt::Display) -> String {

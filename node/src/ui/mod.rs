@@ -23,6 +23,7 @@ pub mod line_reader;
 mod markup;
 mod mentions;
 pub mod model;
+mod print_notice;
 mod qr_code;
 mod quotes;
 #[cfg(feature = "io")]
