@@ -24,13 +24,15 @@ use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 6] = [
+const ALL: [(&str, fn()); 8] = [
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
     ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
     ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
     ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
     ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
+    ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
+    ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
 ];
 
 fn main() {

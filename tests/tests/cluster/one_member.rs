@@ -103,7 +103,7 @@ pub(crate) fn certificates_and_a_password() {
         [("ca", "wrong", "check --etcd-user"), ("other", "se:cret", "UnknownIssuer")]
     {
         let refused = world.spawn("refused", tracker(authority, password).env("RUST_LOG", "info"));
-        refused.until(error, |said| said.errors.iter().any(|line| line.contains(error)).then_some(()));
+        logs(&refused, error);
     }
 }
 
@@ -131,4 +131,39 @@ pub(crate) fn compaction() {
 
     let _member = machine.member(&usual, "");
     lists(&mut ann, &["ann", "cid"]);
+}
+
+fn logs(tracker: &Process, text: &str) {
+    tracker.until(text, |said| said.errors.iter().any(|line| line.contains(text)).then_some(()));
+}
+
+pub(crate) fn start_without_etcd() {
+    let machine = SingleMachine::new();
+    let mut command = machine.tracker(&format!("--etcd http://{}:2379", machine.ip));
+    logs(&machine.world.spawn("tracker", command.env_remove("RUST_LOG")), "Check --etcd");
+}
+
+pub(crate) fn start_at_the_quota() {
+    let machine = SingleMachine::new();
+    let SingleMachine { world, ip } = &machine;
+    let url = format!("http://{ip}:2379");
+    let _member = machine.member(&url, "");
+    let first = world.run_tracker(&mut machine.tracker(&format!("--etcd {url}")));
+    lists(&mut world.node("ann", &["--tracker", &first.address]), &["ann"]);
+    drop(first);
+
+    let alarm = |action: &str| {
+        ask_etcd(&url, "maintenance/alarm", &json!({"action": action, "memberID": "1", "alarm": "NOSPACE"}))
+    };
+    alarm("ACTIVATE");
+    let second = world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data second")));
+    logs(&second.process, "has reached its quota");
+    lists(&mut world.node("bob", &["--tracker", &second.address]), &["ann", "bob"]);
+    let forget = format!("forget ann --data second --tracker {}", second.address);
+    let forget = || machine.command(program("tracker"), &forget).output().unwrap();
+    assert!(String::from_utf8_lossy(&forget().stderr).contains("cannot save changes"));
+
+    alarm("DEACTIVATE");
+    logs(&second.process, "etcd accepts changes again");
+    assert!(forget().status.success());
 }

@@ -20,7 +20,7 @@ pub(crate) struct TestWorld {
 
 /// A running tracker.
 pub(crate) struct RunningTracker {
-    process: Process,
+    pub(crate) process: Process,
     pub(crate) address: String,
 }
 

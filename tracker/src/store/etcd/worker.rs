@@ -79,19 +79,30 @@ impl EtcdWorker {
             is_reached: true,
             down_since: None,
         };
+        let mut has_warned = false;
         loop {
             match worker.connect(keys) {
                 Ok((entries, revision)) => return Ok((worker, entries, revision)),
                 Err(error @ (EtcdError::Password(_) | EtcdError::DamagedKey)) => return Err(error),
                 Err(error) if now.elapsed() >= START_WITHIN => return Err(error),
-                Err(error) => log::info!("waiting for etcd: {error}"),
+                Err(error) if has_warned => log::info!("waiting for etcd: {error}"),
+                Err(error) => {
+                    has_warned = true;
+                    log::warn!(
+                        "waiting up to {START_WITHIN:?} for etcd: {error}. Check --etcd, and that most of its members run"
+                    );
+                }
             }
             thread::sleep(AGAIN_AFTER);
         }
     }
 
     fn connect(&mut self, keys: &mut KeyPair) -> Result<(Vec<KeyValue>, Number), EtcdError> {
-        self.begin()?;
+        match self.begin() {
+            // A full cluster grants no lease, but answers reads. `renew` begins the lease once there is room.
+            Err(error @ EtcdError::Full(_)) => self.reached(Instant::now(), Some(&error)),
+            begun => begun?,
+        }
         *keys = shared_key::agree(&mut self.client, keys)?;
         entries(&mut self.client)
     }
@@ -193,6 +204,9 @@ impl EtcdWorker {
     /// Renews the lease. If it has ended, begins another one: the news that this tracker's entries are gone will make the
     /// directory write them again.
     fn keep_alive(&mut self) -> Result<(), EtcdError> {
+        if self.lease == Number(0) {
+            return self.begin();
+        }
         let question = EtcdLease { id: self.lease, ttl: Number(0) };
         let Streamed { result: EtcdLease { ttl, .. } } = self.client.ask("/v3/lease/keepalive", &question)?;
         if ttl == Number(0) { self.begin() } else { Ok(()) }
