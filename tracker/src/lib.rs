@@ -24,7 +24,6 @@ mod limit_args;
 pub mod limits;
 #[cfg(feature = "io")]
 mod metrics;
-mod network;
 pub mod protocol;
 pub mod query;
 #[cfg(feature = "io")]

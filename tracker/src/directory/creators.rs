@@ -1,10 +1,10 @@
 //! Counts the groups that each network has created.
 
+use decury::base::address::IpNetwork;
 use decury::base::id::GroupName;
 
 use super::Directory;
 use super::group::TrackedGroup;
-use crate::network::ClientNetwork;
 
 impl Directory {
     /// Whether a group with this name exists.
@@ -13,12 +13,12 @@ impl Directory {
     }
 
     /// Returns the number of existing groups that a network has created.
-    pub(crate) fn groups_of(&self, network: ClientNetwork) -> usize {
+    pub(crate) fn groups_of(&self, network: IpNetwork) -> usize {
         self.created.get(&network).copied().unwrap_or(0)
     }
 
     /// Counts a group for a network, unless it counts for one already.
-    pub(crate) fn note_creator(&mut self, group: GroupName, network: ClientNetwork) {
+    pub(crate) fn note_creator(&mut self, group: GroupName, network: IpNetwork) {
         if let Some(known) = self.groups.get_mut(&group).filter(|known| known.creator.is_none()) {
             known.creator = Some(network);
             *self.created.entry(network).or_default() += 1;

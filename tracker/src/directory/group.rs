@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use decury::base::address::IpNetwork;
 use decury::base::id::{GroupId, UserName};
 use decury::base::limits::{CONTACTS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::order::Order;
-
-use crate::network::ClientNetwork;
 
 /// The members of a node's view, by its last report. Empty while the node is joining.
 type ReportedView = List<NamedNode, MEMBERS_MAX>;
@@ -19,7 +18,7 @@ pub(super) struct TrackedGroup {
     pub(super) id: GroupId,
     pub(super) order: Order,
     /// The network of the first client here that had a place in the group.
-    pub(super) creator: Option<ClientNetwork>,
+    pub(super) creator: Option<IpNetwork>,
     /// The signed-in nodes that are in the group or joining it.
     places: BTreeMap<UserName, ReportedView>,
 }

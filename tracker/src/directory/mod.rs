@@ -33,6 +33,7 @@ use crate::protocol::messages::{
 };
 use crate::protocol::status::TrackerStatus;
 use decury::base::address::Addresses;
+use decury::base::address::IpNetwork;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
 use decury::base::member::NamedNode;
@@ -40,7 +41,6 @@ use decury::identity::{Certificate, UserKey};
 use decury::order::Order;
 
 use crate::limits::{ALL_GROUPS_MAX, NAMES_MAX, USERS_MAX};
-use crate::network::ClientNetwork;
 use accounts::Accounts;
 use group::TrackedGroup;
 use mailbox::MailSize;
@@ -83,7 +83,7 @@ pub struct Directory {
     sessions: BTreeMap<SessionId, UserName>,
     groups: BTreeMap<GroupName, TrackedGroup>,
     /// The number of these groups that each network has created.
-    created: BTreeMap<ClientNetwork, usize>,
+    created: BTreeMap<IpNetwork, usize>,
     accounts: Accounts,
     mailboxes: Mailboxes,
     /// Users who have signed in since the start without getting an account. When it is full, new ones are not

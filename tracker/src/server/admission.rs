@@ -6,10 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use decury::base::address::IpNetwork;
+
 use crate::stream_machine::StreamId;
 
 use crate::limits::NETWORK_SHARE;
-use crate::network::ClientNetwork;
 
 /// The connections of one network.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +26,7 @@ pub(super) struct Admission {
     /// The largest number of connections.
     limit: usize,
     connections: usize,
-    shares: BTreeMap<ClientNetwork, Share>,
+    shares: BTreeMap<IpNetwork, Share>,
     unsigned: BTreeSet<StreamId>,
 }
 
@@ -49,7 +50,7 @@ impl Admission {
     /// Decides on a new connection.
     ///
     /// Unless the result is [`AdmissionVerdict::Full`], the connection counts until [`Admission::remove`].
-    pub(super) fn admit(&mut self, stream: StreamId, network: ClientNetwork) -> AdmissionVerdict {
+    pub(super) fn admit(&mut self, stream: StreamId, network: IpNetwork) -> AdmissionVerdict {
         let share = self.shares.get(&network);
         let oldest = match share {
             Some(share) if share.connections >= self.limit.div_ceil(NETWORK_SHARE) => share.unsigned.first(),
@@ -65,7 +66,7 @@ impl Admission {
     }
 
     /// Marks a connection as signed in. Others can no longer take its place.
-    pub(super) fn sign_in(&mut self, stream: StreamId, network: ClientNetwork) {
+    pub(super) fn sign_in(&mut self, stream: StreamId, network: IpNetwork) {
         self.unsigned.remove(&stream);
         if let Some(share) = self.shares.get_mut(&network) {
             share.unsigned.remove(&stream);
@@ -73,7 +74,7 @@ impl Admission {
     }
 
     /// Removes an admitted connection that is gone.
-    pub(super) fn remove(&mut self, stream: StreamId, network: ClientNetwork) {
+    pub(super) fn remove(&mut self, stream: StreamId, network: IpNetwork) {
         self.sign_in(stream, network);
         self.connections = self.connections.saturating_sub(1);
         if let Some(share) = self.shares.get_mut(&network) {
@@ -90,7 +91,7 @@ impl Admission {
         self.connections == 0 && self.shares.is_empty() && self.unsigned.is_empty()
     }
 
-    fn add(&mut self, stream: StreamId, network: ClientNetwork) {
+    fn add(&mut self, stream: StreamId, network: IpNetwork) {
         let share = self.shares.entry(network).or_default();
         share.connections += 1;
         share.unsigned.insert(stream);
@@ -105,8 +106,8 @@ mod tests {
 
     const LIMIT: u64 = 1_000;
 
-    fn network(ip: &str) -> ClientNetwork {
-        ClientNetwork::of(ip.parse().unwrap())
+    fn network(ip: &str) -> IpNetwork {
+        IpNetwork::of(ip.parse().unwrap())
     }
 
     #[test]

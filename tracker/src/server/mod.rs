@@ -15,7 +15,6 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use crate::limits::{HEARTBEAT, LEASE, TrackerLimits};
-use crate::network::ClientNetwork;
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
@@ -26,6 +25,7 @@ use crate::protocol::status::TrackerStatus;
 use crate::protocol::stream::{self, StreamError};
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::Addresses;
+use decury::base::address::IpNetwork;
 use decury::base::id::{GroupId, UserName};
 use decury::base::time::Instant;
 use decury::identity::PublicNodeKey;
@@ -227,7 +227,7 @@ impl<S: DirectoryStore> Server<S> {
     fn forget(&mut self, stream: StreamId) -> Option<ClientConnection> {
         let connection = self.connections.remove(&stream)?;
         self.checks.remove(&(connection.check, stream));
-        self.admission.remove(stream, ClientNetwork::of(connection.peer.ip()));
+        self.admission.remove(stream, IpNetwork::of(connection.peer.ip()));
         Some(connection)
     }
 
@@ -396,7 +396,7 @@ impl<S: DirectoryStore> Server<S> {
             .inspect_err(|refusal| log::info!("refused to sign in {name} from {peer}: {refusal}"))?;
         log::info!("{name} has signed in from {peer}");
         self.note_sighting(now, name);
-        self.admission.sign_in(stream, ClientNetwork::of(observed));
+        self.admission.sign_in(stream, IpNetwork::of(observed));
         if let Some(connection) = self.connections.get_mut(&stream)
             && connection.name.replace(name).is_none()
         {
@@ -459,7 +459,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
         let mut frames = self.protection.accept();
         self.actions.push_back(StreamAction::Write { stream, bytes: frames.take_answer() });
-        match self.admission.admit(stream, ClientNetwork::of(peer.ip())) {
+        match self.admission.admit(stream, IpNetwork::of(peer.ip())) {
             AdmissionVerdict::Admitted => {}
             AdmissionVerdict::InPlaceOf(oldest) => self.close(now, oldest, Closing::TooManyConnections),
             AdmissionVerdict::Full => {

@@ -8,6 +8,7 @@
 
 use std::collections::BTreeMap;
 
+use decury::base::address::IpNetwork;
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::identity::{Certificate, UserKey};
@@ -15,7 +16,6 @@ use decury::identity::{Certificate, UserKey};
 use super::{Server, session};
 use crate::directory::DirectoryChange;
 use crate::limits::{MAIL_ITEM_COST, QUOTA_HOLDERS_MAX, QUOTA_PERIOD, TrackerLimits};
-use crate::network::ClientNetwork;
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
 use crate::store::DirectoryStore;
 use crate::stream_machine::StreamId;
@@ -30,7 +30,7 @@ pub(super) struct DailyQuotas {
 /// The quota of one thing, for networks and for keys.
 #[derive(Clone, Debug)]
 struct DailyQuota {
-    networks: DailyUsage<ClientNetwork>,
+    networks: DailyUsage<IpNetwork>,
     keys: DailyUsage<UserKey>,
 }
 
@@ -63,7 +63,7 @@ impl DailyQuota {
     /// Counts an amount. Returns whether both limits allow it.
     ///
     /// If the key or the network is beyond its limit, the amount does not count for the other one.
-    fn take(&mut self, now: Instant, network: ClientNetwork, key: UserKey, amount: usize) -> bool {
+    fn take(&mut self, now: Instant, network: IpNetwork, key: UserKey, amount: usize) -> bool {
         let is_network_within = self.networks.take(now, network, 0);
         is_network_within && self.keys.take(now, key, amount) && self.networks.take(now, network, amount)
     }
@@ -91,9 +91,9 @@ impl<H: Ord> DailyUsage<H> {
 
 impl<S: DirectoryStore> Server<S> {
     /// Returns the network of a client, unless it is on this machine.
-    fn remote_network(&self, stream: StreamId) -> Option<ClientNetwork> {
+    fn remote_network(&self, stream: StreamId) -> Option<IpNetwork> {
         let ip = self.connections.get(&stream)?.peer.ip().to_canonical();
-        (!ip.is_loopback()).then(|| ClientNetwork::of(ip))
+        (!ip.is_loopback()).then(|| IpNetwork::of(ip))
     }
 
     /// Whether the limit of names for one key allows a sign-in.
