@@ -23,7 +23,7 @@ pub(crate) enum OwnTracker {
     /// It runs until this value is dropped.
     Running(Hosted),
     /// Another program has the port. This node takes over if that one has ended and a command needs a tracker.
-    Standby(TrackerOptions, Option<TrackerKey>),
+    Standby(Box<TrackerOptions>, Option<TrackerKey>),
     /// No tracker runs, and this node cannot provide the right one. It works as with `--no-tracker`.
     Unavailable,
 }
@@ -66,7 +66,7 @@ impl OwnTracker {
         match Hosted::start(options.clone()) {
             Ok(hosted) if is_accepted(hosted.key()) => OwnTracker::Running(hosted),
             Ok(_) => OwnTracker::Unavailable,
-            Err(StartError::InUse(_)) => OwnTracker::Standby(options, expected),
+            Err(StartError::InUse(_)) => OwnTracker::Standby(Box::new(options), expected),
             Err(error) => {
                 log::warn!("cannot run a tracker: {error}");
                 OwnTracker::Unavailable
@@ -95,7 +95,7 @@ impl OwnTracker {
         if let OwnTracker::Standby(options, expected) = self
             && matches!(event, SessionEvent::Notice { notice: Notice::TrackerAwaited { .. }, .. })
         {
-            *self = OwnTracker::if_free(options.clone(), *expected);
+            *self = OwnTracker::if_free(TrackerOptions::clone(options), *expected);
         }
     }
 }

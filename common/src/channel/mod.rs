@@ -27,6 +27,7 @@ use crate::machine::Transmit;
 use crate::wire::{DatagramKind, DecodeError, Header, Packer};
 pub use sessions::OpenedSession;
 use sessions::Sessions;
+pub use shares::PeerNeed;
 
 /// How a node's datagrams are protected.
 #[derive(Clone, Debug)]
@@ -88,6 +89,8 @@ pub enum Opened<'a> {
         hops: u8,
     },
     /// The datagram was part of a handshake. [`Channel::poll_transmit`] has the answer, if there is one.
+    ///
+    /// Call [`Channel::enforce_shares`] next.
     Handshake,
 }
 
@@ -182,6 +185,17 @@ impl Channel {
             Some(node) => self.seal(now, node, address, packer),
             None => Some(packer.transmit(address)),
         }
+    }
+
+    /// Checks the node of the last handshake against the shares of its user and its network.
+    ///
+    /// Returns the nodes that have lost their sessions: those that it replaces, or itself.
+    pub fn enforce_shares(
+        &mut self,
+        now: Instant,
+        need: impl Fn(Incarnation) -> PeerNeed,
+    ) -> Vec<Incarnation> {
+        self.sessions.as_mut().map(|sessions| sessions.enforce_shares(now, need)).unwrap_or_default()
     }
 
     /// Returns the next answer of a handshake.

@@ -17,7 +17,7 @@ use super::handshake_budget::HandshakeBudget;
 use super::origin::PeerOrigin;
 use super::peer_sessions::PeerSessions;
 use super::session::PeerSession;
-use super::shares;
+use super::shares::{PeerNeed, SessionShares};
 use crate::base::id::Incarnation;
 use crate::base::limits::{HANDSHAKE_ANSWERS_MAX, PeerLimits, SESSIONS_MAX};
 use crate::base::time::Instant;
@@ -32,8 +32,6 @@ const HERE: usize = Header::LEN + ECHO + COOKIE + 32;
 const ECHO: usize = 8 + COOKIE;
 /// How long to keep a peer that nothing else in this node knows.
 const UNKNOWN_KEPT: Duration = Duration::from_secs(10);
-/// Shortest interval between two warnings about a full share.
-const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// A session that this node has opened, and where its peer is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,8 +58,7 @@ pub(super) struct Sessions {
     /// The handshakes that this node begins with whichever node answers at an address. Such answers can come from forged
     /// addresses, so they must not use up the other budget.
     dial_budget: HandshakeBudget,
-    /// The earliest time for the next warning about a full share.
-    warn_at: Instant,
+    shares: SessionShares,
     answers: VecDeque<Transmit>,
     opened: VecDeque<OpenedSession>,
 }
@@ -78,7 +75,7 @@ impl Sessions {
             limits,
             budget: HandshakeBudget::default(),
             dial_budget: HandshakeBudget::default(),
-            warn_at: Instant::ZERO,
+            shares: SessionShares::default(),
             answers: VecDeque::new(),
             opened: VecDeque::new(),
         }
@@ -156,6 +153,17 @@ impl Sessions {
         self.peers.retain(|&node, peer| is_known(node) || now.since(peer.used_at) < UNKNOWN_KEPT);
     }
 
+    /// Applies the shares after a handshake. Returns the nodes that have lost their sessions.
+    pub(super) fn enforce_shares(
+        &mut self,
+        now: Instant,
+        need: impl Fn(Incarnation) -> PeerNeed,
+    ) -> Vec<Incarnation> {
+        let removed = self.shares.enforce(now, &mut self.peers, &self.limits, need);
+        self.opened.retain(|opened| !removed.contains(&opened.node));
+        removed
+    }
+
     /// Returns the certificate of the user behind a node.
     pub(super) fn certificate(&self, node: Incarnation) -> Option<&Certificate> {
         self.peers.get(&node)?.certificate.as_ref()
@@ -189,18 +197,6 @@ impl Sessions {
             self.peers.remove(&oldest);
         }
         Some(self.peers.entry(node).or_insert_with(|| PeerSessions::new(now)))
-    }
-
-    /// Keeps a node that has just proven its user, if the limits allow it.
-    fn admit(&mut self, now: Instant, node: Incarnation, from: SocketAddr) -> Option<()> {
-        let Err(limit) = shares::admit(&mut self.peers, now, node, &self.limits) else { return Some(()) };
-        if now >= self.warn_at {
-            self.warn_at = now + WARN_EVERY;
-            log::warn!(
-                "refusing a node at {from}: too many like it are connected; to admit more, raise {limit}"
-            );
-        }
-        None
     }
 
     fn answer(&mut self, to: SocketAddr, bytes: Vec<u8>) {
@@ -243,10 +239,12 @@ impl Sessions {
         let (echo, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let (cookie, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let key = PublicNodeKey(*rest.first_chunk()?);
-        let was_asked = |to| self.jar.accepts(now, &asked(to, *asked_at), echo);
-        let is_expected =
-            was_asked(Some(header.from)) || was_asked(None) && self.dial_budget.take(now, from, &self.limits);
-        if !is_expected || key.incarnation() != header.from {
+        let is_asked =
+            [Some(header.from), None].iter().any(|&to| self.jar.accepts(now, &asked(to, *asked_at), echo));
+        if !is_asked || key.incarnation() != header.from {
+            return None;
+        }
+        if !self.peers.contains_key(&header.from) && !self.dial_budget.take(now, from, &self.limits) {
             return None;
         }
         let peer = self.peer(now, header.from)?;
@@ -300,12 +298,11 @@ impl Sessions {
             return None;
         }
         let (message, keys) = response.accept(&Answer { session, certificate })?;
-        let is_new = peer.certificate.is_none();
         (peer.newest_offer, peer.certificate) = (Some(offer.number), Some(offer.certificate));
         peer.expect(now, PeerSession::new(now, (session, offer.session), keys, false));
-        if is_new {
+        if !peer.is_open() {
             peer.origin = Some(PeerOrigin::of(header, from));
-            self.admit(now, header.from, from)?;
+            self.shares.newcomer = Some(header.from);
         }
         let mut datagram = self.header(DatagramKind::Respond, Some(header.from));
         datagram.extend(offer.session.to_le_bytes());
@@ -326,7 +323,7 @@ impl Sessions {
             peer.address = Some(from);
         }
         if is_new {
-            self.admit(now, header.from, from)?;
+            self.shares.newcomer = Some(header.from);
         }
         let is_relayed = header.hops > 0;
         self.opened.push_back(OpenedSession { node: header.from, address: from, is_relayed });

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::*;
-use crate::base::limits::{SESSIONS_MAX, SUSPECT_AFTER};
+use crate::base::limits::SESSIONS_MAX;
 use crate::identity::{KeyPair, UserSecret};
 use crate::wire::{Frame, Unpacker, VERSION, mesh::Ping};
 
@@ -295,6 +295,7 @@ fn connects(
     let pass = |mut transmit: Transmit, to: &mut Channel| {
         transmit.bytes[Header::HOPS] = hops;
         _ = to.open(now, at, &mut transmit.bytes);
+        to.enforce_shares(now, |_| PeerNeed::Spare);
         to.poll_transmit()
     };
     let mut next = initiator.seal(now, responder.me, at, initiator.packer(responder.me));
@@ -337,12 +338,34 @@ fn one_network_gets_its_share_of_sessions_whichever_side_begins() {
 }
 
 #[test]
-fn one_user_gets_a_share_of_sessions_and_replaces_nodes_that_are_gone() {
+fn new_runs_of_one_user_replace_former_ones() {
     let (mut me, share) = (channel(0), PeerLimits::default().user_nodes);
-    for (now, nodes) in [(Instant::ZERO, 0..50), (Instant::ZERO + SUSPECT_AFTER, 50..100)] {
-        let connected = nodes.filter(|&n| connects(now, &mut node_of(7, n), &mut me, address(n as u8), 0));
-        assert_eq!(connected.count() as u32, share);
-        assert_eq!(me.certificates().count() as u32, share);
+    for n in 0..3 * share {
+        assert!(connects(Instant::ZERO, &mut node_of(7, n), &mut me, address(9), 0));
+    }
+    assert_eq!(me.certificates().count() as u32, share);
+}
+
+#[test]
+fn in_a_full_share_a_node_replaces_only_one_that_is_needed_less() {
+    use PeerNeed::{Gone, Needed, Spare};
+    for (old, new, is_replaced) in [
+        (Gone, Spare, true),
+        (Spare, Spare, false),
+        (Spare, Needed, true),
+        (Spare, Gone, true),
+        (Needed, Needed, false),
+    ] {
+        let mut wire = ChannelNet::new(2);
+        for n in 0..PeerLimits::default().network_nodes {
+            assert!(connects(wire.now, &mut node_of(n, n), &mut wire.channels[0], address(1), 0));
+        }
+        wire.send(0, 1, 0);
+        let newcomer = wire.channels[1].me;
+        let removed =
+            wire.channels[0].enforce_shares(wire.now, |node| if node == newcomer { new } else { old });
+        assert_eq!((removed.len(), removed[0] != newcomer), (1, is_replaced), "{old:?}, {new:?}");
+        assert_eq!(wire.channels[0].poll_opened().is_some(), is_replaced);
     }
 }
 

@@ -8,7 +8,7 @@ use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, UserName};
 use crate::base::member::{NamedNode, NodeContact};
 use crate::base::time::Instant;
-use crate::channel::OpenedSession;
+use crate::channel::{OpenedSession, PeerNeed};
 use crate::gossip::GossipPeer;
 use crate::group::ViewInfo;
 use crate::machine::Transmit;
@@ -285,6 +285,7 @@ impl Endpoint {
     ///
     /// They wait for a datagram, which proves that the session is no repetition of an old one.
     pub(super) fn meet_opened(&mut self, now: Instant) {
+        self.enforce_shares(now);
         while let Some(opened) = self.channel.poll_opened() {
             let OpenedSession { node, address, is_relayed } = opened;
             let arrival = if is_relayed { Arrival::Relayed(address) } else { Arrival::Direct(address) };
@@ -296,6 +297,19 @@ impl Endpoint {
             }
         }
         self.advance(now, |_| false);
+    }
+
+    /// Forgets the nodes for which their user or their network has no room.
+    fn enforce_shares(&mut self, now: Instant) {
+        let need = |node| match self.mesh.wants(node) {
+            true if self.mesh.suspects(node) => PeerNeed::Gone,
+            true => PeerNeed::Needed,
+            false => PeerNeed::Spare,
+        };
+        for node in self.channel.enforce_shares(now, need) {
+            self.mesh.forget_unwanted(node);
+            self.gossip.forget(node);
+        }
     }
 }
 

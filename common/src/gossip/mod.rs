@@ -166,7 +166,7 @@ impl Gossip {
         }
         if info.closing {
             self.dialer.forget(node);
-            self.has_changed |= self.peers.remove(&node).is_some();
+            self.forget(node);
             return;
         }
         if !self.peers.contains_key(&node) {
@@ -263,6 +263,11 @@ impl Gossip {
             }
         }
         self.dialer.tidy(now);
+    }
+
+    /// Forgets a peer, and does not look for it.
+    pub fn forget(&mut self, node: Incarnation) {
+        self.has_changed |= self.peers.remove(&node).is_some();
     }
 
     /// Returns a [`PeerInfo`] for a node that is not a peer, and the address to send it to.

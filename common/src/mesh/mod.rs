@@ -194,6 +194,15 @@ impl Mesh {
         }
     }
 
+    /// Forgets a peer at once, unless it is wanted.
+    pub fn forget_unwanted(&mut self, node: Incarnation) {
+        if !self.wants(node)
+            && let Some(peer) = self.peers.remove(&node)
+        {
+            self.forgotten = peer.number.max(self.forgotten);
+        }
+    }
+
     /// Notes a datagram from this node. Returns false if the node is unknown and there is no room for it.
     pub fn handle_heard(&mut self, now: Instant, node: Incarnation, arrival: Arrival) -> bool {
         if !self.peers.contains_key(&node) {

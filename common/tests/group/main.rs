@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may")]
 
 mod authorship;
+mod crowd;
 mod flood;
 mod forged;
 mod held_messages;
