@@ -55,7 +55,7 @@ pub(super) struct Sessions {
     limits: PeerLimits,
     /// The handshakes that other nodes begin.
     budget: HandshakeBudget,
-    /// The handshakes that this node begins with whichever node answers at an address. Such answers can come from forged
+    /// The handshakes that this node begins with whichever node answers at an address. These answers can come from forged
     /// addresses, so they must not use up the other budget.
     dial_budget: HandshakeBudget,
     shares: SessionShares,
