@@ -31,6 +31,8 @@ fn a_newcomer_finds_a_group_whose_member_is_crowded_by_one_user_or_by_many() {
     for users in [1, u8::MAX] {
         let mut net = EndpointNet { is_sealed: true, ..EndpointNet::new() };
         net.start(1, &[]);
+        let (now, hall) = (net.now, "hall".parse().unwrap());
+        net.node(1).join(now, hall, Order::Causal).unwrap();
         for node in 0..SESSIONS_MAX as u8 {
             intrude(&mut net, node % users, node);
             net.run_for(ms(10));
@@ -38,9 +40,11 @@ fn a_newcomer_finds_a_group_whose_member_is_crowded_by_one_user_or_by_many() {
         let config = Config::new("user2".parse().unwrap(), [2; 32]);
         let mut newcomer = Endpoint::new(config, net.now);
         newcomer.add_peer(net.now, address(1));
-        newcomer.join(net.now, "lobby".parse().unwrap(), Order::Causal).unwrap();
+        newcomer.join(net.now, hall, Order::Causal).unwrap();
         net.nodes.insert(address(2), newcomer);
         net.events.insert(address(2), Vec::new());
-        net.run_until(ms(1_000), |net| net.members(1).len() == 2);
+        net.run_until(ms(1_000), |net| {
+            net.nodes[&address(2)].view(hall).is_some_and(|view| view.members.len() == 2)
+        });
     }
 }
