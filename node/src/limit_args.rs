@@ -7,12 +7,13 @@ use decury::PeerLimits;
 #[derive(Clone, Copy, Debug, Args)]
 #[command(next_help_heading = "Limits (a network is an IPv4 address or an IPv6 /64)")]
 pub struct PeerLimitArgs {
-    /// Nodes of one network that may be connected to yours. This computer has no limit
+    /// Nodes of one network that may connect to yours. Those on this computer, and up to 50 members of your groups,
+    /// always can
     #[arg(long, env = "DECURY_NETWORK_NODES", value_name = "N", value_parser = positive,
         default_value_t = PeerLimits::default().network_nodes)]
     network_nodes: u32,
 
-    /// Nodes with one user's key that may be connected to yours
+    /// Nodes with one user's key that may connect to yours, unless your groups need more
     #[arg(long, env = "DECURY_USER_NODES", value_name = "N", value_parser = positive,
         default_value_t = PeerLimits::default().user_nodes)]
     user_nodes: u32,

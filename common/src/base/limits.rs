@@ -112,6 +112,9 @@ pub const SUSPECT_AFTER: Duration = Duration::from_secs(2);
 pub const PEERS_MAX: usize = 120;
 /// Nodes with which one node may have sessions, or begin them.
 pub const SESSIONS_MAX: usize = 2 * PEERS_MAX;
+/// Nodes of one network or one user that have sessions if groups and conversations need all of them, although
+/// [`PeerLimits`] allows fewer.
+pub const NEEDED_NODES_MAX: usize = PEERS_MAX / 3 + MEMBERS_MAX;
 /// Answers of handshakes that may wait to be sent. Further ones are dropped, as on a busy line.
 pub const HANDSHAKE_ANSWERS_MAX: usize = 256;
 /// Unknown nodes that may wait for an answer to their `PeerInfo`.
@@ -136,7 +139,7 @@ pub const FORMER_SPEAKERS_MAX: usize = 16 * CONVERSATIONS_MAX;
 /// Limits on how much of a node one network or one user can take.
 ///
 /// A network is an IPv4 address or an IPv6 /64. All nodes that make their first contact through a relay count as one
-/// more network.
+/// more network. Nodes that this node's groups need are admitted beyond the limits, up to 50 of a network or a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerLimits {
     /// Nodes of one network that have sessions with this node. Loopback addresses have no such limit.
@@ -151,7 +154,7 @@ pub struct PeerLimits {
 
 impl Default for PeerLimits {
     fn default() -> PeerLimits {
-        // An attacker at one address can also claim to be relayed. That still leaves a third of the peers.
+        // An attacker at one address can also claim to be relayed. Two shares still leave room for others.
         PeerLimits {
             network_nodes: PEERS_MAX as u32 / 3,
             user_nodes: 16,

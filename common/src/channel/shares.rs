@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::origin::PeerOrigin;
 use super::peer_sessions::PeerSessions;
 use crate::base::id::Incarnation;
-use crate::base::limits::PeerLimits;
+use crate::base::limits::{NEEDED_NODES_MAX, PeerLimits};
 use crate::base::time::Instant;
 
 /// Shortest interval between two warnings about a full share.
@@ -57,13 +57,19 @@ impl SessionShares {
                 _ => PeerNeed::Needed,
             };
             let least = share().map(|(&other, peer)| (need(other), peer.used_at, other)).min();
-            let Some((.., other)) = least.filter(|&(need, ..)| need < claim) else {
-                self.warn(now, kind);
-                removed.push(node);
-                return removed;
-            };
-            peers.remove(&other);
-            removed.push(other);
+            match least.filter(|&(need, ..)| need < claim) {
+                Some((.., other)) => {
+                    peers.remove(&other);
+                    removed.push(other);
+                }
+                // A node that refuses a member of its group is removed from that group.
+                None if need(node) != PeerNeed::Spare && share().count() < NEEDED_NODES_MAX => {}
+                None => {
+                    self.warn(now, kind);
+                    removed.push(node);
+                    return removed;
+                }
+            }
         }
         peers.insert(node, new);
         removed

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::*;
-use crate::base::limits::SESSIONS_MAX;
+use crate::base::limits::{NEEDED_NODES_MAX, SESSIONS_MAX};
 use crate::identity::{KeyPair, UserSecret};
 use crate::wire::{Frame, Unpacker, VERSION, mesh::Ping};
 
@@ -354,7 +354,7 @@ fn in_a_full_share_a_node_replaces_only_one_that_is_needed_less() {
         (Spare, Spare, false),
         (Spare, Needed, true),
         (Spare, Gone, true),
-        (Needed, Needed, false),
+        (Needed, Spare, false),
     ] {
         let mut wire = ChannelNet::new(2);
         for n in 0..PeerLimits::default().network_nodes {
@@ -367,6 +367,17 @@ fn in_a_full_share_a_node_replaces_only_one_that_is_needed_less() {
         assert_eq!((removed.len(), removed[0] != newcomer), (1, is_replaced), "{old:?}, {new:?}");
         assert_eq!(wire.channels[0].poll_opened().is_some(), is_replaced);
     }
+}
+
+#[test]
+fn needed_nodes_exceed_a_share_but_not_without_end() {
+    let mut wire = ChannelNet::new(2);
+    for n in 0..2 * NEEDED_NODES_MAX as u32 {
+        wire.channels[1] = node_of(n, n);
+        wire.send(1, 0, 0);
+        wire.channels[0].enforce_shares(wire.now, |_| PeerNeed::Needed);
+    }
+    assert_eq!(wire.channels[0].certificates().count(), NEEDED_NODES_MAX);
 }
 
 #[test]
