@@ -166,6 +166,10 @@ impl Groups {
                 let text = "guests have no account at the tracker, so it stores nothing for you";
                 core.error(re, ErrorCode::BadCommand, text.to_owned());
             }
+            GroupAction::Keep { is_on: true } if core.tracker.lacks_account() => {
+                let text = "the tracker could not create your account, so it stores nothing for you; try again at your next start";
+                core.error(re, ErrorCode::BadCommand, text.to_owned());
+            }
             GroupAction::Keep { is_on: true } if core.config.trackers.is_empty() => {
                 let text = "the messages would be stored at a tracker, and this node uses none";
                 core.error(re, ErrorCode::BadCommand, text.to_owned());

@@ -70,7 +70,8 @@ pub struct TrackerClient {
     failures: u32,
     signed_in_before: bool,
     reported_unreachable: bool,
-    reported_no_account: bool,
+    /// Whether the last sign-in has left the user without the account that it asked for.
+    lacks_account: bool,
     refusals: u32,
     /// The trackers whose wrong key is reported.
     mistrusted: BTreeSet<SocketAddr>,
@@ -98,7 +99,7 @@ impl TrackerClient {
             failures: 0,
             signed_in_before: false,
             reported_unreachable: false,
-            reported_no_account: false,
+            lacks_account: false,
             refusals: 0,
             mistrusted: BTreeSet::new(),
             next_stream: 0,
@@ -179,6 +180,11 @@ impl TrackerClient {
             self.send(now, number, TrackerRequest::SignOut);
         }
         self.end(now);
+    }
+
+    /// Whether the tracker could not create the user's account at the last sign-in.
+    pub fn lacks_account(&self) -> bool {
+        self.lacks_account
     }
 
     /// Returns the next event.
@@ -419,8 +425,9 @@ impl TrackerClient {
             true => TrackerClientEvent::Back { tracker, observed },
         });
         self.signed_in_before = true;
-        if !welcome.has_account && !self.config.is_guest && !self.reported_no_account {
-            self.reported_no_account = true;
+        let lacked =
+            std::mem::replace(&mut self.lacks_account, !welcome.has_account && !self.config.is_guest);
+        if self.lacks_account && !lacked {
             self.events.push_back(TrackerClientEvent::NoAccount);
         }
         let reports: Vec<GroupReport> = self.reports.values().cloned().collect();
