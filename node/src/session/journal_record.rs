@@ -136,6 +136,15 @@ pub enum JournalRecord {
         /// The details for other members. `None` ends the wish.
         wish: Option<KeepWish>,
     },
+    /// A group's messages wait to be stored for a member who is away, or no longer.
+    Backlog {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+        /// The first message that the member's mailbox may lack.
+        first: Option<MessageId>,
+    },
     /// An offered file has this state.
     File(Box<FileReport>),
     /// An offered file is forgotten.
@@ -317,6 +326,8 @@ pub struct Restored {
     pub files: Vec<FileReport>,
     /// The wishes of groups' members, this node's user included, to get the messages while away.
     pub wishes: Vec<(GroupName, UserName, KeepWish)>,
+    /// For members who were away, the first message that their mailboxes may lack.
+    pub backlogs: Vec<(GroupName, UserName, MessageId)>,
 }
 
 /// The messages of one conversation that the former run may not have shown.
@@ -397,6 +408,7 @@ impl Restored {
             unshown: Vec::new(),
             files: Vec::new(),
             wishes: Vec::new(),
+            backlogs: Vec::new(),
         }
     }
 

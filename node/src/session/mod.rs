@@ -221,7 +221,7 @@ impl Session {
             faults,
             groups: Groups::default(),
             files: Files::new(std::mem::take(&mut restored.files)),
-            keeper: Keeper::new(std::mem::take(&mut restored.wishes), &restored.former),
+            keeper: Keeper::new(&restored, now),
             group_mail: GroupMail::default(),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
             mailbox: MailboxReader::default(),

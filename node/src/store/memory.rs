@@ -83,6 +83,7 @@ impl Memory {
             JournalRecord::Left { group } => {
                 restored.groups.retain(|place| place.group != group);
                 restored.wishes.retain(|known| known.0 != group);
+                restored.backlogs.retain(|known| known.0 != group);
             }
             JournalRecord::Current { group } => restored.current = group,
             JournalRecord::PeerSeen(peer) => {
@@ -124,6 +125,10 @@ impl Memory {
             JournalRecord::Wish { group, user, wish } => {
                 restored.wishes.retain(|known| (known.0, known.1) != (group, user));
                 restored.wishes.extend(wish.map(|wish| (group, user, wish)));
+            }
+            JournalRecord::Backlog { group, user, first } => {
+                restored.backlogs.retain(|known| (known.0, known.1) != (group, user));
+                restored.backlogs.extend(first.map(|first| (group, user, first)));
             }
             JournalRecord::File(file) => {
                 restored.files.retain(|known| known.number != file.number);

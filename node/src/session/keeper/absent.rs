@@ -7,7 +7,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury::base::limits::STORE_MESSAGES;
 use decury::base::time::Instant;
-use decury::endpoint::Spread;
+use decury::endpoint::{Spread, StoredMessage};
 use decury::noise::LETTER_OVERHEAD;
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
 
@@ -28,6 +28,12 @@ pub(super) struct KeptMessage {
     pub(super) at: Instant,
     /// The encoded message.
     pub(super) bytes: Bytes,
+}
+
+impl KeptMessage {
+    pub(super) fn of(message: &StoredMessage, at: Instant) -> KeptMessage {
+        KeptMessage { id: message.id, at, bytes: message.encode().into() }
+    }
 }
 
 /// The condition that the messages are waiting for.
@@ -72,6 +78,11 @@ impl AbsentMember {
         let range = |id: &MessageId| MessageRange { sender: id.sender, first: 1, last: id.count };
         let stored = before.iter().filter(|_| has_before).map(range).collect();
         AbsentMember { before, stored, queue: VecDeque::new(), bytes: 0, stage }
+    }
+
+    /// Returns the first message that waits.
+    pub(super) fn first(&self) -> Option<MessageId> {
+        self.queue.front().map(|message| message.id)
     }
 
     fn is_stored(&self, id: MessageId) -> bool {

@@ -6,33 +6,32 @@
 //! stored twice. The receiver merges them by their ids (`group_mail.rs`).
 
 mod absent;
+mod kept_group;
 mod latest;
 pub(super) mod report;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::member::NodeContact;
 use decury::base::time::Instant;
-use decury::endpoint::{Former, ReceivedDatagram, Spread, StoredMessage, ViewInfo};
+use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::core::Core;
+use super::journal_record::Restored;
 use super::keep_wish::{KeepWish, Ticket};
 use super::posted_letters::PostedLetter;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, ErrorCode, JournalRecord, Notice, SessionEvent, group_codec, private_codec};
-use absent::{AbsentMember, KeeperStage, KeptMessage, LetterContent};
+use absent::{AbsentMember, KeeperStage, LetterContent};
+use kept_group::KeptGroup;
 use latest::LatestMessages;
-use report::{KeeperReport, MessageRange};
+use report::KeeperReport;
 
 /// Users in one group whose wishes are remembered.
 const WISHES_MAX: usize = 32;
-/// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
-const RECENT_MAX: usize = 1_000;
 /// Time for all members to be in a new view.
 const REPORT_AFTER: Duration = Duration::from_millis(500);
 /// Time for others to report which messages the user has of those that this member gets as history.
@@ -49,34 +48,21 @@ pub(super) struct Keeper {
     latest: BTreeMap<GroupName, LatestMessages>,
 }
 
-#[derive(Clone, Debug, Default)]
-struct KeptGroup {
-    /// The wishes by user, this node's one included.
-    wishes: BTreeMap<UserName, KeepWish>,
-    /// This member's rank.
-    rank: u32,
-    /// The users in the current view.
-    here: BTreeSet<UserName>,
-    /// The last messages, which a member who has crashed may lack.
-    recent: VecDeque<KeptMessage>,
-    absent: BTreeMap<UserName, AbsentMember>,
-    /// When to tell new members the wishes.
-    report_at: Option<Instant>,
-}
-
 impl Keeper {
     /// Restores the wishes and the messages that a former session knew.
-    pub(super) fn new(
-        wishes: Vec<(GroupName, UserName, KeepWish)>,
-        former: &BTreeMap<GroupName, Former>,
-    ) -> Keeper {
+    pub(super) fn new(restored: &Restored, now: Instant) -> Keeper {
         let mut keeper = Keeper::default();
-        for (&group, former) in former {
+        for (&group, former) in &restored.former {
             let latest = keeper.latest.entry(group).or_default();
             former.messages.iter().for_each(|message| latest.note(message.id));
         }
-        for (group, user, wish) in wishes {
+        for &(group, user, wish) in &restored.wishes {
             keeper.groups.entry(group).or_default().wishes.insert(user, wish);
+        }
+        for &(group, user, first) in &restored.backlogs {
+            let history = restored.former.get(&group).map_or(&[][..], |former| &former.messages);
+            let latest = keeper.latest.entry(group).or_default();
+            keeper.groups.entry(group).or_default().restore_backlog(now, user, first, history, latest);
         }
         keeper
     }
@@ -122,6 +108,7 @@ impl Keeper {
         if let Some(kept) = self.groups.get_mut(&group) {
             kept.update(core, now, view, left, self.latest.entry(group).or_default());
             kept.report_at = (!kept.wishes.is_empty()).then_some(now + REPORT_AFTER);
+            kept.save_backlogs(core, group);
         }
     }
 
@@ -140,11 +127,11 @@ impl Keeper {
         self.latest.entry(group).or_default().note(message.id);
         if caught_up {
             // A new member learns the wishes later.
-            self.groups.entry(group).or_default().push(core, now + HISTORY_AFTER, message);
+            self.groups.entry(group).or_default().push(core, now + HISTORY_AFTER, group, message);
         } else if let Some(kept) = self.groups.get_mut(&group)
             && kept.wishes.keys().any(|user| *user != core.config.name)
         {
-            kept.push(core, now, message);
+            kept.push(core, now, group, message);
         }
     }
 
@@ -171,6 +158,7 @@ impl Keeper {
         }
         if let Some(view) = core.endpoint.view(group) {
             kept.update(core, now, &view, &[], self.latest.entry(group).or_default());
+            kept.save_backlogs(core, group);
         }
     }
 
@@ -196,6 +184,7 @@ impl Keeper {
             {
                 absent.settle(&stored);
                 absent.yield_turn(now, kept.rank);
+                kept.save_backlogs(core, group);
             }
         }
         true
@@ -290,6 +279,7 @@ impl Keeper {
                     absent.settle(&content);
                     post(core, now, to, wish, absent);
                     kept.report(core, now, group, to, &content);
+                    kept.save_backlogs(core, group);
                 }
                 Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                     let text = format!(
@@ -324,79 +314,5 @@ fn post(core: &mut Core, now: Instant, to: UserName, wish: &KeepWish, absent: &m
     if let Some(letter) = PostedLetter::seal(core, to, wish.key, id, &[], &payload) {
         letter.ask(core, now, to);
         absent.stage = KeeperStage::Posting { letter, content };
-    }
-}
-
-impl KeptGroup {
-    /// Notes who is away.
-    fn update(
-        &mut self,
-        core: &Core,
-        now: Instant,
-        view: &ViewInfo,
-        left: &[UserName],
-        latest: &LatestMessages,
-    ) {
-        let is_here = |user: &UserName| view.names().any(|name| name == *user);
-        let is_me = |rank: &usize| view.members[*rank].id.incarnation == core.endpoint.incarnation();
-        let rank = (0..view.members.len()).find(is_me).unwrap_or_default();
-        let former = std::mem::replace(&mut self.rank, u32::try_from(rank).unwrap_or_default());
-        if self.rank < former {
-            // The members that this one has waited for are gone.
-            self.absent.values_mut().for_each(|absent| absent.wait_until(now));
-        }
-        self.absent.retain(|user, _| self.wishes.contains_key(user) && !is_here(user));
-        let away = self.wishes.keys().filter(|user| **user != core.config.name && !is_here(user));
-        for &user in away {
-            self.absent.entry(user).or_insert_with(|| {
-                let missed = || self.recent.iter().filter(|_| !left.contains(&user));
-                let before = latest.before(missed());
-                let mut absent = AbsentMember::new(now, before, self.here.contains(&user));
-                missed().for_each(|message| absent.push(message.clone()));
-                absent
-            });
-        }
-        self.here = view.names().collect();
-    }
-
-    /// Adds a message, which the first member stores at this time.
-    fn push(&mut self, core: &Core, at: Instant, message: &StoredMessage) {
-        let message = KeptMessage { id: message.id, at, bytes: message.encode().into() };
-        self.absent.values_mut().for_each(|absent| absent.push(message.clone()));
-        self.recent.push_back(message);
-        let noticed_within = 3 * core.config.suspect_after;
-        while self.recent.len() > RECENT_MAX
-            || self.recent.front().is_some_and(|first| at.since(first.at) > noticed_within)
-        {
-            self.recent.pop_front();
-        }
-    }
-
-    /// Tells the other members this user's wish. The first member, and those who know what absent users have, also tell
-    /// theirs.
-    fn report_wishes(&self, core: &mut Core, now: Instant, group: GroupName) {
-        self.report(core, now, group, core.config.name, &[]);
-        for (&user, absent) in &self.absent {
-            if self.rank == 0 || !absent.stored.is_empty() {
-                self.report(core, now, group, user, &absent.stored);
-            }
-        }
-    }
-
-    /// Tells the other members a user's wish, and which messages are in the user's mailbox.
-    fn report(
-        &self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        user: UserName,
-        stored: &[MessageRange],
-    ) {
-        let (Some(&wish), Some(view)) = (self.wishes.get(&user), core.endpoint.view(group)) else { return };
-        let report = KeeperReport { group, user, wish, stored: stored.iter().copied().collect() }.encode();
-        for member in &view.members {
-            let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
-            core.endpoint.send_datagram(now, &to, report.clone());
-        }
     }
 }

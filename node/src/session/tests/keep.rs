@@ -14,7 +14,7 @@ use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
 use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
-use crate::session::{Command, ErrorCode, SessionEvent, Ticket, group_codec, private_codec};
+use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, group_codec, private_codec};
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
 fn with_wish(names: &[&str], order: &str) -> SessionWorld {
@@ -195,6 +195,25 @@ fn messages_that_letters_lack_come_when_a_member_who_has_them_is_back() {
 }
 
 #[test]
+fn a_restarted_member_stores_what_it_could_not_without_a_tracker() {
+    for end in [quit, SessionWorld::kill] {
+        let mut world = with_wish(&["ann", "bob"], "causal");
+        quit(&mut world, 1);
+        say(&mut world, 0, &["one"]);
+        bar(&mut world, 0);
+        world.pass(20 * SECOND);
+        say(&mut world, 0, &["two", "three"]);
+        end(&mut world, 0);
+        let ann = returns(&mut world, 0);
+        say(&mut world, ann, &["four"]);
+        quit(&mut world, ann);
+        assert_eq!(world.nodes[ann].memory.restored().backlogs, []);
+        let bob = returns(&mut world, 1);
+        check(&world, bob, &["one", "two", "three", "four"]);
+    }
+}
+
+#[test]
 fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
     let mut world = with_wish(&["ann", "bob"], "causal");
     quit(&mut world, 1);
@@ -202,6 +221,9 @@ fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
     world.pass(20 * SECOND);
     say(&mut world, 0, &["question"]);
     quit(&mut world, 0);
+    // Her disk does not say that the question waits, as if a letter with it had been stored and then lost.
+    let (group, user) = (group("lobby"), "bob".parse().unwrap());
+    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first: None });
     let ann = returns(&mut world, 0);
     say(&mut world, ann, &["answer"]);
     world.pass(SECOND);

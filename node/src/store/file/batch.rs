@@ -107,13 +107,7 @@ impl<'a> Batch<'a> {
     fn append(&mut self, record: &JournalRecord) -> Result<(), Error> {
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(*group, *order, *key),
-            JournalRecord::Left { group } => {
-                let sql = "UPDATE talks SET joined = 0 WHERE kind = 0 AND name = ?";
-                self.transaction.execute(sql, params![group.as_str()])?;
-                self.transaction
-                    .execute("DELETE FROM wishes WHERE talk = ?", params![group.as_str()])
-                    .map(drop)
-            }
+            JournalRecord::Left { group } => self.left(*group),
             JournalRecord::Current { group } => {
                 self.set_fact("current", group.as_ref().map(GroupName::as_str))
             }
@@ -165,10 +159,30 @@ impl<'a> Batch<'a> {
                 let sql = "DELETE FROM wishes WHERE talk = ? AND user = ?";
                 self.transaction.execute(sql, params![group.as_str(), user.as_str()]).map(drop)
             }
+            JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
             JournalRecord::File(file) => offered_files::put(self.transaction, file),
             JournalRecord::FileForgotten { number } => offered_files::forget(self.transaction, *number),
             JournalRecord::Shown { chat, id } => self.shown(*chat, *id),
         }
+    }
+
+    fn left(&self, group: GroupName) -> Result<(), Error> {
+        let statements = [
+            "UPDATE talks SET joined = 0 WHERE kind = 0 AND name = ?",
+            "DELETE FROM wishes WHERE talk = ?",
+            "DELETE FROM backlogs WHERE talk = ?",
+        ];
+        statements.iter().try_for_each(|sql| self.transaction.execute(sql, [group.as_str()]).map(drop))
+    }
+
+    fn backlog(&self, group: GroupName, user: UserName, first: Option<MessageId>) -> Result<(), Error> {
+        let (group, user) = (group.as_str(), user.as_str());
+        let Some((incarnation, joined, count)) = first.map(columns) else {
+            let sql = "DELETE FROM backlogs WHERE talk = ? AND user = ?";
+            return self.transaction.execute(sql, [group, user]).map(drop);
+        };
+        let sql = "INSERT OR REPLACE INTO backlogs VALUES (?, ?, ?, ?, ?)";
+        self.transaction.execute(sql, params![group, user, incarnation, joined, count]).map(drop)
     }
 
     /// Records that this node is in a group. The group keeps its place in the order of joining.

@@ -154,6 +154,9 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         last_private,
         unshown: unshown(db, me)?,
         files: offered_files::all(db)?,
+        backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
+            Ok((parsed(row, 3)?, parsed(row, 4)?, message_id(row)?))
+        })?,
         wishes: list(db, "SELECT talk, user, wish FROM wishes", |row| {
             Ok((parsed(row, 0)?, parsed(row, 1)?, keep_wish(row, 2)?))
         })?,

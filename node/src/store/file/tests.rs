@@ -245,6 +245,18 @@ fn the_keys_of_trackers_and_users_come_back() {
 }
 
 #[test]
+fn the_last_backlog_of_each_absent_member_lasts_as_long_as_the_group() {
+    let scratch = StoreDir::new();
+    let backlog = |group, user, first| JournalRecord::Backlog { group: name(group), user: name(user), first };
+    let (first, second) = (Some(id(9, 1, 4)), id(9, 1, 5));
+    let records = [backlog("a", "ann", first), backlog("a", "bob", first), backlog("b", "bob", first)];
+    write(&mut scratch.open(PLENTY), records);
+    let left = JournalRecord::Left { group: name("b") };
+    write(&mut scratch.open(PLENTY), [backlog("a", "ann", None), backlog("a", "bob", Some(second)), left]);
+    assert_eq!(scratch.open(PLENTY).restored().unwrap().backlogs, [(name("a"), name("bob"), second)]);
+}
+
+#[test]
 fn wishes_to_get_messages_while_away_last_as_long_as_the_group() {
     let scratch = StoreDir::new();
     let key = KeepWish { key: secret(9).key(), ticket: Ticket([4; 32]) };

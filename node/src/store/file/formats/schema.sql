@@ -111,5 +111,15 @@ CREATE TABLE wishes (
     PRIMARY KEY (talk, user)
 ) WITHOUT ROWID;
 
+-- For each member who is away, the first message of the group that the member's mailbox may lack.
+CREATE TABLE backlogs (
+    talk TEXT NOT NULL,
+    user TEXT NOT NULL,
+    incarnation INTEGER NOT NULL,
+    joined INTEGER NOT NULL,
+    count INTEGER NOT NULL,
+    PRIMARY KEY (talk, user)
+) WITHOUT ROWID;
+
 -- No message is stored twice.
 CREATE UNIQUE INDEX message_ids ON messages (number >> 40, incarnation, joined, count);

@@ -1,0 +1,149 @@
+//! The wishes in one group, and the messages that wait for its absent members.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use decury::base::address::Addresses;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::member::NodeContact;
+use decury::base::time::Instant;
+use decury::endpoint::{StoredMessage, ViewInfo};
+
+use super::absent::{AbsentMember, KeptMessage};
+use super::latest::LatestMessages;
+use super::report::{KeeperReport, MessageRange};
+use crate::session::core::Core;
+use crate::session::journal_record::JournalRecord;
+use crate::session::keep_wish::KeepWish;
+
+/// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
+const RECENT_MAX: usize = 1_000;
+
+/// A group with wishes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KeptGroup {
+    /// The wishes by user, this node's one included.
+    pub(super) wishes: BTreeMap<UserName, KeepWish>,
+    /// This member's rank.
+    pub(super) rank: u32,
+    /// The users in the current view.
+    here: BTreeSet<UserName>,
+    /// The last messages, which a member who has crashed may lack.
+    recent: VecDeque<KeptMessage>,
+    pub(super) absent: BTreeMap<UserName, AbsentMember>,
+    /// The first waiting message of each absent member, as the journal has it.
+    saved: BTreeMap<UserName, MessageId>,
+    /// When to tell new members the wishes.
+    pub(super) report_at: Option<Instant>,
+}
+
+impl KeptGroup {
+    /// Queues again what a former run had not stored for a user: the history from the message `first` on.
+    pub(super) fn restore_backlog(
+        &mut self,
+        now: Instant,
+        user: UserName,
+        first: MessageId,
+        history: &[StoredMessage],
+        latest: &LatestMessages,
+    ) {
+        self.saved.insert(user, first);
+        let waiting = history.iter().skip_while(|message| message.id != first);
+        let waiting: Vec<_> = waiting.map(|message| KeptMessage::of(message, now)).collect();
+        if self.wishes.contains_key(&user) && !waiting.is_empty() {
+            let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
+            waiting.into_iter().for_each(|message| absent.push(message));
+            self.absent.insert(user, absent);
+        }
+    }
+
+    /// Saves where each queue begins, so that the next run continues there. Call this after a queue has changed.
+    pub(super) fn save_backlogs(&mut self, core: &mut Core, group: GroupName) {
+        self.saved.retain(|&user, _| {
+            let is_waiting = self.absent.get(&user).and_then(AbsentMember::first).is_some();
+            if !is_waiting {
+                core.append(JournalRecord::Backlog { group, user, first: None });
+            }
+            is_waiting
+        });
+        for (&user, absent) in &self.absent {
+            if let Some(first) = absent.first()
+                && self.saved.insert(user, first) != Some(first)
+            {
+                core.append(JournalRecord::Backlog { group, user, first: Some(first) });
+            }
+        }
+    }
+
+    /// Notes who is away.
+    pub(super) fn update(
+        &mut self,
+        core: &Core,
+        now: Instant,
+        view: &ViewInfo,
+        left: &[UserName],
+        latest: &LatestMessages,
+    ) {
+        let is_here = |user: &UserName| view.names().any(|name| name == *user);
+        let is_me = |rank: &usize| view.members[*rank].id.incarnation == core.endpoint.incarnation();
+        let rank = (0..view.members.len()).find(is_me).unwrap_or_default();
+        let former = std::mem::replace(&mut self.rank, u32::try_from(rank).unwrap_or_default());
+        if self.rank < former {
+            // The members that this one has waited for are gone.
+            self.absent.values_mut().for_each(|absent| absent.wait_until(now));
+        }
+        self.absent.retain(|user, _| self.wishes.contains_key(user) && !is_here(user));
+        let away = self.wishes.keys().filter(|user| **user != core.config.name && !is_here(user));
+        for &user in away {
+            self.absent.entry(user).or_insert_with(|| {
+                let missed = || self.recent.iter().filter(|_| !left.contains(&user));
+                let before = latest.before(missed());
+                let mut absent = AbsentMember::new(now, before, self.here.contains(&user));
+                missed().for_each(|message| absent.push(message.clone()));
+                absent
+            });
+        }
+        self.here = view.names().collect();
+    }
+
+    /// Adds a message, which the first member stores at this time.
+    pub(super) fn push(&mut self, core: &mut Core, at: Instant, group: GroupName, message: &StoredMessage) {
+        let message = KeptMessage::of(message, at);
+        self.absent.values_mut().for_each(|absent| absent.push(message.clone()));
+        self.save_backlogs(core, group);
+        self.recent.push_back(message);
+        let noticed_within = 3 * core.config.suspect_after;
+        while self.recent.len() > RECENT_MAX
+            || self.recent.front().is_some_and(|first| at.since(first.at) > noticed_within)
+        {
+            self.recent.pop_front();
+        }
+    }
+
+    /// Tells the other members this user's wish. The first member, and those who know what absent users have, also tell
+    /// theirs.
+    pub(super) fn report_wishes(&self, core: &mut Core, now: Instant, group: GroupName) {
+        self.report(core, now, group, core.config.name, &[]);
+        for (&user, absent) in &self.absent {
+            if self.rank == 0 || !absent.stored.is_empty() {
+                self.report(core, now, group, user, &absent.stored);
+            }
+        }
+    }
+
+    /// Tells the other members a user's wish, and which messages are in the user's mailbox.
+    pub(super) fn report(
+        &self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        user: UserName,
+        stored: &[MessageRange],
+    ) {
+        let (Some(&wish), Some(view)) = (self.wishes.get(&user), core.endpoint.view(group)) else { return };
+        let report = KeeperReport { group, user, wish, stored: stored.iter().copied().collect() }.encode();
+        for member in &view.members {
+            let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
+            core.endpoint.send_datagram(now, &to, report.clone());
+        }
+    }
+}
