@@ -27,6 +27,11 @@ fn is_newer(number: u64, than: u64) -> bool {
     (1..1 << 63).contains(&number.wrapping_sub(than))
 }
 
+/// Whether a node that knows one set would never accept the other, although they differ.
+fn shuts_out(known: &Links, other: &Links) -> bool {
+    is_newer(known.number, other.number) || known.number == other.number && known.peers != other.peers
+}
+
 /// All sets that a node knows, its own included.
 #[derive(Clone, Debug)]
 pub(super) struct LinkState {
@@ -58,16 +63,18 @@ impl LinkState {
     /// If the set claims to be this node's own but this node never sent it, this node's next number exceeds it.
     pub(super) fn take(&mut self, links: &Links) -> bool {
         match self.sets.get_mut(&links.origin) {
+            Some(own) if links.origin == self.me && shuts_out(links, own) => {
+                own.number = links.number.wrapping_add(1)
+            }
             Some(known) if !is_newer(links.number, known.number) => return false,
-            Some(own) if links.origin == self.me => own.number = links.number.wrapping_add(1),
             _ => _ = self.sets.insert(links.origin, links.clone()),
         }
         true
     }
 
-    /// Whether a newer set of the same node is known.
+    /// Whether a newer set of the same node is known, or a different one with the same number.
     pub(super) fn overtakes(&self, links: &Links) -> bool {
-        self.sets.get(&links.origin).is_some_and(|known| is_newer(known.number, links.number))
+        self.sets.get(&links.origin).is_some_and(|known| shuts_out(known, links))
     }
 
     /// Forgets the sets of all nodes that are not `wanted`.
@@ -208,7 +215,9 @@ mod tests {
         let mut state = LinkState::new(ME);
         assert!(state.hear([Neighbour { node: Incarnation(1), way: 0 }].into_iter()));
         assert!(!state.hear([Neighbour { node: Incarnation(1), way: 0 }].into_iter()));
-        assert!(!state.take(&set(5, 1, &[9])));
+        assert!(!state.take(&set(5, 1, &[1])));
+        assert!(state.take(&set(5, 1, &[9])));
+        assert_eq!(state.sets()[&ME], set(5, 2, &[1]));
         assert!(state.take(&set(5, 40, &[9])));
         assert_eq!(state.sets()[&ME], set(5, 41, &[1]));
     }
