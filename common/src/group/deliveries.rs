@@ -149,7 +149,7 @@ impl Deliveries {
     /// Ends the stay of `me` and releases everything that waits.
     ///
     /// `ended` has the last messages delivered in a view that this node is still in. Returns false if a message of
-    /// `me` had to be dropped with its causes.
+    /// `me` had to be dropped with its causes or its view.
     pub(super) fn end(&mut self, now: Instant, me: MemberId, ended: &[MessageId]) -> bool {
         self.is_over = true;
         if self.catch_up.take().is_some() {
@@ -164,15 +164,17 @@ impl Deliveries {
     /// Ends a stay while this member was still catching up.
     ///
     /// The newer messages that wait are dropped. They would hide the older ones from the next stay, which gets both.
-    /// Only the member's own ones are delivered, unless the group's order puts them behind the others.
+    /// Only the member's own ones are delivered, unless the group's order puts them behind the others, or they belong
+    /// to a view that the application has not seen.
     fn end_behind(&mut self, now: Instant, me: MemberId) -> bool {
         self.waiting_size = 0;
-        let mut has_dropped = false;
-        for Item { event, .. } in std::mem::take(&mut self.waiting) {
+        let (mut has_dropped, mut is_later_view) = (false, false);
+        for Item { event, begins } in std::mem::take(&mut self.waiting) {
+            is_later_view |= begins.is_some();
             let Event::Message(Message { id, position: None, ref clock, .. }) = event else { continue };
             if id.sender != me {
                 has_dropped = true;
-            } else if has_dropped && !clock.is_empty() {
+            } else if is_later_view || has_dropped && !clock.is_empty() {
                 return false;
             } else {
                 self.history.learn(std::iter::once(id));
