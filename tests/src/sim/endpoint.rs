@@ -377,7 +377,12 @@ impl HostProgram for EndpointHost {
         // events.
         let senders = hosts.min(limits::MEMBERS_MAX) * limits::UNDELIVERED_MAX;
         let unread_max = self.deliveries + senders + limits::FRAGMENTS_MAX + TOLD_MAX;
-        let unread = self.seats.keys().map(|group| self.endpoint.unread(*group)).max().unwrap_or(0);
+        // A reader that stalls while it returns to a group also gets what it has missed, up to a member's full store.
+        let missed =
+            |seat: &SeatState| if seat.state == HostState::Joining { 2 * limits::STORE_MESSAGES } else { 0 };
+        let unread =
+            self.seats.iter().map(|(group, seat)| self.endpoint.unread(*group).saturating_sub(missed(seat)));
+        let unread = unread.max().unwrap_or(0);
         vec![
             Gauge { name: "fragments unread", value: unread, limit: unread_max },
             Gauge { name: "held messages", value: held, limit: limits::MEMBERS_MAX * limits::RING_SLOTS },
