@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use decury::base::id::{GroupName, MemberId, UserName};
+use decury::base::id::{GroupName, Incarnation, MemberId, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{ViewInfo, ViewMember};
@@ -18,6 +18,7 @@ use decury::order::Order;
 
 use super::{Check, Verdict};
 use crate::sim::host_event::{HistoryRecord, HostEvent, Noticed};
+use crate::sim::host_id::HostId;
 use crate::sim::members::{SimMembers, Stay};
 
 /// Time within which a member learns that it is alone.
@@ -43,6 +44,10 @@ pub(super) struct NoticeCheck {
     apart: BTreeSet<MemberId>,
     /// Members that have ever asked to leave, or have left.
     leavers: BTreeSet<MemberId>,
+    /// The node that each host runs.
+    running: BTreeMap<HostId, Incarnation>,
+    /// Nodes whose users have quit. They also leave the groups whose joins they have not reported yet.
+    ending: BTreeSet<Incarnation>,
     /// Living members that left a view without a notice.
     ///
     /// They must have left the group by themselves, which a session may do and then reports soon.
@@ -174,7 +179,8 @@ impl NoticeCheck {
         let gone = former
             .members
             .iter()
-            .filter(|ViewMember { id, name: user, .. }| !stays(*user) && !self.leavers.contains(id));
+            .filter(|ViewMember { id, name: user, .. }| !stays(*user) && !self.leavers.contains(id))
+            .filter(|ViewMember { id, .. }| !self.ending.contains(&id.incarnation));
         for ViewMember { id, name: user, .. } in gone.filter(|ViewMember { name: user, .. }| !told(user)) {
             let what =
                 format!("{user} is not in {}, but {member} never reported it as not responding", view.id);
@@ -232,7 +238,9 @@ impl Check for NoticeCheck {
                 self.leavers.insert(*member);
                 return self.due(*member, record.at);
             }
+            HostEvent::Started { incarnation, .. } => _ = self.running.insert(record.host, *incarnation),
             HostEvent::Ending => {
+                self.ending.extend(self.running.get(&record.host));
                 let there = before.seats().filter(|(_, seat)| seat.host == record.host);
                 self.leavers.extend(there.map(|(member, _)| member));
                 self.disturb(record, before);
