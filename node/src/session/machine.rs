@@ -71,7 +71,7 @@ impl Session {
 
     /// Returns the next task for the disk that concerns a file of the user.
     ///
-    /// Drain it like [`Machine::poll_transmit`](decury::machine::Machine::poll_transmit).
+    /// Drain it like [`Machine::poll_transmit`].
     pub fn poll_file_task(&mut self) -> Option<FileTask> {
         self.files.poll_task()
     }
