@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use decury::base::limits::SESSIONS_MAX;
-use decury::{Config, Endpoint, Machine, Order, UserSecret};
+use decury::{Config, Endpoint, Machine, Order, PeerLimits, UserSecret};
 
 use crate::net::{EndpointNet, address, ms};
 
@@ -28,7 +28,8 @@ fn intrude(net: &mut EndpointNet, user: u8, node: u8) {
 
 #[test]
 fn a_newcomer_finds_a_group_whose_member_is_crowded_by_one_user_or_by_many() {
-    for users in [1, u8::MAX] {
+    let limits = PeerLimits::default();
+    for (users, share) in [(1, limits.user_nodes), (u8::MAX, limits.network_nodes)] {
         let mut net = EndpointNet { is_sealed: true, ..EndpointNet::new() };
         net.start(1, &[]);
         let (now, hall) = (net.now, "hall".parse().unwrap());
@@ -37,6 +38,7 @@ fn a_newcomer_finds_a_group_whose_member_is_crowded_by_one_user_or_by_many() {
             intrude(&mut net, node % users, node);
             net.run_for(ms(10));
         }
+        assert_eq!(net.node(1).users_in_reach().len(), 1 + share as usize, "itself and one share");
         let config = Config::new("user2".parse().unwrap(), [2; 32]);
         let mut newcomer = Endpoint::new(config, net.now);
         newcomer.add_peer(net.now, address(1));
