@@ -37,13 +37,16 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
 });
 
 test('a message that waits is shown with the reason', async () => {
-  const [[ann, bob, cid], [page, other]] = await lobby('ann', 'bob', 'cid');
-  ann.types('!fault from=cid,delay=8s');
+  // The question must stay away until the fault is cleared. After a third of `--suspect-after`, bob would relay it.
+  const names = ['ann', 'bob', 'cid'];
+  const [ann, bob, cid] = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '600s')));
+  const [page, other, third] = await Promise.all([ann, bob, cid].map((node) => world.page(node)));
+  await Promise.all([page, other, third].map((each) => sees(each, ...names)));
+  ann.types('!fault from=cid,delay=60s');
   await ann.says(/"fault"/);
   cid.types('question');
   await bob.says(/"message".*"question"/);
   bob.types('answer');
-  // Both are there only until the question arrives.
   await Promise.all([
     page.getByText('A message from bob is waiting for cid’s message 1').waitFor(),
     other.getByRole('img', { name: 'ann has received it, and it waits there' }).waitFor(),
@@ -51,6 +54,8 @@ test('a message that waits is shown with the reason', async () => {
   await page.getByText('Why?').click();
   await page.getByText('no answer comes before its question').waitFor();
   await isAccessible(page);
+  assert.deepEqual(await log(page), []);
+  ann.types('!fault clear');
   await says(page, 'answer');
   await other.locator('.msg', { hasText: 'answer' }).getByRole('img', { name: 'ann has it' }).waitFor();
   assert.deepEqual(await log(page), ['question', 'answer']);
