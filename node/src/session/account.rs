@@ -13,18 +13,13 @@ use super::{AccountNotice, ErrorCode, Notice};
 pub(super) struct AccountDeletion {
     /// The input line of a request that the tracker has not answered.
     pending: Option<Option<u64>>,
+    /// Whether that request still waits for private messages.
+    is_deferred: bool,
 }
 
 impl AccountDeletion {
-    /// Deletes the user's account, or asks for a confirmation.
-    pub(super) fn request(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        name: UserName,
-        is_confirmed: bool,
-    ) {
+    /// Queues the deletion for [`AccountDeletion::send`], or asks for a confirmation.
+    pub(super) fn request(&mut self, core: &mut Core, re: Option<u64>, name: UserName, is_confirmed: bool) {
         let user = core.config.name;
         if name != user {
             let text = format!("you are {user}, and can only delete your own account");
@@ -33,8 +28,19 @@ impl AccountDeletion {
             core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
         } else {
             self.pending = Some(re);
-            core.tracker.ask(now, TrackerQuestion::DeleteAccount);
+            self.is_deferred = true;
         }
+    }
+
+    /// Whether a request waits to be sent.
+    pub(super) fn is_deferred(&self) -> bool {
+        self.is_deferred && self.pending.is_some()
+    }
+
+    /// Sends the request to the tracker.
+    pub(super) fn send(&mut self, core: &mut Core, now: Instant) {
+        self.is_deferred = false;
+        core.tracker.ask(now, TrackerQuestion::DeleteAccount);
     }
 
     /// Handles the tracker's answer. Returns whether the account is deleted, so that the session must end.
@@ -62,8 +68,10 @@ impl AccountDeletion {
 
     /// Answers a pending request with an error, because the session ends.
     pub(super) fn give_up(&mut self, core: &mut Core) {
-        if let Some(re) = self.pending.take() {
-            core.unanswered(re);
+        match self.pending.take() {
+            Some(re) if self.is_deferred && core.is_signed_in() => core.abandoned(re),
+            Some(re) => core.unanswered(re),
+            None => {}
         }
     }
 }

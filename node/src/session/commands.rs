@@ -63,7 +63,8 @@ impl Session {
                 self.lists.list_users(core, now, UserSearch { re, pattern, after });
             }
             Command::DeleteAccount { name, is_confirmed } => {
-                self.deletion.request(core, now, re, name, is_confirmed)
+                self.deletion.request(core, re, name, is_confirmed);
+                self.deletion_due(now);
             }
             Command::Peer { host: HostName::Address(address) } => {
                 self.peers.try_address(core, now, re, address);

@@ -164,8 +164,20 @@ impl Session {
         self.core.tracker.set_trackers(now, trackers);
     }
 
+    /// Requests the deletion of the account once all private messages and offers are sent.
+    ///
+    /// The deletion signs this node out, so the tracker would store no letter after it.
+    pub(super) fn deletion_due(&mut self, now: Instant) {
+        let is_wanted = self.deletion.is_deferred() && self.core.phase.is_writing();
+        if is_wanted && self.private.is_idle() && self.files.is_idle() {
+            self.deletion.send(&mut self.core, now);
+            self.drain_tracker(now);
+        }
+    }
+
     /// Enters the next phase if its time has come or nothing is pending.
     pub(super) fn phase_due(&mut self, now: Instant) {
+        self.deletion_due(now);
         match self.core.phase {
             SessionPhase::Starting { until } if until <= now => self.start(None),
             SessionPhase::Settling { until, end } if until <= now || self.is_settled() => {

@@ -266,3 +266,22 @@ fn a_damaged_letter_gets_no_receipt() {
     world.pass(10 * SECOND);
     assert_eq!(received(&world, bob), [("one".to_owned(), true), ("two".to_owned(), false)]);
 }
+
+#[test]
+fn the_deletion_of_an_account_waits_for_earlier_messages() {
+    for has_input_ended in [false, true] {
+        let mut world = with_accounts(&["ann", "bob"]);
+        quit(&mut world, 1);
+        world.type_line(0, "!p bob one");
+        world.type_line(0, "!p bob two");
+        world.submit(0, Command::DeleteAccount { name: "ann".parse().unwrap(), is_confirmed: true });
+        if has_input_ended {
+            world.nodes[0].session.finish(world.now);
+        }
+        world.wait(0, |event| is_notice(event, "account_deleted"));
+        assert_eq!(count(&world, 0, is_stored), 2);
+        let bob = returns(&mut world, 1);
+        world.pass(SECOND);
+        assert_eq!(received(&world, bob), ["one", "two"].map(|text| (text.to_owned(), true)));
+    }
+}
