@@ -1,8 +1,11 @@
 //! Tests of accounts at the tracker, as users notice them.
 
 use decury::base::id::UserName;
+use decury_tracker::limits::TrackerLimits;
+use decury_tracker::protocol::frame_stream::StreamProtection;
+use decury_tracker::server::{Server, ServerConfig};
 
-use super::world::SessionWorld;
+use super::world::{SessionWorld, answered, group};
 use super::{SECOND, code, is_notice};
 use crate::session::{Command, Ending, ErrorCode, SessionEvent, UserSummary};
 
@@ -14,6 +17,13 @@ pub(super) fn with_accounts(names: &[&str]) -> SessionWorld {
         let node = world.add(name, true);
         world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
     }
+    world
+}
+
+/// Creates a tracker with these limits. New nodes request accounts.
+fn with_limits(limits: TrackerLimits) -> SessionWorld {
+    let mut world = with_accounts(&[]);
+    world.tracker = Some(Server::new(ServerConfig { limits, ..Default::default() }, StreamProtection::Plain));
     world
 }
 
@@ -72,4 +82,21 @@ fn a_guest_has_no_account_to_delete() {
     world.submit(0, Command::DeleteAccount { name: "ann".parse().unwrap(), is_confirmed: true });
     world.wait(0, |event| code(event) == Some(ErrorCode::NoSuchUser));
     assert!(world.nodes[0].session.ended().is_none());
+}
+
+#[test]
+fn keep_is_refused_without_an_account() {
+    for (wants_account, why) in [(false, "guests have no account"), (true, "could not create your account")] {
+        let mut world = with_limits(TrackerLimits { network_accounts: 0, ..Default::default() });
+        world.has_accounts = wants_account;
+        let ann = world.add("ann", true);
+        world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
+        world.join(ann, "!j lobby");
+        let line = world.submit(ann, Command::Keep { group: group("lobby"), is_on: true });
+        let answer = world.wait(ann, |event| answered(event) == Some(line));
+        assert_eq!(code(&answer), Some(ErrorCode::BadCommand));
+        assert!(matches!(&answer, SessionEvent::Error { text, .. } if text.contains(why)), "{answer:?}");
+        world.pass(SECOND);
+        assert!(!world.nodes[ann].events.iter().any(|event| is_notice(event, "keep_on")));
+    }
 }

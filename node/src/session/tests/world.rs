@@ -30,7 +30,7 @@ const DELAY: Duration = Duration::from_millis(1);
 pub(super) struct SessionWorld {
     pub(super) now: Instant,
     pub(super) nodes: Vec<SessionNode>,
-    tracker: Option<Server>,
+    pub(super) tracker: Option<Server>,
     /// The node's end of each of the tracker's connections.
     streams: BTreeMap<StreamId, (usize, StreamId)>,
     accepted: u64,
