@@ -70,7 +70,7 @@ impl PrivateMessages {
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                 if let Some(re) = self.queues.note_unconfirmed(to, id) {
                     let text = format!(
-                        "the tracker has no more room for {to}; the message will be sent when {to} is back"
+                        "a storage limit at the tracker is reached; the message will be sent when {to} is back"
                     );
                     core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
                 }

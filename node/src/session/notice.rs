@@ -72,7 +72,7 @@ pub enum Notice {
         /// The group.
         group: GroupName,
     },
-    /// The tracker has no room for this node.
+    /// The tracker has too many connections, in total or from this node's network.
     TrackerFull {
         /// The tracker.
         tracker: SocketAddr,
@@ -450,7 +450,7 @@ impl Notice {
             Notice::TrackerOutdated => {
                 f.write_str("the tracker cannot reach its database at the moment, so this may be out of date:")
             }
-            Notice::TrackerFull { tracker } => write!(f, "the tracker at {tracker} is full; still trying"),
+            Notice::TrackerFull { tracker } => f.write_str(&too_many_connections(*tracker)),
             Notice::NameTaken { user } => write!(
                 f,
                 "another user has signed in at the tracker as {user}; still trying. You can restart with another --name"
@@ -545,11 +545,15 @@ fn in_words(duration: Duration) -> String {
     }
 }
 
+fn too_many_connections(tracker: SocketAddr) -> String {
+    format!("the tracker at {tracker} has too many connections, in total or from your network; still trying")
+}
+
 fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
     let from = origin(from);
     format!(
         "no answer from {address} over UDP{from}; still trying. \
-         Check that a node runs there and that no firewall blocks UDP"
+         Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP"
     )
 }
 

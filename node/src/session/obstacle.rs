@@ -12,7 +12,7 @@ pub enum Obstacle {
     },
     /// The other node can be reached only from its own machine.
     Loopback,
-    /// Datagrams are lost on the way.
+    /// Datagrams are lost on the way, or a node drops them because of its limits.
     Blocked {
         /// This node's UDP port.
         port: u16,
@@ -31,7 +31,8 @@ impl fmt::Display for Obstacle {
             ),
             Obstacle::Blocked { port } => write!(
                 f,
-                "a firewall or router blocks UDP; use a VPN, or open UDP port {port} at your router"
+                "a firewall or router blocks UDP, or a node has reached a limit for peers; \
+                 use a VPN, open UDP port {port} at your router, or see the limits in --help"
             ),
         }
     }

@@ -358,8 +358,8 @@ pub enum TrackerRefusal {
     /// The name and the number do not belong to the key that the client has proved.
     #[error("the node's keys are invalid")]
     NotProven,
-    /// The tracker has reached its limit of users.
-    #[error("the tracker is full")]
+    /// The tracker has reached its limit of users, or of names for this key.
+    #[error("too many names are signed in, in total or with your key")]
     TrackerFull,
     /// The connection is not signed in, and the request is not a sign-in.
     #[error("not signed in")]
@@ -394,8 +394,8 @@ pub enum TrackerRefusal {
     /// The tracker cannot use its disk. Nothing has changed.
     #[error("the tracker cannot save changes now; its log says why")]
     NotSaved,
-    /// The receiver's mailbox has no room for the letter.
-    #[error("the mailbox is full")]
+    /// The receiver's mailbox has no room for the letter, or a quota is used up.
+    #[error("a limit for stored messages is reached")]
     MailboxFull,
 }
 
@@ -467,8 +467,8 @@ pub enum Closing {
     /// The client sent too many requests at once.
     #[error("too many requests at once")]
     TooFast,
-    /// The tracker has reached its limit of connections.
-    #[error("the tracker is full")]
+    /// The tracker has reached its limit of connections, in total or for the client's network.
+    #[error("too many connections, in total or from your network")]
     TooManyConnections,
     /// The same running node has signed in on another connection.
     ///

@@ -283,7 +283,7 @@ impl Keeper {
                 }
                 Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                     let text = format!(
-                        "the tracker has no more room for {to}, who gets the rest of #{group} from members"
+                        "a storage limit at the tracker is reached; {to} gets the rest of #{group} from members"
                     );
                     core.error(None, ErrorCode::MailboxFull, text);
                     absent.stage = KeeperStage::Refused

@@ -100,3 +100,12 @@ fn keep_is_refused_without_an_account() {
         assert!(!world.nodes[ann].events.iter().any(|event| is_notice(event, "keep_on")));
     }
 }
+
+#[test]
+fn a_sign_in_beyond_the_limit_of_a_key_ends_the_session_and_names_that_cause() {
+    let mut world = with_limits(TrackerLimits { user_names: 0, ..Default::default() });
+    let ann = world.add("ann", true);
+    world.wait(ann, |event| matches!(event, SessionEvent::Bye { .. }));
+    let ending = world.nodes[ann].session.ended();
+    assert!(matches!(ending, Some(Ending::Refused(why)) if why.contains("with your key")), "{ending:?}");
+}
