@@ -43,6 +43,8 @@ pub(super) struct Files {
     known: KnownFiles,
     /// Files that the user offers as soon as the disk has read them.
     unread: BTreeMap<u32, UnreadFile>,
+    /// The files whose offers may still be refused, by input line.
+    unsent: BTreeMap<u64, u32>,
     incoming: BTreeMap<u32, IncomingFile>,
     outgoing: OutgoingFiles,
     tasks: VecDeque<FileTask>,
@@ -103,14 +105,29 @@ impl Files {
         std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
     }
 
-    /// Makes the files known that an event offers.
+    /// Withdraws a file if an event refuses the message with its offer.
+    fn note_answer(&mut self, core: &mut Core, event: &SessionEvent) {
+        match event {
+            SessionEvent::Sent { re: Some(line), .. } | SessionEvent::PrivateSent { re: Some(line), .. } => {
+                self.unsent.remove(line);
+            }
+            SessionEvent::Error { re: Some(line), id: None, .. } => {
+                if let Some(number) = self.unsent.remove(line) {
+                    self.fail(core, number, "the offer was not sent".to_owned());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Makes the files known that an event offers, and withdraws those that it refuses.
     pub(super) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
         let (from, to, text, is_old) = match event {
             SessionEvent::Message {
                 message: Message { from, group, caught_up, .. }, text, again, ..
             } => (*from, Chat::Group(*group), text, *caught_up || *again),
             SessionEvent::Private { from, to, text, again, .. } => (*from, Chat::User(*to), text, *again),
-            _ => return,
+            _ => return self.note_answer(core, event),
         };
         if let Some(offer) = text.offer() {
             self.handle_offer(core, from, to, offer, is_old);
@@ -255,6 +272,7 @@ impl Files {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
                 self.add(core, re, FileReport { path: Some(path), modified_us: Some(modified_us), ..file });
+                self.unsent.extend(re.map(|line| (line, number)));
                 Some(NewOffer { re, chat, offer })
             }
             Err(why) => {

@@ -196,3 +196,20 @@ fn a_small_file_does_not_wait_for_a_large_one() {
     };
     world.wait(1, is_large);
 }
+
+#[test]
+fn a_file_is_withdrawn_if_its_offer_is_refused() {
+    let ann = ScratchDir::new();
+    let path = ann.write("notes.txt", 10);
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    for to in ["nobody", "bob", "ann"] {
+        offer(&mut world, 0, to, &path);
+    }
+    wait_for(&mut world, 1, FileState::Offered);
+    assert!(!wait_for(&mut world, 0, FileState::Failed).is_offered_at(&path));
+    world.submit(0, Command::Files);
+    let listed = world.wait(0, |event| matches!(event, SessionEvent::Files { .. }));
+    let SessionEvent::Files { files, .. } = listed else { unreachable!() };
+    let states: Vec<_> = files.iter().map(|file| file.state).collect();
+    assert_eq!(states, [FileState::Failed, FileState::Offered, FileState::Failed]);
+}
