@@ -82,6 +82,11 @@ impl Core {
         code: Option<&str>,
     ) -> Option<RenamedUser> {
         let user = self.known_users.called(user);
+        if user == self.config.name {
+            let text = format!("you are {user}; !verify compares a code with another user");
+            self.error(re, ErrorCode::BadCommand, text);
+            return None;
+        }
         let in_reach =
             || self.endpoint.certificates().find(|known| known.name == user).map(|known| known.user);
         let Some(key) = self.known_users.key(user).or_else(in_reach) else {
