@@ -29,6 +29,8 @@ pub struct Driver {
     waker: Waker,
     udp: Option<Udp>,
     now: Instant,
+    /// The time of the wakeup that the last wait was given.
+    deadline: Option<Instant>,
     turns: u64,
     overdue: Overdue,
     awake: bool,
@@ -48,6 +50,7 @@ impl Driver {
             waker,
             udp: None,
             now: Instant::ZERO,
+            deadline: None,
             turns: 0,
             overdue: Overdue::default(),
             awake: false,
@@ -125,8 +128,8 @@ impl Driver {
     /// If a wakeup was already due in the turn before and still is, the wait sleeps briefly and writes to the debug
     /// log. So a machine that forgets to move a deadline is slow, but does not keep a processor busy.
     pub fn wait(&mut self, wakeup: Option<Wakeup>) -> io::Result<Instant> {
-        let timeout = self.timeout(wakeup);
-        self.timer.arm(timeout.unwrap_or_default())?;
+        self.deadline = wakeup.map(|wakeup| wakeup.at);
+        let timeout = self.prepare_wait(wakeup)?;
         match self.poll.poll(&mut self.events, timeout) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => self.events.clear(),
             result => result?,
@@ -145,12 +148,16 @@ impl Driver {
     }
 
     /// Feeds the machine received datagrams, then the time if its deadline has passed.
+    ///
+    /// If the datagrams bring an earlier deadline, the next turn handles it.
     pub fn receive(&mut self, machine: &mut dyn Machine) {
         if let Some(udp) = &mut self.udp {
             udp.receive(&self.clock, machine);
             self.now = self.clock.now();
         }
-        if machine.poll_timeout().is_some_and(|wakeup| wakeup.at <= self.now) {
+        // Asking a machine for its deadline visits all its parts, while the new messages wait.
+        let is_early = self.deadline.is_some_and(|deadline| self.now < deadline);
+        if !is_early && machine.poll_timeout().is_some_and(|wakeup| wakeup.at <= self.now) {
             machine.handle_timeout(self.now);
         }
     }
@@ -162,11 +169,14 @@ impl Driver {
         }
     }
 
-    fn timeout(&mut self, wakeup: Option<Wakeup>) -> Option<Duration> {
+    /// Sets the timer, and returns the poll's timeout.
+    fn prepare_wait(&mut self, wakeup: Option<Wakeup>) -> io::Result<Option<Duration>> {
         let overdue = self.overdue.check(wakeup, self.now);
         if self.awake || self.udp.as_ref().is_some_and(Udp::is_readable) {
-            return Some(Duration::ZERO);
+            return Ok(Some(Duration::ZERO));
         }
-        Some(wakeup?.at.since(self.clock.now()).max(overdue))
+        let Some(wakeup) = wakeup else { return Ok(None) };
+        let now = self.clock.now();
+        self.timer.arm(now, wakeup.at.max(now + overdue))
     }
 }

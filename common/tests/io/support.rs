@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::io::Driver;
 use decury::machine::{Machine, Transmit, Wakeup};
 
-const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A datagram machine that stores what it receives and sends what it is given.
 #[derive(Default)]

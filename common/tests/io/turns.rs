@@ -7,7 +7,7 @@ use decury::base::time::Instant;
 use decury::io::Driver;
 use decury::machine::{Machine, Wakeup};
 
-use crate::support::{Post, turns_until, udp_driver};
+use crate::support::{PATIENCE, Post, udp_driver};
 
 #[test]
 fn an_idle_loop_sleeps() {
@@ -39,8 +39,8 @@ fn a_wakeup_comes_when_it_is_due() {
     let (mut driver, _) = udp_driver();
     driver.wait(Some(Wakeup { at: Instant::ZERO, reason: "first" })).unwrap();
     let due = driver.now() + Duration::from_millis(30);
-    turns_until(&mut driver, |driver| driver.now() >= due);
     let mut post = Post { wakeup: Some(Wakeup { at: due, reason: "test" }), ..Post::default() };
+    while driver.wait(post.poll_timeout()).unwrap() < due {}
     driver.receive(&mut post);
     assert_eq!(post.timeouts, 1);
 }
@@ -56,6 +56,24 @@ fn a_wakeup_is_not_rounded_to_milliseconds() {
     });
     let shortest = shortest.min().unwrap();
     assert!(shortest < Duration::from_micros(900), "{shortest:?} at best");
+}
+
+#[test]
+fn a_deadline_survives_turns_before_it() {
+    let mut driver = Driver::new().unwrap();
+    let start = driver.clock().now();
+    let wakeup = |millis| Some(Wakeup { at: start + Duration::from_millis(millis), reason: "test" });
+    for millis in [15, 15, 1, 1_000, 15] {
+        driver.waker().wake();
+        driver.wait(wakeup(millis)).unwrap();
+    }
+    let (done, ended) = std::sync::mpsc::channel();
+    let last = wakeup(15).unwrap();
+    thread::spawn(move || {
+        while driver.wait(Some(last)).unwrap() < last.at {}
+        done.send(())
+    });
+    ended.recv_timeout(PATIENCE).unwrap();
 }
 
 #[test]
