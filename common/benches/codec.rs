@@ -31,20 +31,20 @@ fn main() {
 fn cipher(criterion: &mut Criterion) {
     let key = TrafficKey::new(&[7; 32]).unwrap();
     let mut sealed = vec![7; 1_200];
-    let tag = key.seal(1, &[], &mut sealed).unwrap();
+    let tag = key.seal(1, &mut sealed).unwrap();
     sealed.extend(tag);
     let mut group = criterion.benchmark_group("cipher, 1,200 B");
     let (mut counter, mut bytes) = (0, vec![7; 1_200]);
     group.bench_function("seal", |bencher| {
         bencher.iter(|| {
             counter += 1;
-            key.seal(counter, &[], black_box(&mut bytes))
+            key.seal(counter, black_box(&mut bytes))
         });
     });
     group.bench_function("open", |bencher| {
         bencher.iter(|| {
             bytes.clone_from(&sealed);
-            key.open(1, &[], black_box(&mut bytes)).map(|opened| opened.len())
+            key.open(1, black_box(&mut bytes)).map(|opened| opened.len())
         });
     });
     group.finish();

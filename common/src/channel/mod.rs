@@ -132,6 +132,7 @@ impl Channel {
         }
         match (&mut self.sessions, kind) {
             (None, DatagramKind::Plain) => Ok(Opened::Mine(header, &datagram[Header::LEN..])),
+            (Some(_), DatagramKind::Sealed) if header.to.is_none() => Err(OpenError::Unproven),
             (Some(sessions), DatagramKind::Sealed) => {
                 let frames = sessions.open(now, &header, from, datagram).ok_or(OpenError::Unproven)?;
                 Ok(Opened::Mine(header, frames))

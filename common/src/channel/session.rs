@@ -1,10 +1,13 @@
 //! One session: the keys between two nodes, from a handshake on.
+//!
+//! As in WireGuard, the header does not pass through the cipher, and still no field but the hops can change. Sender and
+//! session select the key, and the counter is the nonce. Version, kind and receiver have one valid value each.
 
 use super::handshake::SessionKeys;
 use super::replay_window::ReplayWindow;
 use crate::base::time::Instant;
 use crate::noise::TrafficKey;
-use crate::wire::{DatagramKind, Header};
+use crate::wire::Header;
 
 /// A session with one peer.
 #[derive(Clone, Debug)]
@@ -48,7 +51,7 @@ impl PeerSession {
         let (header, body) = datagram.split_at_mut_checked(Header::LEN)?;
         let (body, room) = body.split_last_chunk_mut()?;
         Header::write_sealed(header, self.theirs, self.counter);
-        let tag = self.send.seal(self.counter, &authenticated(header)?, body)?;
+        let tag = self.send.seal(self.counter, body)?;
         self.counter += 1;
         *room = tag;
         Some(())
@@ -66,18 +69,9 @@ impl PeerSession {
         if !self.window.is_new(counter) {
             return None;
         }
-        let (header, body) = datagram.split_at_mut_checked(Header::LEN)?;
-        let frames = self.receive.open(counter, &authenticated(header)?, body)?;
+        let frames = self.receive.open(counter, datagram.get_mut(Header::LEN..)?)?;
         self.window.note(counter);
         self.heard_at = now;
         Some(frames)
     }
-}
-
-/// Returns the header without the count of hops, which relays change.
-fn authenticated(header: &[u8]) -> Option<[u8; Header::LEN]> {
-    let mut header: [u8; Header::LEN] = header.try_into().ok()?;
-    header[Header::HOPS] = 0;
-    header[Header::KIND] = DatagramKind::Sealed as u8;
-    Some(header)
 }

@@ -117,6 +117,32 @@ fn a_datagram_opens_once_and_only_unchanged() {
 }
 
 #[test]
+fn no_field_of_the_header_but_the_hops_can_change() {
+    let mut wire = ChannelNet::new(3);
+    wire.open(0, 1);
+    wire.open(2, 1);
+    let sealed = wire.seal(0, 1, 7).unwrap();
+    for at in (0..Header::LEN).filter(|&at| at != Header::HOPS) {
+        for flip in 1..=u8::MAX {
+            let mut changed = sealed.clone();
+            changed[at] ^= flip;
+            wire.deliver(0, 1, changed);
+        }
+    }
+    let (session, counter) = Header::sealed(&sealed).unwrap();
+    for (from, to) in [(0, None), (0, Some(2)), (2, Some(1)), (1, Some(0))] {
+        let number = |place: usize| wire.channels[place].me;
+        let mut header =
+            Header { from: number(from), to: to.map(number), hops: 0 }.encode(DatagramKind::Sealed);
+        Header::write_sealed(&mut header, session, counter);
+        wire.deliver(from, to.unwrap_or(1), [&header, &sealed[Header::LEN..]].concat());
+    }
+    assert_eq!(wire.received, []);
+    wire.deliver(0, 1, sealed);
+    assert_eq!(wire.received, [(1, 7)]);
+}
+
+#[test]
 fn no_counter_is_used_twice() {
     let mut wire = ChannelNet::new(2);
     wire.open(0, 1);

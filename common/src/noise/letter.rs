@@ -24,7 +24,7 @@ pub fn seal_letter(from: &UserSecret, to: UserKey, names: &str, text: &[u8]) -> 
     let mut letter = handshake.write(&())?;
     let (key, _) = handshake.finish()?;
     let mut body = text.to_vec();
-    let tag = key.seal(0, &[], &mut body)?;
+    let tag = key.seal(0, &mut body)?;
     letter.extend(body);
     letter.extend(tag);
     Some(letter)
@@ -40,7 +40,7 @@ pub fn open_letter(to: &UserSecret, from: UserKey, names: &str, letter: &[u8]) -
     handshake.read::<()>(opening)?;
     let is_from = handshake.peer() == from.exchange_key();
     let (key, _): (TrafficKey, TrafficKey) = handshake.finish().filter(|_| is_from)?;
-    key.open(0, &[], &mut sealed.to_vec()).map(|text| text.to_vec())
+    key.open(0, &mut sealed.to_vec()).map(|text| text.to_vec())
 }
 
 #[cfg(test)]

@@ -177,7 +177,7 @@ impl FrameStream {
         let StreamState::Open(seals) = &mut self.state else { return frame };
         let (key, number) = &mut seals.send;
         let mut body = frame.split_off(stream::LENGTH);
-        let tag = key.seal(*number, &[], &mut body).unwrap_or_default();
+        let tag = key.seal(*number, &mut body).unwrap_or_default();
         *number += 1;
         body.extend_from_slice(&tag);
         stream::framed(&body)
@@ -202,7 +202,7 @@ impl FrameStream {
             StreamState::Plain => Ok(Some(StreamItem::Frame(frame))),
             StreamState::Open(seals) => {
                 let (key, number) = &mut seals.receive;
-                let body = key.open(*number, &[], &mut frame).ok_or(StreamError::Seal)?.len();
+                let body = key.open(*number, &mut frame).ok_or(StreamError::Seal)?.len();
                 *number += 1;
                 frame.truncate(body);
                 Ok(Some(StreamItem::Frame(frame)))
