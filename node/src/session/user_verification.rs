@@ -84,7 +84,7 @@ impl Core {
         let user = self.known_users.called(user);
         if user == self.config.name {
             let text = format!("you are {user}; !verify compares a code with another user");
-            self.error(re, ErrorCode::BadCommand, text);
+            self.error(re, ErrorCode::NoSuchUser, text);
             return None;
         }
         let in_reach =

@@ -118,6 +118,6 @@ fn another_user_with_a_known_name_has_a_marked_name_in_all_output_and_commands()
 #[test]
 fn users_cannot_verify_themselves() {
     let answer = SessionWorld::with(&["ann"]).answer(0, "!verify ann");
-    let SessionEvent::Error { code: ErrorCode::BadCommand, text, .. } = answer else { panic!("{answer:?}") };
+    let SessionEvent::Error { code: ErrorCode::NoSuchUser, text, .. } = answer else { panic!("{answer:?}") };
     assert!(text.starts_with("you are ann;"), "{text}");
 }
