@@ -191,7 +191,10 @@ impl Wire {
                 trace.datagram(now, (attack.from, attack.to), "by the adversary", &attack.bytes);
             }
             let (at, HostileDatagram { from, to, bytes }) = (now + self.network.travel(), attack);
-            self.queue.push(at, SimArrival::Datagram { from, to, bytes });
+            // Otherwise the adversary would turn a cut link into a bad one, for which reach is not promised.
+            if !self.network.is_cut(from, to) {
+                self.queue.push(at, SimArrival::Datagram { from, to, bytes });
+            }
         }
         let mut bytes = bytes.to_vec();
         let fate = self.network.judge(now, from, to, &mut bytes);

@@ -30,6 +30,9 @@ pub(super) struct Newcomers {
     groups: BTreeMap<MemberId, GroupName>,
     /// The log of each member that came into a view from an earlier one, at that time.
     before: BTreeMap<(ViewId, MemberId), Vec<MessageId>>,
+    /// The length of that log at the install, for members with a mailbox. They may read the rest after they have served
+    /// the newcomers.
+    served_at_least: BTreeMap<(ViewId, MemberId), usize>,
     newcomers: BTreeMap<MemberId, Newcomer>,
     /// The last view that each member came into from an earlier one.
     later: BTreeMap<MemberId, ViewId>,
@@ -97,9 +100,12 @@ impl Check for Newcomers {
                     Newcomer { host, group, view, at, told, gap: false, returns, is_continued, then: None };
                 self.newcomers.insert(*member, newcomer);
             }
-            HostEvent::View { member, view, .. } => {
+            HostEvent::View { group, member, view, .. } => {
                 self.then(*member, Then::Live, record.at);
                 let log = self.logs.get(member).cloned().unwrap_or_default();
+                if self.mail.contains(*group, record.host) {
+                    self.served_at_least.insert((view.id, *member), log.len());
+                }
                 self.before.insert((view.id, *member), log);
                 self.later.insert(*member, view.id);
             }
@@ -225,6 +231,9 @@ impl Newcomers {
             };
             log.iter().copied().filter(is_missing).collect()
         };
+        let least = |source: &MemberId, log: &[MessageId]| {
+            self.served_at_least.get(&(view.id, *source)).copied().unwrap_or(log.len())
+        };
         let has_all = |(_, log): &(MemberId, &Vec<MessageId>)| lacks(log).is_empty();
         if *gap && *returns && self.calm.was_well_at(*at) && logs.iter().any(has_all) {
             return Err(format!("{member} reports a gap after {}, but lacks nothing", view.id));
@@ -235,8 +244,8 @@ impl Newcomers {
         if *is_continued == Some(true) {
             let may_lack =
                 !alive || matches!(then, Some((Then::Leaving, _))) || *gap && !self.calm.was_well_at(*at);
-            let fits = |source: &(MemberId, &Vec<MessageId>)| {
-                (may_lack || has_all(source)) && is_in_order(told, source.1)
+            let fits = |(source, log): &(MemberId, &Vec<MessageId>)| {
+                (may_lack || lacks(&log[..least(source, log)]).is_empty()) && is_in_order(told, log)
             };
             if logs.is_empty() || logs.iter().any(fits) {
                 return Ok(());
@@ -245,8 +254,9 @@ impl Newcomers {
             return Err(format!("{member} got {told:?} after {}, but others had more: {missed:?}", view.id));
         }
         let fits = |(teller, log): &(MemberId, &Vec<MessageId>)| {
-            [HISTORY, HISTORY_MAX].into_iter().any(|limit| {
-                let last = &log[log.len() - limit.min(log.len())..];
+            let ends = (least(teller, log)..=log.len()).rev();
+            ends.flat_map(|end| [(end, HISTORY), (end, HISTORY_MAX)]).any(|(end, limit)| {
+                let last = &log[end.saturating_sub(limit)..end];
                 // A member that was in the group before knows more than its log shows. So only the end is certain.
                 let rest = self.without_known(member, *teller, last, told);
                 rest.is_some_and(|rest| rest == 0 || self.was_there_before(*teller))

@@ -28,6 +28,8 @@ pub(super) struct ReachCheck {
     runs_since: BTreeMap<HostId, Instant>,
     /// Since when each member has had the others in its view.
     together_since: BTreeMap<MemberId, BTreeMap<MemberId, Instant>>,
+    /// The newest view with each member in it that any member has reported.
+    newest: BTreeMap<MemberId, ViewInfo>,
     /// Suspicions that break the promise, unless they came with a view.
     ///
     /// In that case other members had the suspicion, and may have had a reason.
@@ -38,7 +40,9 @@ pub(super) struct ReachCheck {
 struct Doubt {
     at: Instant,
     member: MemberId,
-    peer: UserName,
+    peer: ViewMember,
+    /// Whether it came with a view in which the member is alone.
+    is_alone: bool,
     what: String,
 }
 
@@ -58,14 +62,29 @@ impl ReachCheck {
         let since = |other| (other, before.get(&other).copied().unwrap_or(at));
         let now = view.members.iter().map(|ViewMember { id: other, .. }| since(*other)).collect();
         self.together_since.insert(member, now);
+        for other in &view.members {
+            if self.newest.get(&other.id).is_none_or(|newest| newest.id < view.id) {
+                self.newest.insert(other.id, view.clone());
+            }
+        }
     }
 
-    fn suspects(&self, at: Instant, member: MemberId, peer: UserName, roster: &SimMembers) -> Verdict {
-        let Some(patience) = self.patience.filter(|patience| at.since(Instant::ZERO) > *patience) else {
-            return Ok(());
+    /// Returns the first suspicion that breaks the promise.
+    ///
+    /// A member ends up alone if the others have a new view without it, whether or not each has reported that view.
+    fn judge(&mut self) -> Verdict {
+        let is_left_behind = |doubt: &Doubt| {
+            let theirs = self.newest.get(&doubt.peer.id);
+            doubt.is_alone && theirs.is_some_and(|view| view.members.iter().all(|one| one.id != doubt.member))
         };
+        self.doubts.drain(..).find(|doubt| !is_left_behind(doubt)).map_or(Ok(()), |doubt| Err(doubt.what))
+    }
+
+    /// Returns a doubt if the member has had this peer in reach for long enough.
+    fn doubt(&self, at: Instant, member: MemberId, peer: UserName, roster: &SimMembers) -> Option<Doubt> {
+        let patience = self.patience.filter(|patience| at.since(Instant::ZERO) > *patience)?;
         let is_old = |since: Instant| at.since(since) >= patience;
-        let Some(view) = roster.seat(member).and_then(view_of) else { return Ok(()) };
+        let view = roster.seat(member).and_then(view_of)?;
         let together = self.together_since.get(&member);
         let counts = |other: &MemberId| {
             let seat = roster.seat(*other)?;
@@ -79,18 +98,16 @@ impl ReachCheck {
             .iter()
             .filter_map(|ViewMember { id: other, .. }| Some((*other, counts(other)?)))
             .collect();
-        let suspect = view.members.iter().find(|member| member.name == peer);
-        let pair = hosts.get(&member).zip(suspect.and_then(|ViewMember { id, .. }| hosts.get(id)));
-        let Some((&here, &there)) = pair else { return Ok(()) };
+        let peer = *view.members.iter().find(|member| member.name == peer)?;
+        let (&here, &there) = hosts.get(&member).zip(hosts.get(&peer.id))?;
         let good = |from: HostId, to: HostId| {
             let since = self.good_since.get(&(from, to)).copied().unwrap_or(Instant::ZERO);
             !self.disturbed.contains(&(from, to)) && is_old(since)
         };
         let all: BTreeSet<HostId> = hosts.into_values().collect();
-        match leads(&all, here, there, good) && leads(&all, there, here, good) {
-            true => Err(format!("{here} suspects {there}, though for {patience:?} both have been in reach")),
-            false => Ok(()),
-        }
+        let what = format!("{here} suspects {there}, though for {patience:?} both have been in reach");
+        let is_in_reach = leads(&all, here, there, good) && leads(&all, there, here, good);
+        is_in_reach.then_some(Doubt { at, member, peer, is_alone: false, what })
     }
 }
 
@@ -122,13 +139,14 @@ impl Check for ReachCheck {
             let is_in =
                 |name: UserName| view.members.iter().any(|ViewMember { name: other, .. }| *other == name);
             let came_with_it =
-                |doubt: &Doubt| (doubt.at, doubt.member) == (record.at, *member) && !is_in(doubt.peer);
+                |doubt: &Doubt| (doubt.at, doubt.member) == (record.at, *member) && !is_in(doubt.peer.name);
             // A member that is alone in its view cannot have the suspicion from others.
             let has_others = view.members.len() > 1;
             self.doubts.retain(|doubt| !has_others || !came_with_it(doubt));
+            self.doubts.iter_mut().for_each(|doubt| doubt.is_alone |= came_with_it(doubt));
         }
-        if let Some(doubt) = self.doubts.iter().find(|doubt| doubt.at < record.at) {
-            return Err(doubt.what.clone());
+        if self.doubts.iter().any(|doubt| doubt.at < record.at) {
+            self.judge()?;
         }
         match &record.event {
             HostEvent::Disturbed(links) => self.disturb(record.at, links),
@@ -137,9 +155,7 @@ impl Check for ReachCheck {
             HostEvent::Killed => _ = self.runs_since.remove(&record.host),
             HostEvent::View { member, view, .. } => self.view(record.at, *member, view),
             HostEvent::Noticed { member, notice: Noticed::Suspected(peer), .. } => {
-                if let Err(what) = self.suspects(record.at, *member, *peer, before) {
-                    self.doubts.push(Doubt { at: record.at, member: *member, peer: *peer, what });
-                }
+                self.doubts.extend(self.doubt(record.at, *member, *peer, before));
             }
             _ => {}
         }
@@ -147,7 +163,7 @@ impl Check for ReachCheck {
     }
 
     fn finish(&mut self, _roster: &SimMembers) -> Verdict {
-        self.doubts.first().map_or(Ok(()), |doubt| Err(doubt.what.clone()))
+        self.judge()
     }
 }
 

@@ -117,7 +117,11 @@ fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool) -> Result<Base, St
     };
     let ends: Vec<Base> = view.of.iter().filter_map(end).collect();
     let position = ends.iter().map(|end| end.position).max().unwrap_or(0);
+    // A leaver can hand the group to new members alone, and end before it has reported its last deliveries.
+    let is_handed_over =
+        ends.is_empty() && view.members.iter().all(|member| member.id != view.id.coordinator);
     let is_exact = !is_late
+        && !is_handed_over
         && view.members.iter().all(|ViewMember { id: member, .. }| view.of.contains_key(member))
         && ends.iter().all(|end| end.is_exact);
     // Members that left with this view may have delivered more than those that are in it.

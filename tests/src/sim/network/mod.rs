@@ -96,9 +96,20 @@ impl Network {
         let mut links = BTreeSet::new();
         for rule in self.rules.iter().map(|active| &active.rule).filter(|rule| !rule.effect.is_harmless()) {
             let among = |set: Hosts| (0..hosts).map(HostId).filter(move |host| set.has(*host));
-            links.extend(among(rule.from).flat_map(|from| among(rule.to).map(move |to| (from, to))));
+            // Heartbeats still pass, so no route avoids this link, and only its author may repeat a message.
+            let starves = matches!(&rule.effect, Effect::Frames { filter, .. } if filter.selects_messages);
+            let senders = if starves { Hosts::ALL } else { rule.from };
+            links.extend(among(senders).flat_map(|from| among(rule.to).map(move |to| (from, to))));
         }
         links
+    }
+
+    /// Whether a rule cuts this link.
+    pub(crate) fn is_cut(&self, from: HostId, to: HostId) -> bool {
+        let mut rules = self.rules.iter().map(|active| &active.rule);
+        rules.any(|rule| {
+            matches!(rule.effect, Effect::Fault(Fault::Cut)) && rule.from.has(from) && rule.to.has(to)
+        })
     }
 
     /// Decides the fate of a datagram. Rules may remove frames from it.

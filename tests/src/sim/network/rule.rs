@@ -125,12 +125,15 @@ type Predicate = dyn Fn(Option<Section>, &Frame<'_>) -> bool;
 pub struct FrameFilter {
     what: String,
     wants: Rc<Predicate>,
+    /// Whether it selects all messages and nothing else.
+    pub(super) selects_messages: bool,
 }
 
 impl FrameFilter {
     /// Selects frames of one kind.
     pub fn kind(kind: FrameKind) -> FrameFilter {
-        FrameFilter::new(format!("{kind:?}"), move |_, frame| FrameKind::of(frame) == kind)
+        let filter = FrameFilter::new(format!("{kind:?}"), move |_, frame| FrameKind::of(frame) == kind);
+        FrameFilter { selects_messages: kind == FrameKind::Data, ..filter }
     }
 
     /// Selects frames of any of these kinds.
@@ -144,7 +147,7 @@ impl FrameFilter {
         what: impl Into<String>,
         wants: impl Fn(Option<Section>, &Frame<'_>) -> bool + 'static,
     ) -> FrameFilter {
-        FrameFilter { what: what.into(), wants: Rc::new(wants) }
+        FrameFilter { what: what.into(), wants: Rc::new(wants), selects_messages: false }
     }
 
     pub(super) fn wants(&self, section: Option<Section>, frame: &Frame<'_>) -> bool {
