@@ -14,8 +14,8 @@ impl Endpoint {
     ///
     /// They can overlap ([`StoredMessage::decode_all`]). Those that this node has are left out, and the others are history.
     /// If one of the messages `before` them is missing, [`Event::HistoryGap`](super::Event::HistoryGap) says so.
-    /// Returns false while events of the group are unread, or the members are still sending what this node has missed. The
-    /// application then tries again later.
+    /// Returns false while events of the group are unread, or the members are still sending what this node
+    /// has missed. The application then tries again later. Other members that lack the messages get them after a new view.
     pub fn add_history(
         &mut self,
         now: Instant,

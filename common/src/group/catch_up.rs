@@ -4,7 +4,7 @@
 //! that continues an earlier stay asks for all that it has missed. After a merge, a member asks a member of each other
 //! side for all messages that it lacks. If the asked one did not store all messages that it knew of, the next is asked.
 //! Newcomers that were in the group before may have kept messages that this side never received: they are asked while a
-//! message is missing.
+//! message is missing. So are the members of its own side, which may have read a message from a mailbox.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -46,10 +46,7 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    /// Returns `None` if there is nothing to request.
-    ///
-    /// For a member, that is so if no other one comes from another view or from none; for a newcomer, if none comes
-    /// from any view.
+    /// Returns `None` for a newcomer if no other member comes from any view.
     pub(super) fn new(
         group: GroupId,
         installed: &Installed,
@@ -77,7 +74,7 @@ impl Sources {
         let known = installed.known.iter().copied().collect();
         let (view, is_new) = (installed.view.id, former.is_none());
         let members = installed.view.members.iter().map(|member| member.id).collect();
-        let is_any = !others.is_empty() || !newcomers.is_empty();
+        let is_any = !is_new || !others.is_empty();
         let check = HistoryCheck::new(group, &installed.view);
         is_any.then_some(Sources { view, is_new, others, newcomers, mates, known, members, check })
     }
@@ -130,6 +127,8 @@ pub(super) struct CatchUp {
     ask_at: Instant,
     /// Whether the current part has been requested.
     is_asked: bool,
+    /// Whether that request had to be repeated.
+    is_repeated: bool,
     /// Since when the source has been missing from the requester's view.
     gone_since: Option<Instant>,
 }
@@ -173,6 +172,7 @@ impl CatchUp {
             part: 0,
             ask_at: now,
             is_asked: false,
+            is_repeated: false,
             gone_since: None,
         };
         catch_up.begin(now);
@@ -249,11 +249,16 @@ impl CatchUp {
                 return None;
             }
             self.ask_at = now + ASK_REPEAT;
-            let is_repeated = std::mem::replace(&mut self.is_asked, true);
+            self.is_repeated = std::mem::replace(&mut self.is_asked, true);
             let (view, part, scope, known) = (self.view, self.part, self.scope, digest(&self.digest));
-            return Some((teller, HistoryRequest { view, part, scope, known }, is_repeated));
+            return Some((teller, HistoryRequest { view, part, scope, known }, self.is_repeated));
         }
         None
+    }
+
+    /// Returns the current source, if it has not answered in time.
+    pub(super) fn late_source(&self) -> Option<Incarnation> {
+        self.sides[self.asking?].front().copied().filter(|_| self.is_repeated)
     }
 
     /// When the next request is due.
@@ -312,7 +317,7 @@ impl CatchUp {
 
     fn ask(&mut self, now: Instant) {
         self.part += 1;
-        (self.ask_at, self.is_asked, self.gone_since) = (now, false, None);
+        (self.ask_at, self.is_asked, self.is_repeated, self.gone_since) = (now, false, false, None);
     }
 
     /// Returns how far each member's known and received messages reach without a gap.

@@ -28,6 +28,8 @@ const PAST_MAX: usize = 2 * STORE_MESSAGES;
 pub(super) struct Deliveries {
     group: GroupName,
     pub(super) history: History,
+    /// Whether history has come that no other member has claimed to know.
+    pub(super) has_unshared: bool,
     ready: Unread,
     /// Items that wait behind the history that is being caught up.
     waiting: VecDeque<Item>,
@@ -57,8 +59,6 @@ pub(super) struct Beginning {
     pub(super) view: View,
     /// Last message of each member that was delivered in the view before.
     pub(super) ended: Vec<MessageId>,
-    /// Whether others may request the messages before this view.
-    pub(super) is_marked: bool,
     /// Members that this member asks for history.
     pub(super) sources: Option<Sources>,
 }
@@ -69,6 +69,7 @@ impl Deliveries {
             group,
             former: history.known().clone(),
             history,
+            has_unshared: false,
             ready: Unread::default(),
             waiting: VecDeque::new(),
             waiting_size: 0,
@@ -128,7 +129,8 @@ impl Deliveries {
     ///
     /// It does not wait with the messages for the history, but keeps its order among views and other notices.
     pub(super) fn push_news(&mut self, now: Instant, event: Event) {
-        match self.waiting.iter().all(|item| matches!(item.event, Event::Message(_))) {
+        match self.waiting.iter().all(|item| matches!(item.event, Event::Message(_) | Event::Writable { .. }))
+        {
             true => self.ready.push(event),
             false => self.push(now, event),
         }
@@ -227,6 +229,11 @@ impl Deliveries {
         })
     }
 
+    /// Returns the member whose history keeps deliveries waiting, if it has not answered in time.
+    pub(super) fn late_source(&self) -> Option<Incarnation> {
+        self.catch_up.as_ref()?.late_source().filter(|_| !self.waiting.is_empty())
+    }
+
     /// Handles a part of the history that this member requested.
     pub(super) fn handle_past(&mut self, now: Instant, from: Incarnation, past: HistoryChunk) {
         if let Some(catch_up) = &mut self.catch_up {
@@ -286,12 +293,10 @@ impl Deliveries {
     }
 
     fn pass_view(&mut self, now: Instant, beginning: Beginning) {
-        let Beginning { view, ended, is_marked, sources } = beginning;
+        let Beginning { view, ended, sources } = beginning;
         self.history.enter(&view);
         self.history.end_view(&ended);
-        if is_marked {
-            self.history.mark_before(now, &view);
-        }
+        self.history.mark_before(now, &view);
         let known = self.history.known();
         match sources.filter(|sources| !self.is_over && sources.may_have_news(known)) {
             Some(sources) if self.size() < PAST_MAX => {
@@ -302,9 +307,7 @@ impl Deliveries {
                 if skipped.is_some() {
                     self.ready.push(Event::HistoryGap { group: self.group });
                 }
-                if is_marked {
-                    self.history.mark_after(now, view.id);
-                }
+                self.history.mark_after(now, view.id);
                 self.history.complete();
             }
         }
@@ -324,7 +327,7 @@ impl Deliveries {
     pub(super) fn pass_history(&mut self, now: Instant, view: ViewId, told: RecoveredHistory) {
         let RecoveredHistory { mut entries, claimed, has_gap } = told;
         let (before, stored) = (self.history.known().clone(), self.history.ids());
-        self.history.learn(claimed.into_iter().map(|(sender, count)| MessageId { sender, count }));
+        self.history.learn(claimed.iter().map(|(&sender, &count)| MessageId { sender, count }));
         self.history.learn_received(entries.iter().map(|entry| entry.id).collect());
         entries.retain(|entry| !stored.contains(&entry.id));
         if has_gap || entries.iter().any(|entry| !self.knows(entry.id)) {
@@ -340,6 +343,7 @@ impl Deliveries {
             |(sender, count): &(&MemberId, &u64)| before.get(sender).is_none_or(|last| last < count);
         let news = self.history.known().iter().filter(is_news);
         let last: Vec<MessageId> = news.map(|(&sender, &count)| MessageId { sender, count }).collect();
+        self.has_unshared |= last.iter().any(|id| claimed.get(&id.sender) < Some(&id.count));
         if !last.is_empty() {
             self.ready.push(Event::HistoryKnown { group: self.group, last });
         }

@@ -5,7 +5,7 @@
 //! higher numbers. It may have some of them, if a letter brought them while an earlier one was missing. Then it drops the
 //! second copy.
 //!
-//! An install after which other members may need history leaves a [`Mark`]. It records the length of the store
+//! Other members may need history after any install, so each leaves a [`Mark`]. It records the length of the store
 //! and the knowledge at that time, first for this member's own side, and later, once this member has caught up,
 //! for all sides.
 
@@ -26,6 +26,8 @@ use crate::wire::membership::{HistoryChunk, HistoryMessage, HistoryRequest, Hist
 
 /// How long a [`Mark`] is kept after it was last used.
 const KEPT_FOR: Duration = Duration::from_secs(30);
+/// Number of marks: all members can come and go twice while one of them still catches up.
+const MARKS_MAX: usize = 4 * MEMBERS_MAX;
 
 /// A delivered message, as a member stores it for others.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,7 +96,7 @@ pub(super) struct History {
     marks: Vec<Mark>,
 }
 
-/// An install with members that come from elsewhere.
+/// An install that other members may ask about.
 #[derive(Clone, Debug)]
 struct Mark {
     view: ViewId,
@@ -232,10 +234,10 @@ impl History {
         self.members.contains(&member)
     }
 
-    /// Adds the [`Mark`] of an install with members that come from elsewhere.
+    /// Adds the [`Mark`] of an install.
     pub(super) fn mark_before(&mut self, now: Instant, view: &View) {
         self.marks.retain(|mark| mark.until > now);
-        if self.marks.len() == MEMBERS_MAX
+        if self.marks.len() == MARKS_MAX
             && let Some(idle) = (0..self.marks.len()).min_by_key(|&mark| self.marks[mark].until)
         {
             self.marks.remove(idle);
@@ -429,7 +431,7 @@ mod tests {
         let numbered = |number| View { id: ViewId { number, ..view().id }, ..view() };
         let second = |n| NOW + 2 * Duration::from_secs(n);
         let known = || List::new();
-        for n in 0..3 * MEMBERS_MAX as u64 {
+        for n in 0..3 * MARKS_MAX as u64 {
             history.mark_before(second(n), &numbered(n));
             let request =
                 HistoryRequest { view: numbered(0).id, part: 1, scope: HistoryScope::Side, known: known() };

@@ -333,6 +333,7 @@ impl Group {
                 self.membership.renew();
             }
         }
+        self.share_history();
         self.with_membership(now, mesh, |membership, cx| membership.advance(cx));
         self.advance_catch_up(now, mesh);
         self.pump(now);
@@ -544,7 +545,6 @@ impl Group {
             () => Cause::Join,
         };
         let group = self.name;
-        let is_marked = installed.origins.iter().any(|&origin| origin != former);
         for event in self.notices.installed(group, &installed) {
             self.deliveries.push(now, event);
         }
@@ -554,7 +554,7 @@ impl Group {
             Some(_) => Event::View { group, view, joined, left, cause },
         };
         let view = installed.view;
-        self.deliveries.begin(now, event, Beginning { view, ended, is_marked, sources });
+        self.deliveries.begin(now, event, Beginning { view, ended, sources });
         if let Some(live) = &mut self.live {
             live.multicast.carry(installed.backlogs.into_iter());
             live.multicast.set_backlog(now, self.deliveries.backlog() as u64);

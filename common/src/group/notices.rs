@@ -2,9 +2,9 @@
 //!
 //! They say who is not responding, who is back, that no other member is left, and whom the group waits for. Each
 //! notice is given once: one about an unresponsive member until that member is back, one about a wait until the wait
-//! is over, at the latest at the next view. Either a message waits (the first in the queue of `total` or `safe`), or
-//! a view change waits for a member that has not done its part. While there is something to wait for, the group is
-//! checked a few times within the shortest wait that is reported.
+//! is over, at the latest at the next view. A message may wait for a member's history, or as the first in the queue of
+//! `total` or `safe`. A view change waits for a member that has not done its part. While there is something to wait
+//! for, the group is checked a few times within the shortest wait that is reported.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -50,7 +50,7 @@ pub(super) struct QueueHead {
 
 #[derive(Clone, Copy, Debug)]
 struct Wait {
-    /// The waiting message, or `None` for the view change.
+    /// The waiting message, or `None` for the view change or the history.
     what: Option<(Rank, u64)>,
     since: Instant,
     is_reported: bool,
@@ -147,7 +147,7 @@ impl Group {
     pub(super) fn watch(&mut self, now: Instant) {
         let waits =
             || self.live.as_ref().is_some_and(|live| live.multicast.is_frozen() || live.first().is_some());
-        if self.notices.check_at.is_none() && waits() {
+        if self.notices.check_at.is_none() && (waits() || self.deliveries.late_source().is_some()) {
             self.notices.check_at = Some(now + self.notices.limit / CHECKS);
         }
     }
@@ -162,8 +162,10 @@ impl Group {
         if self.notices.check_at.is_none_or(|at| at > now) {
             return;
         }
+        let source = self.deliveries.late_source().and_then(|node| self.name_of(node));
         let (mut late, what) = match &self.live {
             Some(live) if live.multicast.is_frozen() => (self.membership.awaited(), None),
+            Some(_) if source.is_some() => (Vec::from_iter(source), None),
             Some(live) => {
                 let first = live.first().map(|first| self.notices.checked(first));
                 let late = first.map(|first| live.late(first)).unwrap_or_default();

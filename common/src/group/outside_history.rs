@@ -1,6 +1,7 @@
 //! Messages that reach a member another way than from the group, such as through a mailbox.
 //!
-//! They are merged with what the group itself sends, as after a partition: each appears once, as history.
+//! They are merged with what the group itself sends, as after a partition: each appears once, as history. The other
+//! members may lack them too. They compare what they know in each view change, so this member asks for one.
 
 use std::time::Duration;
 
@@ -55,19 +56,32 @@ impl Group {
             return false;
         }
         // Others may have removed this member before it knows that. Its view then still delivers what they have stored.
-        let count = messages.len();
-        messages.retain(|message| !view.contains(message.id.sender) || self.has_delivered(message.id));
-        if messages.len() < count
+        let is_of_member = |message: &StoredMessage| view.contains(message.id.sender);
+        if messages.iter().any(|message| is_of_member(message) && !self.has_delivered(message.id))
             && now.since(*self.outside_waits_since.get_or_insert(now)) < VIEW_DECIDES_WITHIN
         {
             return false;
         }
         self.outside_waits_since = None;
+        messages.retain(|message| !is_of_member(message));
         // This sorts the messages of each sender, and removes duplicates.
         let mut messages = weave(vec![messages]);
         HistoryCheck::new(self.id, view).check(&mut messages);
-        self.deliveries.add_history(now, view.id, messages, before);
+        let before: Vec<MessageId> = before.iter().copied().filter(|&id| !self.has_delivered(id)).collect();
+        self.deliveries.add_history(now, view.id, messages, &before);
         true
+    }
+
+    /// Asks for a new view if this member has history that the others may lack.
+    ///
+    /// A change that has begun does not count, because this member has already said what it knows.
+    pub(super) fn share_history(&mut self) {
+        if !self.membership.is_frozen()
+            && std::mem::take(&mut self.deliveries.has_unshared)
+            && self.membership.view().is_some_and(|view| view.members.len() > 1)
+        {
+            self.membership.renew();
+        }
     }
 }
 
@@ -179,10 +193,13 @@ mod tests {
         deliveries.add_history(NOW, view, vec![message(1, 4), message(1, 5)], &[]);
         assert_eq!(delivered(&mut deliveries), (vec![(1, 4), (1, 5)], true));
         assert_eq!(known(&deliveries), Some(1));
+        assert!(!deliveries.has_unshared);
         let entries = (2..=4).map(|count| message(1, count)).collect();
-        let told = RecoveredHistory { entries, claimed: Known::new(), has_gap: false };
+        let claimed = Known::from([(message(1, 4).id.sender, 4)]);
+        let told = RecoveredHistory { entries, claimed, has_gap: false };
         deliveries.pass_history(NOW, view, told);
         assert_eq!(delivered(&mut deliveries), (vec![(1, 2), (1, 3)], false));
         assert_eq!(known(&deliveries), Some(5));
+        assert!(deliveries.has_unshared, "the source lacks the last one");
     }
 }

@@ -132,7 +132,7 @@ impl Membership {
     }
 
     fn reason(&mut self, cx: &Context<'_>, view: &View) -> Option<Reason> {
-        if self.change.is_some() || self.leaving || self.is_stuck {
+        if self.change.is_some() || self.leaving || self.needs_renewal {
             return Some(Reason::Internal);
         }
         let me = self.me.id;

@@ -177,7 +177,7 @@ pub struct Membership {
     may_found: bool,
     leaving: bool,
     /// Whether the view must be replaced even if its members stay the same.
-    is_stuck: bool,
+    needs_renewal: bool,
     joining_since: Instant,
     request_at: Instant,
     ready_at: Instant,
@@ -223,7 +223,7 @@ impl Membership {
             me,
             may_found: true,
             leaving: false,
-            is_stuck: false,
+            needs_renewal: false,
             joining_since: now,
             request_at: now,
             ready_at: now,
@@ -283,9 +283,9 @@ impl Membership {
         self.beacon_all();
     }
 
-    /// Requests a replacement for the current view because it is stuck.
+    /// Requests a replacement for the current view, even if its members stay the same.
     pub fn renew(&mut self) {
-        self.is_stuck = true;
+        self.needs_renewal = true;
     }
 
     /// Whether this node is relevant to the group: a member, a participant, or a node to look for.

@@ -301,7 +301,7 @@ impl Membership {
         if self.attempt.as_ref().is_some_and(|mine| mine.prepare.attempt != view.id) {
             self.give_up();
         }
-        (self.attempt, self.is_stuck) = (None, false);
+        (self.attempt, self.needs_renewal) = (None, false);
         (self.reason_since, self.refusals) = (None, 0);
         self.patience = self.rng.between(self.suspect_after / 2, self.suspect_after);
         self.silent.clear();

@@ -10,6 +10,7 @@ mod held_messages;
 mod history;
 mod joining_and_leaving;
 mod known_faults;
+mod late_history;
 mod net;
 mod private;
 mod regressions;
