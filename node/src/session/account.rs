@@ -53,6 +53,10 @@ impl AccountDeletion {
                 let text = format!("{user} has no account at this tracker");
                 core.error(re, ErrorCode::NoSuchUser, text);
             }
+            Err(QuestionFailure::Unavailable) => {
+                let text = "no tracker has confirmed that your account is deleted; try again later";
+                core.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
+            }
             Err(failure) => {
                 let text = format!("your account is not deleted: {failure}");
                 core.error(re, ErrorCode::TrackerUnavailable, text);

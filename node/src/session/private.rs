@@ -20,7 +20,7 @@ use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{self, Correspondent, SendError};
 use decury::machine::Wakeup;
-use decury_tracker::protocol::messages::TrackerRefusal;
+use decury_tracker::protocol::messages::{FoundUser, TrackerRefusal};
 
 use super::core::Core;
 use super::journal_record::UnconfirmedMessage;
@@ -224,6 +224,11 @@ impl PrivateMessages {
         }
         let (code, text) = match result {
             Ok(Reply::Away { key }) => {
+                self.write_letters(core, now, to, key);
+                return true;
+            }
+            // The tracker counts a machine that has gone to sleep as connected until its lease ends.
+            Ok(Reply::Found(FoundUser { key: Some(key), .. })) if why == Some(AbsenceCause::Silent) => {
                 self.write_letters(core, now, to, key);
                 return true;
             }

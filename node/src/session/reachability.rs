@@ -199,7 +199,7 @@ impl Reachability {
 
     /// Determines why a node is out of reach although it is signed in at the tracker.
     fn judge(&mut self, core: &mut Core, now: Instant, found: &FoundUser, sought: &BTreeSet<UserName>) {
-        let FoundUser { contact, silent_ms, is_elsewhere } = found;
+        let FoundUser { contact, silent_ms, is_elsewhere, .. } = found;
         let TrackerContact { incarnation: node, name, ref addresses } = *contact;
         let is_reached = core.endpoint.reaches(now, node);
         self.absent.retain(|&other, absent| absent.name != name || other == node && !is_reached);

@@ -71,7 +71,7 @@ pub(super) fn listed(me: Option<UserName>, files: &[FileReport]) -> String {
             (FileState::Complete, Some(path)) => path.display().to_string(),
             (FileState::Complete, None) => "complete".to_owned(),
             (FileState::Cancelled, _) => "cancelled".to_owned(),
-            (FileState::Failed, _) => file.why.clone().unwrap_or_default(),
+            (FileState::Failed, _) => file.why.as_deref().unwrap_or("failed").to_owned(),
         };
         format!("\n  {}: {} from {from}: {state}", file.number, file.offer.title())
     };

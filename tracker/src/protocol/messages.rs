@@ -203,6 +203,8 @@ pub struct FoundUser {
     pub silent_ms: u32,
     /// Whether it is signed in at another tracker of the same cluster. This one can't relay datagrams to it.
     pub is_elsewhere: bool,
+    /// The key of the user's account, for letters if the node turns out to be gone. Guests have none.
+    pub key: Option<UserKey>,
 }
 
 /// A frame from the tracker.

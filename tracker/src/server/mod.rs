@@ -421,8 +421,8 @@ impl<S: DirectoryStore> Server<S> {
         stream: StreamId,
         user: UserName,
     ) -> Result<TrackerAnswer, TrackerRefusal> {
-        let (SessionId(sought), contact) = match (self.directory.find(user), self.directory.account_key(user))
-        {
+        let key = self.directory.account_key(user);
+        let (SessionId(sought), contact) = match (self.directory.find(user), key) {
             (Err(TrackerRefusal::Away), Some(key)) => return Ok(TrackerAnswer::Away { key }),
             (found, _) => found?,
         };
@@ -437,7 +437,12 @@ impl<S: DirectoryStore> Server<S> {
             }
             self.tell(StreamId(sought), &TrackerFrame::Notice(TrackerNotice::Sought { contact }));
         }
-        Ok(TrackerAnswer::Found(FoundUser { contact, silent_ms: millis(now.since(heard)), is_elsewhere }))
+        Ok(TrackerAnswer::Found(FoundUser {
+            contact,
+            silent_ms: millis(now.since(heard)),
+            is_elsewhere,
+            key,
+        }))
     }
 
     /// Closes a connection that has been silent for the lease, or schedules the next check.

@@ -285,3 +285,17 @@ fn the_deletion_of_an_account_waits_for_earlier_messages() {
         assert_eq!(received(&world, bob), ["one", "two"].map(|text| (text.to_owned(), true)));
     }
 }
+
+#[test]
+fn a_message_to_a_machine_that_has_just_gone_to_sleep_is_stored() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    world.nodes[1].asleep = true;
+    world.pass(SECOND);
+    world.type_line(0, "!p bob one");
+    world.pass(5 * SECOND);
+    assert_eq!(count(&world, 0, is_stored), 1);
+    quit(&mut world, 0);
+    world.nodes[1].asleep = false;
+    world.pass(10 * SECOND);
+    assert_eq!(received(&world, 1), [("one".to_owned(), true)]);
+}

@@ -56,6 +56,7 @@ fn largest() -> Vec<TrackerFrame> {
     let members =
         TrackerAnswer::Members { group: longest(), members: (0..CONTACTS_MAX).map(|_| longest()).collect() };
     let found = TrackerAnswer::Found(FoundUser {
+        key: None,
         contact: largest_contact(),
         silent_ms: u32::MAX,
         is_elsewhere: true,
