@@ -10,7 +10,7 @@ use std::net::{SocketAddr, SocketAddrV6};
 
 use mio::{Interest, Registry, Token};
 use quinn_udp::{RecvMeta, UdpSockRef, UdpSocketState};
-use socket2::Type;
+use socket2::{SockRef, Type};
 
 use super::bind::bind;
 use super::clock::SystemClock;
@@ -84,6 +84,8 @@ impl Udp {
         let mut socket = mio::net::UdpSocket::from_std(socket.into());
         let offload = UdpSocketState::new(UdpSockRef::from(&socket))?;
         allow_fragments(&socket);
+        // quinn-udp asks for the congestion marks of each datagram. Nothing here reads them.
+        _ = SockRef::from(&socket).set_recv_tos_v4(false);
         registry.register(&mut socket, token, Interest::READABLE)?;
         Ok(Udp {
             local: socket.local_addr()?,
@@ -240,7 +242,11 @@ impl Udp {
 
     fn send_once(&self, to: SocketAddr, contents: &[u8], segment: usize) -> io::Result<()> {
         let destination = if self.local.is_ipv6() { mapped(to) } else { to };
-        let segment_size = (contents.len() > segment).then_some(segment);
+        if contents.len() <= segment {
+            // A single datagram needs no control messages, which the kernel would have to copy and parse.
+            return self.socket.send_to(contents, destination).map(drop);
+        }
+        let segment_size = Some(segment);
         let transmit = quinn_udp::Transmit { destination, ecn: None, contents, segment_size, src_ip: None };
         self.socket.try_io(|| self.offload.try_send(UdpSockRef::from(&self.socket), &transmit))
     }
