@@ -10,7 +10,7 @@
 //! A view's positions begin where the longest of its members' previous sequences ended. Messages that two members
 //! deliver during the view have equal positions, even if the members part later.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, MemberId, MessageId, ViewId};
 use decury::endpoint::ViewMember;
@@ -26,6 +26,8 @@ pub(super) struct Sequence {
     lines: Sequences,
     /// Whether the groups are older than the records: then the first positions may be any.
     is_late: bool,
+    /// The sent messages of each group whose senders have not reported their delivery.
+    unreported: BTreeMap<GroupName, BTreeSet<MessageId>>,
 }
 
 impl Sequence {
@@ -41,6 +43,13 @@ impl Check for Sequence {
     }
 
     fn observe(&mut self, record: &HistoryRecord, _before: &SimMembers) -> Verdict {
+        match &record.event {
+            HostEvent::Sent { group, id, .. } => _ = self.unreported.entry(*group).or_default().insert(*id),
+            HostEvent::Delivered { group, member, delivery } if delivery.id.sender == *member => {
+                self.unreported.entry(*group).or_default().remove(&delivery.id);
+            }
+            _ => {}
+        }
         let line = self.lines.observe(record, &[Order::Total, Order::Safe]);
         let (Some((_, line)), HostEvent::Delivered { member, .. }) = (line, &record.event) else {
             return Ok(());
@@ -65,7 +74,8 @@ impl Check for Sequence {
         let mut bases = Bases::new();
         for view in self.lines.views() {
             let is_first = bases.keys().all(|(group, _)| *group != view.group);
-            let base = begins(view, &bases, is_first && self.is_late)?;
+            let unreported = self.unreported.get(&view.group).map_or(0, |ids| ids.len() as u64);
+            let base = begins(view, &bases, is_first && self.is_late, unreported)?;
             bases.insert((view.group, view.id), (view, base));
             let all: Vec<(&MemberId, &MemberSequence)> = view.of.iter().collect();
             for (n, &(a, one)) in all.iter().enumerate() {
@@ -96,7 +106,7 @@ type Bases<'a> = BTreeMap<(GroupName, ViewId), (&'a ViewLines, Base)>;
 ///
 /// They begin at the same position at all members, after everything that these have delivered before. If `is_late`,
 /// they may have delivered more than is known.
-fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool) -> Result<Base, String> {
+fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool, unreported: u64) -> Result<Base, String> {
     let firsts = view.of.iter().filter_map(|(member, line)| Some((*member, line.places.first()?.position?)));
     let mut first: Option<(MemberId, u64)> = None;
     for (member, position) in firsts {
@@ -117,11 +127,7 @@ fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool) -> Result<Base, St
     };
     let ends: Vec<Base> = view.of.iter().filter_map(end).collect();
     let position = ends.iter().map(|end| end.position).max().unwrap_or(0);
-    // A leaver can hand the group to new members alone, and end before it has reported its last deliveries.
-    let is_handed_over =
-        ends.is_empty() && view.members.iter().all(|member| member.id != view.id.coordinator);
     let is_exact = !is_late
-        && !is_handed_over
         && view.members.iter().all(|ViewMember { id: member, .. }| view.of.contains_key(member))
         && ends.iter().all(|end| end.is_exact);
     // Members that left with this view may have delivered more than those that are in it.
@@ -129,7 +135,10 @@ fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool) -> Result<Base, St
     let lengths = former.flat_map(|(_, (former, base))| {
         former.of.values().map(|line| base.position + line.places.len() as u64)
     });
-    let most = lengths.max().unwrap_or(0);
+    // A leaver can hand the group to new members alone, and end before it has reported its last deliveries.
+    let is_handed_over =
+        ends.is_empty() && view.members.iter().all(|member| member.id != view.id.coordinator);
+    let most = lengths.max().unwrap_or(0) + if is_handed_over { unreported } else { 0 };
     match first.map(|(_, first)| first.saturating_sub(1)) {
         None => Ok(Base { position, is_exact }),
         Some(begun) if begun == position || (begun > position && (!is_exact || begun <= most)) => {
