@@ -176,7 +176,7 @@ impl Channel {
         address: SocketAddr,
         fill: impl FnOnce(&mut Packer),
     ) -> Option<Transmit> {
-        let to = self.sessions.as_ref().and_then(|sessions| sessions.node_at(address));
+        let to = self.sessions.as_ref().and_then(|sessions| sessions.node_at(now, address));
         if let (Some(sessions), None) = (&self.sessions, to) {
             return Some(sessions.question(now, None, address));
         }

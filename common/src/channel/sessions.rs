@@ -175,8 +175,11 @@ impl Sessions {
     }
 
     /// Returns a node with an open session whose last datagram came from this address.
-    pub(super) fn node_at(&self, address: SocketAddr) -> Option<Incarnation> {
-        let there = |peer: &PeerSessions| peer.is_open() && peer.address == Some(address);
+    ///
+    /// A session that needs a new handshake does not count: the node may have restarted, and then has another number.
+    pub(super) fn node_at(&self, now: Instant, address: SocketAddr) -> Option<Incarnation> {
+        let there =
+            |peer: &PeerSessions| peer.is_open() && !peer.needs_session(now) && peer.address == Some(address);
         let peers = self.peers.iter().filter(|(_, peer)| there(peer));
         peers.max_by_key(|(_, peer)| peer.used_at).map(|(&node, _)| node)
     }

@@ -469,3 +469,16 @@ fn only_an_earlier_version_is_answered_and_with_no_more_bytes_than_it_sent() {
     assert_eq!(answer(VERSION - 1, Header::LEN - 1), None);
     assert_eq!(answer(VERSION + 1, Header::LEN), None);
 }
+
+#[test]
+fn a_node_that_has_restarted_is_found_at_its_address() {
+    let mut wire = ChannelNet::new(2);
+    wire.open(0, 1);
+    wire.channels[1] = channel(9);
+    for _ in 0..4 {
+        let transmit = wire.channels[0].seal_for_address(wire.now, address(1), |_| {}).unwrap();
+        wire.deliver(0, 1, transmit.bytes);
+        wire.after(Duration::from_secs(1));
+    }
+    assert!(wire.channels[0].certificate(wire.channels[1].me).is_some());
+}
