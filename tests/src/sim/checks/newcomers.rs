@@ -93,9 +93,8 @@ impl Check for Newcomers {
                 let is_continued = self.is_continued(*group, view.order, *member);
                 self.groups.insert(*member, *group);
                 self.logs.insert(*member, log);
-                let (view, at) = (view.clone(), record.at);
+                let (host, group, view, at) = (record.host, *group, view.clone(), record.at);
                 let (told, returns) = (Vec::new(), self.was_there_before(*member));
-                let (host, group) = (record.host, *group);
                 let newcomer =
                     Newcomer { host, group, view, at, told, gap: false, returns, is_continued, then: None };
                 self.newcomers.insert(*member, newcomer);
