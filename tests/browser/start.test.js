@@ -66,6 +66,7 @@ test('a node that stores nothing starts a group without a tracker', { skip }, as
 
 test('a newcomer starts a group, and a friend joins with the invitation', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map(async (name) => world.page(await world.node(name))));
+  await ann.getByRole('heading', { name: 'Welcome, ann' }).waitFor();
   await isAccessible(ann);
   await ann.getByRole('log').getByRole('button').click();
   await ann.keyboard.type('Boat trip');
@@ -87,6 +88,11 @@ test('a newcomer starts a group, and a friend joins with the invitation', async 
   await write(ann, 'Yes, me.');
   await says(bob, 'Yes, me.');
   await isAccessible(bob);
+});
+
+test('the page is accessible before the node has answered', async () => {
+  const prepare = (page) => page.routeWebSocket('**/socket', () => {});
+  await isAccessible(await world.page(await world.node('ann'), { prepare }));
 });
 
 test('an old address says what to do', async () => {
