@@ -6,14 +6,14 @@
 //! Newcomers that were in the group before may have kept messages that this side never received: they are asked while a
 //! message is missing. So are the members of its own side, which may have read a message from a mailbox.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::Group;
 use super::history::StoredMessage;
 use super::history_check::HistoryCheck;
 use super::merge_history::weave;
-use crate::base::id::{GroupId, Incarnation, MemberId, ViewId};
+use crate::base::id::{GroupId, Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::{HISTORY_MAX, STORE_BYTES, STORE_MESSAGES};
 use crate::base::time::Instant;
 use crate::membership::{Installed, Known, View, digest, note, note_received};
@@ -41,7 +41,7 @@ pub(super) struct Sources {
     /// The last message of each member that at least one of them knew of.
     known: Known,
     /// All members of that view.
-    members: BTreeSet<MemberId>,
+    members: BTreeMap<MemberId, UserName>,
     check: HistoryCheck,
 }
 
@@ -73,7 +73,7 @@ impl Sources {
         };
         let known = installed.known.iter().copied().collect();
         let (view, is_new) = (installed.view.id, former.is_none());
-        let members = installed.view.members.iter().map(|member| member.id).collect();
+        let members = installed.view.members.iter().map(|member| (member.id, member.name)).collect();
         let is_any = !is_new || !others.is_empty();
         let check = HistoryCheck::new(group, &installed.view);
         is_any.then_some(Sources { view, is_new, others, newcomers, mates, known, members, check })
@@ -99,7 +99,7 @@ impl Sources {
 #[derive(Clone, Debug)]
 pub(super) struct CatchUp {
     view: ViewId,
-    members: BTreeSet<MemberId>,
+    members: BTreeMap<MemberId, UserName>,
     scope: HistoryScope,
     /// The members left to ask on each side; the last two sides are the newcomers and this member's own.
     sides: Vec<VecDeque<Incarnation>>,
@@ -186,8 +186,8 @@ impl CatchUp {
         else {
             return;
         };
-        let Some(known) = past.known else { return self.next_teller(now) };
-        note(&mut self.teller_knew, known, |member| self.members.contains(&member));
+        let Some(known) = past.known else { return self.give_up_teller(now) };
+        note(&mut self.teller_knew, known, |member| self.members.contains_key(&member));
         let before = self.messages;
         past.said.into_iter().for_each(|said| self.take(said));
         if let Some(list) = self.told.last_mut() {
@@ -196,10 +196,10 @@ impl CatchUp {
         if !past.more || (self.scope == HistoryScope::Latest && self.messages >= HISTORY_MAX) {
             self.silent.remove(&side);
             let knew = std::mem::take(&mut self.teller_knew);
-            note(&mut self.claimed, knew, |member| self.members.contains(&member));
+            note(&mut self.claimed, knew, |member| self.members.contains_key(&member));
             self.next_teller(now);
         } else if self.messages == before {
-            self.next_teller(now);
+            self.give_up_teller(now);
         } else {
             self.ask(now);
         }
@@ -237,12 +237,12 @@ impl CatchUp {
             let may_answer = |since| !mesh.suspects(teller) && now.since(since) < GONE_AFTER;
             let is_gone = self.gone_since.is_some_and(|since| !may_answer(since));
             if is_gone || !mesh.knows(teller) {
-                self.next_teller(now);
+                self.give_up_teller(now);
                 continue;
             }
             if mesh.suspects(teller) && self.sides[side].iter().any(|&other| !mesh.suspects(other)) {
                 self.sides[side].push_back(teller);
-                self.next_teller(now);
+                self.give_up_teller(now);
                 continue;
             }
             if self.ask_at > now {
@@ -257,8 +257,9 @@ impl CatchUp {
     }
 
     /// Returns the current source, if it has not answered in time.
-    pub(super) fn late_source(&self) -> Option<Incarnation> {
-        self.sides[self.asking?].front().copied().filter(|_| self.is_repeated)
+    pub(super) fn late_source(&self) -> Option<UserName> {
+        let source = *self.sides[self.asking?].front().filter(|_| self.is_repeated)?;
+        self.members.iter().find(|(member, _)| member.incarnation == source).map(|(_, &name)| name)
     }
 
     /// When the next request is due.
@@ -279,6 +280,22 @@ impl CatchUp {
         let has_gap = !self.silent.is_empty() || self.has_holes();
         let entries = weave(std::mem::take(&mut self.told));
         Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap })
+    }
+
+    /// Moves on from a source that has not sent everything.
+    ///
+    /// Its list ends before the first message that follows a missing one. A later merge may bring the missing one, which
+    /// would then be delivered out of order.
+    fn give_up_teller(&mut self, now: Instant) {
+        let mut reach = self.reach();
+        note(&mut reach, self.claimed.clone(), |_| true);
+        if let Some(list) = self.told.last_mut() {
+            let is_in_order = |entry: &&StoredMessage| reach.get(&entry.id.sender) >= Some(&entry.id.count);
+            let dropped = list.split_off(list.iter().take_while(is_in_order).count());
+            self.messages -= dropped.len();
+            self.bytes -= dropped.iter().map(|entry| entry.payload.len()).sum::<usize>();
+        }
+        self.next_teller(now);
     }
 
     /// Moves on from the current source, which has sent everything or will not.
@@ -407,7 +424,7 @@ mod tests {
     /// one on its own.
     fn asking() -> CatchUp {
         let (others, mates) = (vec![VecDeque::from([TELLER])], VecDeque::from([MATE]));
-        let (known, members) = (Known::new(), BTreeSet::new());
+        let (known, members) = (Known::new(), BTreeMap::new());
         let newcomers = VecDeque::new();
         let sources =
             Sources { view: view(), is_new: false, others, newcomers, mates, known, members, check: check() };
@@ -486,7 +503,7 @@ mod tests {
     #[test]
     fn a_newcomer_gets_the_last_messages_of_one_source_only() {
         let (others, none) = (vec![VecDeque::from([TELLER, MATE])], VecDeque::new());
-        let (known, members) = (Known::new(), BTreeSet::new());
+        let (known, members) = (Known::new(), BTreeMap::new());
         let (newcomers, mates) = (none.clone(), none);
         let sources =
             Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
@@ -533,6 +550,16 @@ mod tests {
         catch_up.is_asked = true;
         catch_up.handle_past(NOW, MATE, past(2, 9, &[3, 4, 5, 6, 7, 8, 9], false));
         assert_eq!(told(&mut catch_up), Some(((3..=9).collect(), false)));
+    }
+
+    #[test]
+    fn an_unfinished_answer_counts_only_up_to_the_first_missing_message() {
+        let mut catch_up = asking();
+        catch_up.handle_past(NOW, TELLER, past(1, 9, &[2, 5, 6], true));
+        let mesh = Mesh::new(MATE, GONE_AFTER, 0);
+        assert!(catch_up.advance(NOW, &mesh, &View { id: view(), members: Vec::new() }).is_none());
+        assert_eq!(catch_up.messages, 1, "the dropped ones leave room for other sources");
+        assert_eq!(told(&mut catch_up), Some((vec![2], true)));
     }
 
     #[test]

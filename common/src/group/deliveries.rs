@@ -11,7 +11,7 @@ use super::catch_up::{CatchUp, RecoveredHistory, Sources};
 use super::history::{Former, History, StoredMessage};
 use super::unread::{Unread, size};
 use super::{Event, HeldMessage, Message, WaitsFor};
-use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, ViewId};
+use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::STORE_MESSAGES;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
@@ -136,6 +136,15 @@ impl Deliveries {
         }
     }
 
+    /// Reports a wait for a member. If it is for history, the notice overtakes the views that wait for the same.
+    pub(super) fn report_wait(&mut self, now: Instant, member: UserName) {
+        let event = Event::WaitingFor { group: self.group, member };
+        match self.late_source() == Some(member) {
+            true => self.ready.push(event),
+            false => self.push_news(now, event),
+        }
+    }
+
     /// Begins a view, which `event` announces.
     pub(super) fn begin(&mut self, now: Instant, event: Event, beginning: Beginning) {
         self.wait(Item { event, begins: Some(Box::new(beginning)) });
@@ -230,7 +239,7 @@ impl Deliveries {
     }
 
     /// Returns the member whose history keeps deliveries waiting, if it has not answered in time.
-    pub(super) fn late_source(&self) -> Option<Incarnation> {
+    pub(super) fn late_source(&self) -> Option<UserName> {
         self.catch_up.as_ref()?.late_source().filter(|_| !self.waiting.is_empty())
     }
 

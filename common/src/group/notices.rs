@@ -162,10 +162,10 @@ impl Group {
         if self.notices.check_at.is_none_or(|at| at > now) {
             return;
         }
-        let source = self.deliveries.late_source().and_then(|node| self.name_of(node));
+        let source = self.deliveries.late_source();
         let (mut late, what) = match &self.live {
             Some(live) if live.multicast.is_frozen() => (self.membership.awaited(), None),
-            Some(_) if source.is_some() => (Vec::from_iter(source), None),
+            Some(_) if source.is_some() => (Vec::new(), None),
             Some(live) => {
                 let first = live.first().map(|first| self.notices.checked(first));
                 let late = first.map(|first| live.late(first)).unwrap_or_default();
@@ -173,9 +173,10 @@ impl Group {
             }
             None => (Vec::new(), None),
         };
+        late.extend(source);
         late.retain(|&name| name != self.membership.me().name);
         for member in self.notices.check(now, late, what) {
-            self.deliveries.push_news(now, Event::WaitingFor { group, member });
+            self.deliveries.report_wait(now, member);
         }
     }
 }

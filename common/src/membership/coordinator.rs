@@ -24,11 +24,11 @@ use crate::wire::membership::{
 /// If the other node of this name is not suspected by then, it is alive, and no former incarnation of the joiner.
 const NAME_TAKEN_AFTER: Duration = Duration::from_secs(1);
 
-/// Number of attempts after which a coordinator that cannot fetch the cut continues without the others.
+/// Number of cuts that a coordinator fails to fetch before it continues without the others.
 ///
 /// After a forged acknowledgement no member may store a message that this node lacks. Once the views have merged, it
 /// arrives as history.
-const ATTEMPTS_TOGETHER: u64 = 3;
+const FAILED_FETCHES_MAX: u32 = 3;
 
 /// The reason to change the view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -407,7 +407,9 @@ impl Membership {
         }
         let foreign = attempt.foreign.clone();
         let mut lacking: Vec<MemberId> = attempt.lacking().map(|m| m.id).collect();
-        if lacking.contains(&self.me.id) && self.attempts >= ATTEMPTS_TOGETHER {
+        let has_failed_fetch = !is_gone && lacking.contains(&self.me.id);
+        self.failed_fetches += u32::from(has_failed_fetch);
+        if has_failed_fetch && self.failed_fetches >= FAILED_FETCHES_MAX {
             lacking = attempt.prepare.participants.iter().map(|member| member.id).collect();
         }
         lacking.retain(|&id| id != self.me.id);

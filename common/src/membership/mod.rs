@@ -167,6 +167,8 @@ pub struct Membership {
     seen: u64,
     /// Number of this node's attempts since its view began.
     attempts: u64,
+    /// Number of these in which it could not fetch the cut itself.
+    failed_fetches: u32,
     change: Option<ViewChange>,
     attempt: Option<Attempt>,
     /// The key of the group and the nodes that know it, if the group is secret.
@@ -215,6 +217,7 @@ impl Membership {
             promised: None,
             seen: 0,
             attempts: 0,
+            failed_fetches: 0,
             change: None,
             attempt: None,
             key_holders: None,

@@ -305,6 +305,7 @@ impl Membership {
         (self.reason_since, self.refusals) = (None, 0);
         self.patience = self.rng.between(self.suspect_after / 2, self.suspect_after);
         self.silent.clear();
+        self.failed_fetches = 0;
         self.overflow.begin(former.as_deref());
         for kind in [BulkKind::Prepare, BulkKind::Promise, BulkKind::Cut] {
             self.bulk.cancel(kind);

@@ -13,6 +13,8 @@ type SenderRun = (UserName, MemberId);
 #[derive(Clone, Copy, Debug)]
 struct Last {
     count: u64,
+    /// The highest number below it that may have come. Those in between have not.
+    before: u64,
     /// The conversation it came in, if that was in this run.
     conversation: Option<MemberId>,
     /// When it came, by [`DuplicateFilter::clock`].
@@ -25,7 +27,8 @@ struct Last {
 /// message is a duplicate if its number is not above the last one.
 ///
 /// Within one conversation numbers only rise. A lower one there shows that the last one was forged, and replaces it:
-/// otherwise one forged number would make duplicates of all that follows.
+/// otherwise one forged number would make duplicates of all that follows. In a later conversation, a number that the last
+/// one has skipped is new too.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DuplicateFilter {
     last: BTreeMap<SenderRun, Last>,
@@ -41,6 +44,7 @@ impl DuplicateFilter {
         for &(from, id) in last_private {
             filter.insert(from, id, None);
         }
+        filter.last.values_mut().for_each(|last| last.before = last.count);
         filter
     }
 
@@ -56,11 +60,17 @@ impl DuplicateFilter {
         let is_forged = |last: Last| {
             id.count < last.count && last.conversation.is_some_and(|its| Some(its) == conversation)
         };
-        if last.is_some_and(|last| id.count <= last.count && !is_forged(last)) {
-            return false;
+        if let Some(last) = last.filter(|&last| id.count <= last.count && !is_forged(last)) {
+            // A letter does not count, because a tracker could change the order of letters.
+            let is_skipped = conversation.is_some() && last.before < id.count && id.count < last.count;
+            if is_skipped {
+                self.last.insert(sender, Last { before: id.count, ..last });
+            }
+            return is_skipped;
         }
+        let before = last.map_or(0, |last| last.count.min(id.count));
         self.clock += 1;
-        self.last.insert(sender, Last { count: id.count, conversation, age: self.clock });
+        self.last.insert(sender, Last { count: id.count, before, conversation, age: self.clock });
         self.by_age.insert(self.clock, sender);
         match last {
             Some(last) => _ = self.by_age.remove(&last.age),
@@ -108,6 +118,17 @@ mod tests {
         assert!(filter.insert(ann, id(1, 2), one) && filter.insert(ann, id(1, 3), one));
         let again = [2, 3, 4].map(|count| filter.insert(ann, id(1, count), other));
         assert_eq!(again, [false, false, true], "what is sent again in a later conversation is a duplicate");
+    }
+
+    #[test]
+    fn a_skipped_number_is_new_once_unless_it_is_from_before_a_restart() {
+        let ann = "ann".parse().unwrap();
+        let mut filter = DuplicateFilter::new(&[(ann, id(1, 2))]);
+        let [one, other] = [1, 2].map(|join| Some(MemberId { join, ..id(1, 0).sender }));
+        assert!(!filter.insert(ann, id(1, 1), one));
+        assert!(filter.insert(ann, id(1, 9), one));
+        let later = [2, 3, 3, 4, 9].map(|count| filter.insert(ann, id(1, count), other));
+        assert_eq!(later, [false, true, false, true, false]);
     }
 
     #[test]

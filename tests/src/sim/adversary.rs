@@ -15,6 +15,8 @@ const REMEMBERED: usize = 4_096;
 /// A datagram of the adversary's, which arrives as if `from` had sent it.
 #[derive(Clone, Debug)]
 pub(super) struct HostileDatagram {
+    /// The host that sent the original.
+    pub(super) origin: HostId,
     pub(super) from: HostId,
     pub(super) to: HostId,
     pub(super) bytes: Vec<u8>,
@@ -45,7 +47,7 @@ impl Adversary {
         if now >= self.until {
             return None;
         }
-        let datagram = HostileDatagram { from, to, bytes: bytes.to_vec() };
+        let datagram = HostileDatagram { origin: from, from, to, bytes: bytes.to_vec() };
         match self.seen.len() {
             REMEMBERED => {
                 let place = self.below(REMEMBERED);

@@ -190,9 +190,9 @@ impl Wire {
             if let Some(trace) = &mut history.trace {
                 trace.datagram(now, (attack.from, attack.to), "by the adversary", &attack.bytes);
             }
-            let (at, HostileDatagram { from, to, bytes }) = (now + self.network.travel(), attack);
+            let (at, HostileDatagram { origin, from, to, bytes }) = (now + self.network.travel(), attack);
             // Otherwise the adversary would turn a cut link into a bad one, for which reach is not promised.
-            if !self.network.is_cut(from, to) {
+            if !self.network.is_cut(from, to) && !self.network.is_cut(origin, to) {
                 self.queue.push(at, SimArrival::Datagram { from, to, bytes });
             }
         }
