@@ -123,6 +123,7 @@ test('the lesson shows a late question, two orders, one order, and a partition t
   await write(bob, 'next');
   for (const page of pages) {
     await button(page, /# sequence/).click();
+    await page.locator('#title', { hasText: '# sequence' }).waitFor();
     await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
   }
   assert.deepEqual(await drinks(cid), await drinks(ann));

@@ -19,6 +19,17 @@ test('a private message arrives, is counted, and is confirmed', async () => {
   assert.doesNotMatch(await bob.title(), /^\(/);
 });
 
+test('a click on a conversation counts although a message arrives meanwhile', async () => {
+  const [[, bob], [page]] = await lobby('ann', 'bob');
+  bob.types('!p ann one');
+  await button(page, 'bob 1 new').hover();
+  await page.mouse.down();
+  bob.types('!p ann two');
+  await button(page, 'bob 2 new').waitFor();
+  await page.mouse.up();
+  await says(page, 'two');
+});
+
 test('a command never reaches the group as text', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await write(ann, '!p bob my PIN is 1234\nand 5678');
@@ -175,7 +186,7 @@ test('a file is offered, fetched and shown', async () => {
   const buffer = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
   await (await chosen).setFiles({ name: 'a dot.gif', mimeType: 'image/gif', buffer });
   const isShown = (page) => page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth === 1);
-  await isShown(ann);
+  await Promise.all([isShown(ann), button(bob, 'Get this file').waitFor()]);
   assert.equal(await bob.locator('.file img').count(), 0, 'nothing is fetched before bob wants it');
   await isAccessible(bob);
   await button(bob, 'Get this file').click();

@@ -16,7 +16,8 @@ beforeEach(() => { world = new World(browser); });
 afterEach(() => world.end());
 
 export const button = (page, name) => page.getByRole('button', { name });
-export const says = (page, text) => page.getByRole('log').getByText(text, { exact: true }).waitFor();
+/** Waits until this text is in the log, and no longer on its way. */
+export const says = (page, text) => page.locator('#log > :not(.sending)').getByText(text, { exact: true }).waitFor();
 /** Waits until these people are in the group. */
 export const sees = (page, ...names) => page.locator('header').getByText(new RegExp(`^${names.join(', ')} ·`)).waitFor();
 export const log = (page) => page.locator('#log .text').allTextContents();

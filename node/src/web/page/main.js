@@ -106,8 +106,8 @@ async function load(key) {
   const chat = model.chat(key);
   if (chat.isFollowed) chat.addLatest(past);
   const { seen: known } = recall();
-  const unseen = key in known ? past.slice(past.findIndex(({ id }) => id === known[key]) + 1).filter(({ from }) => from !== model.me) : [];
-  [chat.unread, chat.firstNew] = [unseen.length, unseen[0]?.id];
+  const unseen = past.slice(past.findIndex(({ id }) => id === known[key]) + 1).filter(({ from }) => from !== model.me);
+  if (key in known) [chat.unread, chat.firstNew] = [unseen.length, unseen[0]?.id];
   changed();
 }
 
@@ -213,7 +213,7 @@ function open(key) {
 function toEnd() {
   const chat = model.current;
   chat.isFollowed = true;
-  if (!chat.isWhole.after) [chat.messages, chat.isWhole.before] = [[], false];
+  if (!chat.isWhole.after) [chat.messages, chat.isWhole] = [[], { before: false, after: true }];
   if (!chat.messages.length) load(chat.key);
   changed();
 }

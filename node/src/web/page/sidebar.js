@@ -8,22 +8,26 @@ export function showSidebar(model, open) {
   const people = [...model.people].sort((one, other) => isAway(one) - isAway(other) || one[0].localeCompare(other[0]));
   update($('#people ul'), people.map(([name, { reached, why }]) => {
     const dot = () => make('i', { class: `dot ${reached.split(' ')[0]}` });
-    return item(`${name} ${reached}`, () => open(`@${name}`), {}, () => [dot(), make('span', {}, name), make('small', { title: why })]);
+    return item(`${name} ${reached}`, () => open(`@${name}`), () => [dot(), make('span', {}, name), make('small', { title: why })]);
   }));
   // A button that the user is on must stay while its figure changes.
   document.querySelectorAll('#people small').forEach((small, index) => { small.textContent = reach(people[index][1]); });
   for (const [section, sign] of [['#groups', '#'], ['#private', '@']]) {
-    update($(`${section} ul`), model.sorted(sign).map(({ key, title, unread }) => {
-      const current = key === model.current?.key ? 'page' : null;
-      const count = () => unread > 0 && make('span', { class: 'count' }, unread, make('span', { class: 'unseen' }, ' new'));
-      return item(`${key} ${unread} ${current}`, () => open(key), { 'aria-current': current }, () => [make('span', {}, title), count()]);
-    }));
+    const chats = model.sorted(sign);
+    update($(`${section} ul`), chats.map(({ key }) => item(key, () => open(key), () => [])));
+    // A new button in the middle of a click would lose the click.
+    document.querySelectorAll(`${section} li button`).forEach((button, index) => {
+      const { key, title, unread } = chats[index];
+      const count = () => make('span', { class: 'count' }, unread, make('span', { class: 'unseen' }, ' new'));
+      button.ariaCurrent = key === model.current?.key ? 'page' : null;
+      update(button, [[title, () => make('span', {}, title)], ...(unread ? [[unread, count]] : [])]);
+    });
   }
   Object.assign($('#me'), { textContent: model.me, style: hue(model.me) });
 }
 
-function item(key, onclick, attributes, content) {
-  return [key, () => make('li', {}, make('button', { onclick, ...attributes }, ...content()))];
+function item(key, onclick, content) {
+  return [key, () => make('li', {}, make('button', { onclick }, ...content()))];
 }
 
 function reach({ reached, rtt_us: rtt }) {
