@@ -91,6 +91,28 @@ fn check_all(nodes: &mut [RunningNode], round: &str) {
     }
 }
 
+/// Checks that a new user gets an account, and a message that waits in its mailbox.
+fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNode, name: &str) {
+    // Changes are refused until etcd has a leader again, so the user may have to come back.
+    let end = Instant::now() + Duration::from_secs(20);
+    loop {
+        let mut user = node(world, machines, name, 4);
+        let line = user.types("!u");
+        let is_signed_in = user.answer(line)["event"] == "users";
+        let is_guest = user
+            .until("its lines", |said| Some(said.lines.iter().any(|event| event["kind"] == "no_account")));
+        user.kill();
+        if is_signed_in && !is_guest {
+            break;
+        }
+        assert!(Instant::now() < end, "{name} gets no account");
+    }
+    let line = sender.types(&format!("!p {name} welcome"));
+    let sent = sender.answer(line);
+    sender.event("the tracker's receipt", |event| event["state"] == "stored" && event["id"] == sent["id"]);
+    node(world, machines, name, 3).event("the message", |event| event["text"] == "welcome");
+}
+
 /// Starts a node that accepts only one key for all trackers.
 fn node(world: &TestWorld, machines: &Machines, name: &str, nearest: usize) -> RunningNode {
     world.node(name, &["--tracker", &machines.trackers(nearest), "--tracker-key", &machines.key()])
@@ -101,10 +123,13 @@ fn users_stay_together() {
     let mut machines = Machines::start(&world);
     let mut nodes = [("ann", 0), ("bob", 1), ("cid", 2)].map(|(name, at)| node(&world, &machines, name, at));
     check_all(&mut nodes, "whole");
+    check_changes(&world, &machines, &mut nodes[0], "whole");
     machines.kill(0);
     check_all(&mut nodes, "four");
+    check_changes(&world, &machines, &mut nodes[0], "four");
     machines.kill(1);
     check_all(&mut nodes, "three");
+    check_changes(&world, &machines, &mut nodes[0], "three");
     let views: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
     // The rest is not the majority.
     machines.kill(2);
@@ -122,6 +147,7 @@ fn users_stay_together() {
     assert!(refusal.contains("the tracker cannot save changes now"), "{refusal}");
     (0..3).for_each(|machine| machines.start_again(machine));
     check_all(&mut nodes, "again");
+    check_changes(&world, &machines, &mut nodes[0], "again");
     let views_now: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
     assert_eq!(views_now, views, "the loss of machines changes no group");
 }
