@@ -1,7 +1,7 @@
 //! Measures one tracker with many nodes: its cost at rest, its answers, and its durable changes.
 //!
 //! The nodes are connections of this process that follow the tracker's protocol. Each signs in under its own name and
-//! key, and sends its heartbeats.
+//! key, has an account, is in a group, and sends its heartbeats.
 
 use std::fmt;
 use std::fs::File;
@@ -11,13 +11,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use decury::base::id::{Incarnation, MemberId, MessageId};
+use decury::base::id::{GroupId, Incarnation, MemberId, MessageId};
 use decury::base::list::List;
+use decury::base::member::NamedNode;
 use decury::identity::{NodeKeys, UserSecret};
+use decury::order::Order;
 use decury_tracker::blocking_client::BlockingClient;
 use decury_tracker::limits::{CONNECTIONS, HEARTBEAT};
 use decury_tracker::protocol::mail::LetterPart;
-use decury_tracker::protocol::messages::{SignIn, TrackerAnswer, TrackerRequest};
+use decury_tracker::protocol::messages::{GroupReport, SignIn, TrackerAnswer, TrackerRequest};
 use decury_tracker::tcp::allow_descriptors;
 use hdrhistogram::Histogram;
 use serde::Serialize;
@@ -29,6 +31,8 @@ use super::process::{BenchDir, BenchTracker, Programs};
 
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// Members of each group.
+const MEMBERS: usize = 5;
 /// Clients that change something at the same time.
 const WRITERS: u64 = 64;
 /// Users who get letters. Their mailboxes must not be full before the end.
@@ -77,8 +81,9 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
     let tracker = BenchTracker::start_with(programs, &arguments).map_err(io::Error::other)?;
 
     let began = Instant::now();
-    let idle: Vec<_> = (0..nodes).map(|n| sign_in(&tracker, n, true)).collect::<io::Result<_>>()?;
+    let mut idle: Vec<_> = (0..nodes).map(|n| sign_in(&tracker, n)).collect::<io::Result<_>>()?;
     let sign_ins_per_s = nodes as f64 / began.elapsed().as_secs_f64();
+    form_groups(&mut idle)?;
     let stop = AtomicBool::new(false);
     thread::scope(|threads| {
         let beating = threads.spawn(|| beat(idle, &stop));
@@ -116,19 +121,39 @@ fn connect(tracker: &BenchTracker, number: u64) -> io::Result<TcpStream> {
     Ok(socket.into())
 }
 
-/// Connects the node with this number, and signs it in.
-fn sign_in(tracker: &BenchTracker, number: u64, is_guest: bool) -> io::Result<BlockingClient> {
+fn keys(number: u64) -> io::Result<NodeKeys> {
     let mut random = [0; 32];
     random[..8].copy_from_slice(&(number + 1).to_le_bytes());
     let name = format!("user{number}").parse().map_err(io::Error::other)?;
-    let keys = NodeKeys::new(&UserSecret::from_bytes(&random), name, random);
+    Ok(NodeKeys::new(&UserSecret::from_bytes(&random), name, random))
+}
+
+/// Lets each node report that it is in a group with its neighbours.
+fn form_groups(nodes: &mut [BlockingClient]) -> io::Result<()> {
+    let named = |number| {
+        keys(number).map(|keys| NamedNode { name: keys.certificate().name, incarnation: keys.incarnation() })
+    };
+    for (n, clients) in (0..).zip(nodes.chunks_mut(MEMBERS)) {
+        let (group, order) = (format!("group{n}").parse().map_err(io::Error::other)?, Order::Causal);
+        let members = (n * MEMBERS as u64..).take(clients.len()).map(named).collect::<io::Result<_>>()?;
+        let report = GroupReport { group, id: GroupId::of(group, order), order, members };
+        for client in clients {
+            expect(client, TrackerRequest::Report(report.clone()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Connects the node with this number, and signs it in.
+fn sign_in(tracker: &BenchTracker, number: u64) -> io::Result<BlockingClient> {
+    let keys = keys(number)?;
     let socket = connect(tracker, number)?;
     socket.set_nodelay(true)?;
     socket.set_read_timeout(Some(PATIENCE))?;
     let mut client = BlockingClient::open(socket, keys.pair().clone(), keys.rng("tracker").bytes())?;
     let addresses = [([127, 0, 0, 1], 9).into()].into_iter().collect();
     let (certificate, incarnation) = (keys.certificate(), keys.incarnation());
-    let sign_in = SignIn { certificate, incarnation, is_guest, addresses, groups: List::new() };
+    let sign_in = SignIn { certificate, incarnation, is_guest: false, addresses, groups: List::new() };
     expect(&mut client, TrackerRequest::SignIn(Box::new(sign_in)))?;
     Ok(client)
 }
@@ -153,11 +178,11 @@ fn beat(mut idle: Vec<BlockingClient>, stop: &AtomicBool) -> io::Result<()> {
     }
 }
 
-/// Lets one node join and leave groups, a hundred a second.
+/// Lets one node join and leave these groups, a hundred a second.
 fn joins(tracker: &BenchTracker, nodes: u64) -> io::Result<Histogram<u64>> {
-    let mut client = sign_in(tracker, nodes, true)?;
+    let mut client = sign_in(tracker, nodes)?;
     let mut times = Histogram::new(3).map_err(io::Error::other)?;
-    for n in 0..500 {
+    for n in (0..nodes.div_ceil(MEMBERS as u64)).cycle().take(500) {
         let group = format!("group{n}").parse().map_err(io::Error::other)?;
         let began = Instant::now();
         expect(&mut client, TrackerRequest::Join { group, order: None })?;
@@ -171,10 +196,10 @@ fn joins(tracker: &BenchTracker, nodes: u64) -> io::Result<Histogram<u64>> {
 /// Lets many clients put letters into mailboxes, each after the answer to its last one. Returns the rate of all.
 fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result<f64> {
     let first = options.nodes + 1;
-    let writers = (first..first + WRITERS).map(|number| sign_in(tracker, number, false));
+    let writers = (first..first + WRITERS).map(|number| sign_in(tracker, number));
     let writers: Vec<_> = writers.collect::<io::Result<_>>()?;
     for number in first + WRITERS..first + WRITERS + RECEIVERS {
-        expect(&mut sign_in(tracker, number, false)?, TrackerRequest::SignOut)?;
+        expect(&mut sign_in(tracker, number)?, TrackerRequest::SignOut)?;
     }
     let (began, within) = (Instant::now(), Duration::from_secs(options.seconds.min(3)));
     let stored: io::Result<Vec<u64>> = thread::scope(|threads| {
