@@ -69,3 +69,30 @@ impl HistoryCheck {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::{Incarnation, MessageId, ViewId};
+    use crate::identity::UserSecret;
+
+    #[test]
+    fn a_signature_proves_only_the_messages_that_it_covers_in_each_list() {
+        let member = MemberId { incarnation: Incarnation(7), join: 0 };
+        let author = Author { group: GroupId(1), member, name: "ann".parse().unwrap() };
+        let mut list = [1, 2].map(|count| StoredMessage {
+            proven: false,
+            ..StoredMessage::direct(MessageId { sender: member, count }, author.name, "hello".into())
+        });
+        let mut hash = MessageHash::new(&author, 2);
+        hash.add(b"hello");
+        list[1].proof = Some(hash.sign(&UserSecret::from_bytes(&[1; 32])).into());
+        let view = View { id: ViewId { number: 1, coordinator: member }, members: Vec::new() };
+        let mut check = HistoryCheck::new(author.group, &view);
+        for mut list in [list.clone(), list] {
+            check.restart();
+            check.check(&mut list);
+            assert_eq!(list.map(|message| message.proven), [false, true]);
+        }
+    }
+}

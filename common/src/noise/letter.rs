@@ -47,6 +47,15 @@ pub fn open_letter(to: &UserSecret, from: UserKey, names: &str, letter: &[u8]) -
 mod tests {
     use super::*;
 
+    /// All letters use the same nonce, so two texts must never share a key.
+    #[test]
+    fn another_text_gets_another_key() {
+        let [ann, bob] = [1, 2].map(|n| UserSecret::from_bytes(&[n; 32]));
+        let [one, other] =
+            [b"yes", b"no!"].map(|text| seal_letter(&ann, bob.key(), "ann bob", text).unwrap());
+        assert_ne!(one[..OPENING], other[..OPENING]);
+    }
+
     #[test]
     fn a_letter_opens_for_its_receiver_and_names_its_sender() {
         let [ann, bob, eve] = [1, 2, 3].map(|n| UserSecret::from_bytes(&[n; 32]));

@@ -506,7 +506,7 @@ fn an_account_survives_a_restart_and_shows_when_its_owner_was_last_seen() {
 
 #[test]
 fn a_deleted_name_is_reserved_for_its_owner_for_a_while_and_a_removed_one_is_free() {
-    let reserved_us = RESERVED_FOR.as_micros() as u64;
+    let (deleted_us, reserved_us) = (5, RESERVED_FOR.as_micros() as u64);
     for (is_removed, other_at, is_free) in
         [(false, reserved_us - 1, false), (false, reserved_us, true), (true, 0, true)]
     {
@@ -514,12 +514,12 @@ fn a_deleted_name_is_reserved_for_its_owner_for_a_while_and_a_removed_one_is_fre
         world.sign_in_of(7, 1, "ann", 1, &[]);
         let change = match is_removed {
             true => world.directory.removal(user("ann")),
-            false => world.directory.deletion(SessionId(1), 0),
+            false => world.directory.deletion(SessionId(1), deleted_us),
         };
         assert!(world.store(change));
         world.apply(1, DirectoryChange::Delete);
         assert_eq!((world.users().as_str(), world.directory.deletion(SessionId(1), 0)), ("", None));
-        world.at_us = other_at;
+        world.at_us = deleted_us + other_at;
         assert_eq!(world.sign_in_of(8, 2, "ann", 2, &[]).result.is_ok(), is_free);
         assert_eq!(world.sign_in_of(7, 3, "ann", 3, &[]).result.is_ok(), !is_free, "the former owner");
     }

@@ -95,6 +95,7 @@ fn a_backup_of_a_running_tracker_has_all_accounts() {
         let file = file.to_str().unwrap();
         output(&["backup", file, "--tracker", &at, "--data", data.path()])
     };
+    fs::write(other.0.join("tracker.db.new"), "left by an interrupted backup").unwrap();
     for name in ["ann", "bob"] {
         drop(sign_in(&tracker, name, 1).unwrap());
         let saved = backup(&data);

@@ -159,3 +159,18 @@ fn a_client_is_reminded_of_its_mail_when_the_store_is_back() {
     assert_eq!(tracker.poll_stream(world.now), Some(StreamAction::Write { stream, bytes }));
     assert_eq!(tracker.poll_stream(world.now), None);
 }
+
+#[test]
+fn letters_that_two_trackers_give_the_same_number_both_arrive() {
+    let mut world = ClusterWorld::new(0);
+    (1..=3).for_each(|user| world.sign_in(user, user as usize % TRACKERS));
+    world.work(true);
+    for (place, user) in [(0, 1), (1, 2)] {
+        world.letters.push(LetterFate { to: 3, ..LetterFate::default() });
+        let request = asked(7, world.body(user, &MailRequest::Post(place)));
+        let (at, stream) = world.users[&user].at.unwrap();
+        world.trackers[at].handle_bytes(world.now, StreamId(stream), &request);
+    }
+    world.work(true);
+    assert_eq!(world.read_mail(3).unwrap().len(), 2);
+}
