@@ -3,7 +3,7 @@
 //! The user finds groups in the directory, repeats what was refused or was too much at the time, and records what it
 //! sees.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
 use std::rc::Rc;
 use std::time::Duration;
@@ -62,6 +62,8 @@ struct EndpointHost {
     /// Number of deliveries that may wait.
     deliveries: usize,
     seats: BTreeMap<GroupName, SeatState>,
+    /// The groups of which the user has read no message since leaving them.
+    absences: BTreeSet<GroupName>,
     quitting: bool,
 }
 
@@ -105,6 +107,7 @@ impl EndpointHost {
             is_sealed: boot.is_sealed(),
             deliveries: deliveries(boot.seed),
             seats: BTreeMap::new(),
+            absences: BTreeSet::new(),
             quitting: false,
         }
     }
@@ -198,6 +201,7 @@ impl EndpointHost {
                 ids.into_iter().for_each(|id| context.record(HostEvent::Unconfirmed { id }));
             }
             Event::Left { group, clean } => {
+                self.absences.insert(group);
                 if let Some(member) = self.seats.remove(&group).and_then(|seat| seat.member) {
                     context.record(HostEvent::Left { group, member, clean });
                 }
@@ -215,6 +219,7 @@ impl EndpointHost {
 
     fn on_message(&mut self, message: Message, context: &mut HostContext<'_>) {
         let Message { group, view, from, id, position, uniform, placed, clock, payload, .. } = message;
+        self.absences.remove(&group);
         self.measure(id, message.sent_at, context);
         let Some(member) = self.member(group) else { return };
         let is_doubted = !message.proven && self.is_sealed;
@@ -378,10 +383,11 @@ impl HostProgram for EndpointHost {
         let senders = hosts.min(limits::MEMBERS_MAX) * limits::UNDELIVERED_MAX;
         let unread_max = self.deliveries + senders + limits::FRAGMENTS_MAX + TOLD_MAX;
         // A reader that stalls while it returns to a group also gets what it has missed, up to a member's full store.
-        let missed =
-            |seat: &SeatState| if seat.state == HostState::Joining { 2 * limits::STORE_MESSAGES } else { 0 };
-        let unread =
-            self.seats.iter().map(|(group, seat)| self.endpoint.unread(*group).saturating_sub(missed(seat)));
+        let unread = self.seats.iter().map(|(group, seat)| {
+            let is_returning = seat.state == HostState::Joining || self.absences.contains(group);
+            let missed = if is_returning { 2 * limits::STORE_MESSAGES } else { 0 };
+            self.endpoint.unread(*group).saturating_sub(missed)
+        });
         let unread = unread.max().unwrap_or(0);
         vec![
             Gauge { name: "fragments unread", value: unread, limit: unread_max },
