@@ -97,6 +97,8 @@ struct Base {
     position: u64,
     /// Whether this position is exact. Otherwise the real one may be higher.
     is_exact: bool,
+    /// Whether a leaver has handed the group over, and no delivery has shown the position since.
+    is_handed_over: bool,
 }
 
 /// Each view, and where its positions begin.
@@ -136,13 +138,13 @@ fn begins(view: &ViewLines, bases: &Bases<'_>, is_late: bool, unreported: u64) -
         former.of.values().map(|line| base.position + line.places.len() as u64)
     });
     // A leaver can hand the group to new members alone, and end before it has reported its last deliveries.
-    let is_handed_over =
-        ends.is_empty() && view.members.iter().all(|member| member.id != view.id.coordinator);
+    let is_handed_over = ends.iter().any(|end| end.is_handed_over)
+        || (ends.is_empty() && view.members.iter().all(|member| member.id != view.id.coordinator));
     let most = lengths.max().unwrap_or(0) + if is_handed_over { unreported } else { 0 };
     match first.map(|(_, first)| first.saturating_sub(1)) {
-        None => Ok(Base { position, is_exact }),
+        None => Ok(Base { position, is_exact, is_handed_over }),
         Some(begun) if begun == position || (begun > position && (!is_exact || begun <= most)) => {
-            Ok(Base { position: begun, is_exact: true })
+            Ok(Base { position: begun, is_exact: true, is_handed_over: false })
         }
         Some(begun) => Err(format!("{} begins after position {begun}, not after {position}", view.id)),
     }
