@@ -123,9 +123,9 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         faults: args.fault.clone(),
         patient: !io::stdin().is_terminal(),
     };
+    let first = first_requests(args, &restored);
     // The name of a secret group means that group, and its key is only in the store.
     restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
-    let first = first_requests(args);
     let names_peers = !args.peer.is_empty() || args.invitation.is_some();
     let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
     let group = args.groups().next_back().or(restored.current);
@@ -242,8 +242,10 @@ fn serve_pages(
 }
 
 /// Returns the requests to process before the first input line.
-fn first_requests(args: &NodeArgs) -> VecDeque<InputLine> {
-    let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order };
+fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
+    // With the default order, a node that returns before the others would found a second group of that name.
+    let stored = |group| restored.groups.iter().find(|place| place.group == group).map(|place| place.order);
+    let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
     let invitation = args.invitation.iter().map(|invitation| Box::new(invitation.clone()));
     let accepted = invitation.map(|invitation| Command::Accept { invitation });
     args.join.iter().map(join).chain(accepted).map(|command| InputLine { re: None, command }).collect()

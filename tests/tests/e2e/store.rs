@@ -73,6 +73,17 @@ fn a_node_killed_in_mid_stream_keeps_its_messages_and_returns_to_its_groups() {
 }
 
 #[test]
+fn a_group_keeps_its_order_when_a_node_that_names_none_returns_first() {
+    let world = TestWorld::new();
+    for group in ["lobby:total", "lobby"] {
+        let tracker = world.tracker();
+        let mut ann = world.node("ann", &["--tracker", &tracker.address, "--join", group]);
+        assert_eq!(ann.event("the group", |event| event["event"] == "joined")["order"], "total");
+        ann.kill();
+    }
+}
+
+#[test]
 fn messages_missed_while_away_arrive_even_if_all_nodes_have_restarted() {
     let world = TestWorld::new();
     let tracker = world.tracker();
