@@ -53,7 +53,11 @@ impl Group {
             Departure::Leaving(since, asked) => {
                 let alone = self.membership.view().is_none_or(|view| view.members.len() == 1);
                 if alone && self.outbox.is_empty() {
-                    self.end(true);
+                    // A merge may have frozen the view, and only a cut releases its last messages then.
+                    match self.live.as_ref().is_some_and(|live| live.multicast.is_frozen()) {
+                        true => self.with_membership(now, mesh, |membership, cx| membership.leave_alone(cx)),
+                        false => self.end(true),
+                    }
                 } else if now.since(since) >= LEAVE_LIMIT {
                     self.end(false);
                 } else if !asked && self.outbox.is_empty() {

@@ -301,6 +301,11 @@ impl Membership {
         self.check_by(cx.now + self.suspect_after * 3 / 4, "membership: an attempt without progress");
     }
 
+    /// Leaves a view that has no other member, without waiting for the change that this node has promised.
+    pub fn leave_alone(&mut self, cx: &mut Context<'_>) {
+        self.end_alone(cx, ViewId { number: self.number_above(&[]), coordinator: self.me.id });
+    }
+
     /// Ends the group for a leaver that no member stays behind. It alone promises and is ready.
     fn end_alone(&mut self, cx: &mut Context<'_>, attempt: ViewId) {
         let (prior, known) = self.report(cx);
