@@ -36,19 +36,24 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
   await isAccessible(ann);
 });
 
-test('a message that waits is shown with the reason', async () => {
-  // The question must stay away until the fault is cleared. After a third of `--suspect-after`, bob would relay it.
-  const names = ['ann', 'bob', 'cid'];
-  const [ann, bob, cid] = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '600s')));
+/** Lets ann, bob and cid join in the given order. Then bob's answer reaches ann before cid's question. */
+async function answerWaits(joiners, reason) {
+  const nodes = {};
+  for (const name of joiners) {
+    // The question must stay away until the fault is cleared. After a third of `--suspect-after`, bob would relay it.
+    nodes[name] = await world.node(name, '--join', 'lobby', '--suspect-after', '600s');
+    await nodes[name].says(/"event":"joined"/);
+  }
+  const { ann, bob, cid } = nodes;
   const [page, other, third] = await Promise.all([ann, bob, cid].map((node) => world.page(node)));
-  await Promise.all([page, other, third].map((each) => sees(each, ...names)));
+  await Promise.all([page, other, third].map((each) => sees(each, 'ann', 'bob', 'cid')));
   ann.types('!fault from=cid,delay=60s');
   await ann.says(/"fault"/);
   cid.types('question');
   await bob.says(/"message".*"question"/);
   bob.types('answer');
   await Promise.all([
-    page.getByText('A message from bob is waiting for cid’s message 1').waitFor(),
+    page.getByText(`A message from bob is waiting for ${reason}.`).waitFor(),
     other.getByRole('img', { name: 'ann has received it, and it waits there' }).waitFor(),
   ]);
   await page.getByText('Why?').click();
@@ -59,7 +64,12 @@ test('a message that waits is shown with the reason', async () => {
   await says(page, 'answer');
   await other.locator('.msg', { hasText: 'answer' }).getByRole('img', { name: 'ann has it' }).waitFor();
   assert.deepEqual(await log(page), ['question', 'answer']);
-});
+}
+
+test('a message that waits is shown with the reason', () => answerWaits(['ann', 'bob', 'cid'], 'cid’s message 1'));
+
+test('a newcomer sees the reason too, although it does not know how much was said before', () =>
+  answerWaits(['cid', 'bob', 'ann'], 'cid’s message 1 in this view'));
 
 test('a chosen message shows what its author had read', async () => {
   const [[ann, bob], [page]] = await lobby('ann', 'bob');

@@ -42,7 +42,7 @@ export const scrollToPicked = (block) => $('.picked')?.scrollIntoView({ block })
 export function showHeld(chat) {
   update($('#held'), (chat?.held ?? []).map(({ id, from, for: what }) => [id + what, () => {
     // `ann-7` stands for ann's message 7.
-    const awaited = what.replace(/^(\S+)-(\d+)$/, '$1’s message $2');
+    const awaited = what.replace(/^(\S+)-(\d+)$/, '$1’s message $2').replace("'", '’');
     const sentence = make('span', {}, 'A message from ', make('b', {}, from), ` is waiting for ${awaited}.`);
     return make('details', {}, make('summary', {}, sentence, make('u', {}, 'Why?')), `In this group, ${RULES[chat.order]}.`);
   }]));
