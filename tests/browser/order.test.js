@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
 
 test('a killed member is named, and the conversation continues', async () => {
-  const nodes = await Promise.all(['ann', 'bob', 'cid'].map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '4s')));
+  const nodes = await Promise.all(['ann', 'bob', 'cid'].map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '8s')));
   const ann = await world.page(nodes[0]);
   await sees(ann, 'ann', 'bob', 'cid');
   await nodes[1].kill();
@@ -19,7 +19,7 @@ test('a killed member is named, and the conversation continues', async () => {
 
 test('five people see who is cut off, and get what was said meanwhile', async () => {
   const names = ['ann', 'bob', 'cid', 'dan', 'eve'];
-  const nodes = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '4s')));
+  const nodes = await Promise.all(names.map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '8s')));
   const [ann, eve] = await Promise.all([nodes[0], nodes[4]].map((node) => world.page(node)));
   await Promise.all([ann, eve].map((page) => sees(page, ...names)));
   nodes[4].types('!fault cut');
@@ -122,10 +122,14 @@ test('the lesson shows a late question, two orders, one order, and a partition t
   const pages = await Promise.all((await world.lesson()).map((url) => world.page({ url })));
   const [ann, bob, cid] = pages;
   for (const page of pages) await button(page, '# lesson').click();
-  // The row is there for a short time, so each frame is checked.
-  const waits = cid.waitForFunction(() => document.querySelector('#held').textContent.includes('A message from bob is waiting for ann'));
-  await Promise.all([waits, write(bob, 'next')]);
+  // The row is there for a short time, so the page records it.
+  await cid.locator('#held').evaluate((held) => {
+    window.reasons = '';
+    new MutationObserver(() => { window.reasons += held.textContent; }).observe(held, { childList: true });
+  });
+  await write(bob, 'next');
   await says(cid, 'Yes, me!');
+  assert.match(await cid.evaluate('reasons'), /A message from bob is waiting for ann/);
   await write(bob, 'next');
   for (const page of pages) await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
   const drinks = async (page) => (await log(page)).filter((text) => text.endsWith('is ready.'));

@@ -168,7 +168,8 @@ test('a hidden page notifies of mentions and private messages, and one switch tu
     unread += lines.length;
     await page.waitForFunction((count) => document.title.startsWith(`(${count})`), unread);
   };
-  await say('Joann is late', 'tea, Ann?', '!p ann psst');
+  await say('Joann is late', 'tea, Ann?');
+  await say('!p ann psst');
   const all = ['bob in #lobby: tea, Ann?', 'bob: psst'];
   assert.deepEqual(await page.evaluate('notified'), all);
   await button(page, 'Notifications: on').click();

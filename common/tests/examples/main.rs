@@ -92,8 +92,12 @@ fn the_hello_example_prints_its_greeting() {
     ann.until("ann: hello");
     let mut bob = Example::start("hello", &["bob", "127.0.0.1:0", &at]);
     ann.until("bob: hello");
-    bob.until("ann: hello");
-    bob.until("bob: hello");
+    // If bob finds ann late, he greets alone, and gets her greeting afterwards.
+    for greeting in ["ann: hello", "bob: hello"] {
+        if !bob.seen.iter().any(|line| line.contains(greeting)) {
+            bob.until(greeting);
+        }
+    }
 }
 
 #[test]

@@ -208,10 +208,15 @@ fn a_group_names_the_stopped_member_that_it_waits_for_and_continues_when_it_wake
     for node in [&ann, &bob, &cid] {
         node.sees("lobby", &["ann", "bob", "cid"]);
     }
+    // A slow start may have caused a wait too.
+    let earlier = [&ann, &bob].map(|node| node.until("its events", |said| Some(said.lines.len())));
     cid.signal("STOP");
     ann.types("cid?");
-    for node in [&ann, &bob] {
-        assert_eq!(node.notice("waiting_for")["user"], "cid");
+    for (node, earlier) in [&ann, &bob].into_iter().zip(earlier) {
+        let notice = node.until("the notice waiting_for", |said| {
+            said.lines[earlier..].iter().find(|event| event["kind"] == "waiting_for").cloned()
+        });
+        assert_eq!(notice["user"], "cid");
     }
     cid.signal("CONT");
     for node in [&ann, &bob, &cid] {

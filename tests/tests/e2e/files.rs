@@ -2,10 +2,12 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use serde_json::Value;
 
 use crate::harness::{RunningNode, TestWorld};
+use crate::process::PATIENCE;
 
 /// Writes a file with a content that has no repetitions.
 fn file(world: &TestWorld, name: &str, bytes: u32) -> PathBuf {
@@ -55,11 +57,18 @@ fn a_private_file_is_continued_after_a_crash_of_its_receiver() {
     ann.types(&format!("!send bob {}", film.display()));
     reports(&bob, "offered");
     let place = world.data("film copy.mkv");
+    // The transfer waits until bob's choice is stored. The store answers only after all earlier writes.
+    bob.types("!fault from=ann,cut");
     bob.types(&format!("!accept 1 {}", place.display()));
+    let line = bob.types("!h @ann");
+    assert_eq!(bob.answer(line)["event"], "history");
+    bob.types("!fault clear");
     // The incomplete file is beside it, with more behind its name.
     let is_part = |file: fs::DirEntry| file.file_name().to_string_lossy().ends_with(".part");
     let has_begun = |file: fs::DirEntry| file.metadata().is_ok_and(|part| part.len() > 0) && is_part(file);
+    let deadline = Instant::now() + PATIENCE;
     while !fs::read_dir(place.parent().unwrap()).unwrap().flatten().any(has_begun) {
+        assert!(Instant::now() < deadline, "no incomplete file was seen");
         std::thread::yield_now();
     }
     bob.signal("KILL");

@@ -119,9 +119,10 @@ fn the_prompt_names_the_group_that_the_next_line_goes_to() {
     ann.press("!j a-group-with-a-long-name\r");
     ann.until_line("a-group-with-a-l..>");
     ann.press("!w lobby\r");
-    ann.until_line("lobby>");
+    // If the node answers late, the new prompt keeps the width of the old one.
+    ann.until("the lobby's prompt", |_, line| line.trim_start() == "lobby>");
     ann.press("!e\r");
-    ann.until_line(">");
+    ann.until("a prompt without a group", |_, line| line.trim_start() == ">");
     ann.press("nobody hears this\r");
     ann.until("that nobody does", |above, line| {
         above.iter().any(|row| row.contains("!j GROUP")) && line == ">"

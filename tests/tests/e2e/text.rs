@@ -68,6 +68,7 @@ fn invalid_lines_are_not_sent() {
     let tracker = world.tracker();
     let [ann, mut bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
     let mut cid = world.node("cid", &["--tracker", &tracker.address, "--join", "attic"]);
+    cid.sees("attic", &["cid"]);
     bob.types("first");
     for (line, code, hint) in [
         (&b"!jion attic"[..], "bad_command", "did you mean !join?"),

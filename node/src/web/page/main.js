@@ -344,6 +344,8 @@ log.onscroll = () => {
   if (log.scrollTop < AHEAD) loadMore(chat, 'before');
   if (below() < AHEAD) loadMore(chat, 'after');
 };
+/** The file chooser. It is not in the document, so only this keeps it from the garbage collector. */
+let chooser;
 const actions = {
   latest: toEnd,
   back: () => document.body.classList.add('list'),
@@ -355,8 +357,8 @@ const actions = {
     if (confirm(`Leave ${key}? The messages that you have stay on this computer.`)) ask(`!e ${key}`).catch(notice);
   },
   attach() {
-    const input = make('input', { type: 'file', multiple: '', onchange: () => sendFiles(input.files) });
-    input.click();
+    chooser = make('input', { type: 'file', multiple: '', onchange: () => sendFiles(chooser.files) });
+    chooser.click();
   },
   order: () => remember({ showsOrder: !recall().showsOrder }),
   notify: async () => remember({ notifies: !recall().notifies && (await Notification.requestPermission()) === 'granted' }),
