@@ -222,8 +222,9 @@ impl NodeArgs {
     /// Returns the only tracker key to accept, if an option or the invitation names one.
     ///
     /// An invitation replaces none of the `known` keys.
-    pub fn only_tracker_key(&self, known: &[(SocketAddr, TrackerKey)]) -> Option<TrackerKey> {
-        let is_new = |invitation: &&Invitation| known.iter().all(|(at, _)| invitation.tracker != Some(*at));
+    pub fn only_tracker_key(&self, known: &[(HostName, TrackerKey)]) -> Option<TrackerKey> {
+        let is_known = |tracker: SocketAddr| known.iter().any(|(host, _)| *host == tracker.into());
+        let is_new = |invitation: &&Invitation| !invitation.tracker.is_some_and(is_known);
         let invitation =
             self.invitation.as_ref().filter(is_new).filter(|_| self.tracker_choice() == TrackerChoice::Open);
         self.tracker_key.or_else(|| invitation?.tracker_key)

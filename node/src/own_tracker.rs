@@ -51,7 +51,7 @@ impl OwnTracker {
         if !args.hosts_if_needed() {
             return Ok(OwnTracker::Unwanted);
         }
-        let expected = restored.trackers.iter().find(|(at, _)| *at == listen).map(|(_, key)| *key);
+        let expected = restored.trackers.iter().find(|(at, _)| *at == listen.into()).map(|(_, key)| *key);
         let own = OwnTracker::if_free(options, expected);
         if matches!(own, OwnTracker::Unavailable) {
             print_status(&format!("no tracker runs at {listen}; others can join with an invitation"));

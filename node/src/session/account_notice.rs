@@ -27,6 +27,11 @@ pub enum AccountNotice {
         /// The sender.
         user: UserName,
     },
+    /// The tracker cannot save a letter now. The node tries again.
+    LetterDelayed {
+        /// The receiver.
+        user: UserName,
+    },
     /// The user gets a group's messages also while away, or no longer.
     Keep {
         /// The group.
@@ -49,6 +54,7 @@ impl AccountNotice {
             AccountNotice::DeletionAsked { .. } => "confirm_deletion",
             AccountNotice::Mailbox { .. } => "mailbox",
             AccountNotice::LetterMissing { .. } => "letter_missing",
+            AccountNotice::LetterDelayed { .. } => "letter_delayed",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
             AccountNotice::Deleted { .. } => "account_deleted",
@@ -71,6 +77,7 @@ impl AccountNotice {
             AccountNotice::NotStored { user }
             | AccountNotice::DeletionAsked { user }
             | AccountNotice::LetterMissing { user }
+            | AccountNotice::LetterDelayed { user }
             | AccountNotice::Deleted { user } => Some(user),
             AccountNotice::Mailbox { .. } | AccountNotice::Keep { .. } => None,
         }
@@ -94,6 +101,10 @@ impl fmt::Display for AccountNotice {
             AccountNotice::LetterMissing { user } => write!(
                 f,
                 "the tracker has lost a message from {user}; it comes with the later ones when {user} is back"
+            ),
+            AccountNotice::LetterDelayed { user } => write!(
+                f,
+                "the tracker cannot save your message to {user} now; it waits on this computer and will be sent later"
             ),
             AccountNotice::Keep { group, is_on: true } => write!(
                 f,

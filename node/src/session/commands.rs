@@ -70,7 +70,7 @@ impl Session {
                 self.peers.try_address(core, now, re, address);
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
-            Command::Verify { user, code } => self.verify(re, user, code.as_deref()),
+            Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
             Command::Figures => {
                 let figures = Box::new(core.figures.figures(now, &core.endpoint));
                 core.emit(SessionEvent::Figures { re, figures });
@@ -239,10 +239,11 @@ impl Session {
     }
 
     /// Verifies a user, and passes a new name on.
-    fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
+    fn verify(&mut self, now: Instant, re: Option<u64>, user: UserName, code: Option<&str>) {
         if let Some(renamed) = self.core.verify(re, user, code) {
             self.private.rename(renamed.from, renamed.to);
             self.groups.show_renamed(&mut self.core, renamed.to);
+            self.mailbox.rewind(&mut self.core, now);
         }
     }
 }

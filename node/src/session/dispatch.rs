@@ -60,7 +60,7 @@ impl Session {
             return true;
         }
         if let Some(numbers) = self.group_mail.finish() {
-            self.mailbox.remove(&mut self.core, now, &numbers);
+            self.mailbox.end_round(&mut self.core, now, &numbers);
         }
         if self.mailbox.was_full() {
             let wished = self.keeper.wished(&self.core);

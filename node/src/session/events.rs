@@ -124,7 +124,7 @@ impl Session {
             self.keeper.handle_view(&mut self.core, now, group, &view, &[]);
             self.groups.handle_joined(&mut self.core, now, group, view);
             if self.keeper.is_wished(&self.core, group) {
-                self.mailbox.handle_waiting(&mut self.core, now, 0);
+                self.mailbox.rewind(&mut self.core, now);
             }
             self.retry_waiting(now);
         }
@@ -241,7 +241,7 @@ impl Session {
                     self.private.handle_posted(&mut self.core, now, to, &result);
                 }
             }
-            TrackerQuestion::Mail => self.handle_mail(now, result),
+            TrackerQuestion::Mail { .. } => self.handle_mail(now, result),
             TrackerQuestion::TakeMail { .. } | TrackerQuestion::DropMail { .. } => {}
             TrackerQuestion::DeleteAccount => {
                 if self.deletion.handle_answer(&mut self.core, &result) {

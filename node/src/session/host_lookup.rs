@@ -5,6 +5,7 @@
 //! the start. Known addresses stay in use while the system finds no new ones.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::iter;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -113,15 +114,19 @@ impl Lookups {
         Some(if lookup.is_peer { found } else { Vec::new() })
     }
 
-    /// Returns the known addresses of the trackers, in the order of the configuration.
-    pub(super) fn trackers(&self, config: &SessionConfig) -> Vec<SocketAddr> {
+    /// Returns the known addresses of the trackers with their hosts, in the order of the configuration.
+    pub(super) fn trackers(&self, config: &SessionConfig) -> Vec<(SocketAddr, HostName)> {
         let found = |host: &HostName| match host {
             HostName::Address(address) => vec![*address],
             HostName::Name(name) => {
                 self.names.get(name).map(|lookup| lookup.found.clone()).unwrap_or_default()
             }
         };
-        config.trackers.iter().flat_map(found).collect()
+        config
+            .trackers
+            .iter()
+            .flat_map(|host| found(host).into_iter().zip(iter::repeat(host.clone())))
+            .collect()
     }
 
     pub(super) fn timeout(&self) -> Option<Wakeup> {

@@ -17,6 +17,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 pub use super::chat::Chat;
 use super::file_report::FileReport;
+use super::host_name::HostName;
 use super::keep_wish::KeepWish;
 use super::text::Text;
 
@@ -73,8 +74,8 @@ pub enum JournalRecord {
     PeerSeen(PeerAddress),
     /// A tracker has proved its key for the first time, or the user has accepted another one.
     TrackerMet {
-        /// The tracker's address.
-        tracker: SocketAddr,
+        /// The tracker, as the user has named it.
+        tracker: HostName,
         /// Its key.
         key: TrackerKey,
     },
@@ -299,7 +300,7 @@ pub struct Restored {
     /// The user's secret key.
     pub user: UserSecret,
     /// The keys of the trackers that this node has signed in at.
-    pub trackers: Vec<(SocketAddr, TrackerKey)>,
+    pub trackers: Vec<(HostName, TrackerKey)>,
     /// The last tracker that came with an invitation.
     pub adopted: Option<SocketAddr>,
     /// The keys of other users.

@@ -14,7 +14,7 @@ use super::posted_letters::PostedLetter;
 use super::private::PrivateMessages;
 use super::private_queue::QueueStage;
 use super::tracker_client::{QuestionFailure, Reply};
-use super::{ErrorCode, SessionEvent, Text, private_codec};
+use super::{AccountNotice, ErrorCode, Notice, SessionEvent, Text, private_codec};
 
 impl PrivateMessages {
     /// Accepts all messages to a known user who is away. They wait on this node's disk.
@@ -73,6 +73,11 @@ impl PrivateMessages {
                         "a storage limit at the tracker is reached; the message will be sent when {to} is back"
                     );
                     core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
+                }
+            }
+            Err(QuestionFailure::Refused(TrackerRefusal::NotSaved)) => {
+                if self.queues.note_unconfirmed(to, id).is_some() {
+                    core.notice(None, Notice::Account(AccountNotice::LetterDelayed { user: to }));
                 }
             }
             Err(_) => {}

@@ -129,7 +129,7 @@ impl ListRequests {
             | TrackerQuestion::Users { .. }
             | TrackerQuestion::DeleteAccount
             | TrackerQuestion::Post { .. }
-            | TrackerQuestion::Mail
+            | TrackerQuestion::Mail { .. }
             | TrackerQuestion::TakeMail { .. }
             | TrackerQuestion::DropMail { .. }
             | TrackerQuestion::Find { .. } => {}

@@ -5,56 +5,41 @@
 //!
 //! A letter that is damaged, or follows a missing one, is dropped without a receipt. So its sender sends it again.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::identity::UserKey;
 use decury_tracker::limits::{
     LETTER_PART_MAX, LETTER_PARTS_MAX, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
 };
-use decury_tracker::protocol::mail::{LetterPart, MailContent, MailItem};
+use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::core::Core;
 use super::group_mail::GroupLetter;
 use super::keep_wish::Ticket;
+use super::mail_pass::{MailPass, WholeLetter};
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, JournalRecord, Notice, SessionEvent, Text, private_codec};
 
-/// The state of the rounds.
+/// Reads the mailbox, and removes what is durable here.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MailboxReader {
+    /// The pass under way.
+    pass: Option<MailPass>,
+    /// Whether a new pass must follow. It starts at the first item, because trackers may store items out of order.
+    is_pass_due: bool,
     /// Whether the tracker is being asked, or groups still handle what was there.
-    is_reading: bool,
-    /// Whether there is more to read after this round.
-    has_more: bool,
-    /// Whether there is more behind what has been read, once something of that is removed.
-    has_rest: bool,
+    is_in_round: bool,
     /// Number of letters that have waited for the sign-in, until the user learns it.
     unannounced: u32,
     /// Whether there was no room for more messages.
     was_full: bool,
     /// Size of the letters read since the last sign-in.
     bytes: usize,
+    /// The number of the last item that `bytes` includes.
+    counted_to: u64,
     /// The numbers of items that the tracker can remove once this many records are durable.
-    kept: VecDeque<(u64, Vec<u64>)>,
-}
-
-/// The parts of a letter that have been read.
-#[derive(Clone, Debug, Default)]
-struct LetterRead {
-    /// The item's number and the sealed bytes of each part. With several trackers, they may come in another order.
-    parts: BTreeMap<u8, (u64, Vec<u8>)>,
-}
-
-/// A letter with all its parts.
-struct WholeLetter {
-    from: UserName,
-    key: UserKey,
-    id: MessageId,
-    /// The numbers of its items.
-    numbers: Vec<u64>,
-    bytes: Vec<u8>,
+    removable: VecDeque<(u64, Vec<u64>)>,
 }
 
 /// The content of a mailbox that concerns other parts of the session.
@@ -63,6 +48,13 @@ pub(super) struct MailRead {
     /// The messages that their receivers' nodes have stored.
     pub(super) receipts: Vec<(UserName, MessageId)>,
     pub(super) group_letters: Vec<GroupLetter>,
+}
+
+/// The letters that a round could not open.
+struct UnopenedLetters {
+    damaged: Vec<WholeLetter>,
+    /// Those that follow a message which has not come.
+    early: Vec<WholeLetter>,
 }
 
 /// The result of opening a letter.
@@ -83,25 +75,37 @@ impl MailboxReader {
     /// Handles that something is in the mailbox. `messages` have waited for the sign-in.
     pub(super) fn handle_waiting(&mut self, core: &mut Core, now: Instant, messages: u32) {
         if messages > 0 {
-            self.bytes = 0;
+            (self.bytes, self.counted_to) = (0, 0);
         }
         self.unannounced = self.unannounced.max(messages);
         self.was_full |= messages as usize >= MAILBOX_MESSAGES;
-        self.has_more = true;
+        self.is_pass_due = true;
         self.read(core, now);
+    }
+
+    /// Starts again at the first item, because letters that had to stay can be read now.
+    pub(super) fn rewind(&mut self, core: &mut Core, now: Instant) {
+        self.pass = None;
+        self.handle_waiting(core, now, 0);
     }
 
     /// Begins a round, unless there is one.
     fn read(&mut self, core: &mut Core, now: Instant) {
-        if self.has_more && !self.is_reading && self.kept.is_empty() {
-            (self.has_more, self.is_reading) = (false, true);
-            core.tracker.ask(now, TrackerQuestion::Mail);
+        if self.is_in_round || !self.removable.is_empty() {
+            return;
+        }
+        if self.pass.is_none() && std::mem::take(&mut self.is_pass_due) {
+            self.pass = Some(MailPass::default());
+        }
+        if let Some(pass) = &self.pass {
+            self.is_in_round = true;
+            core.tracker.ask(now, TrackerQuestion::Mail { after: pass.after() });
         }
     }
 
     /// Handles what was in the mailbox: shows the private messages, and returns the rest.
     ///
-    /// If there are letters for groups, [`MailboxReader::remove`] must follow.
+    /// If there are letters for groups, [`MailboxReader::end_round`] must follow.
     pub(super) fn handle_mail(
         &mut self,
         core: &mut Core,
@@ -109,60 +113,63 @@ impl MailboxReader {
         result: Result<Reply, QuestionFailure>,
     ) -> MailRead {
         let mut read = MailRead::default();
-        let Ok(Reply::Mail { items, more }) = result else {
-            self.is_reading = false;
+        let (Some(mut pass), Ok(Reply::Mail { items, more })) = (self.pass.take(), result) else {
+            self.end_round(core, now, &[]);
             return read;
         };
-        let (mut numbers, mut whole) = (Vec::new(), Vec::new());
-        let mut letters: BTreeMap<(UserName, MessageId), LetterRead> = BTreeMap::new();
-        for MailItem { number, from, content } in items {
-            match content {
-                MailContent::Receipt { id } => {
-                    read.receipts.push((from, id));
-                    numbers.push(number);
-                }
-                MailContent::Letter { key, part: LetterPart { id, part, parts, sealed } } => {
-                    let letter = letters.entry((from, id)).or_default();
-                    letter.parts.entry(part).or_insert_with(|| (number, sealed.to_vec()));
-                    if letter.parts.len() != usize::from(parts) {
-                        continue;
-                    }
-                    let (its_numbers, sealed): (Vec<u64>, Vec<Vec<u8>>) =
-                        std::mem::take(&mut letter.parts).into_values().unzip();
-                    whole.push(WholeLetter { from, key, id, numbers: its_numbers, bytes: sealed.concat() });
-                }
+        let (mut done, mut letters) = (Vec::new(), std::mem::take(&mut pass.early));
+        for item in &items {
+            self.count(item);
+            letters.extend(pass.add(item));
+            if let MailContent::Receipt { id } = item.content {
+                read.receipts.push((item.from, id));
+                done.push(item.number);
             }
         }
-        self.has_rest = more;
-        let unusable = self.open_all(core, whole, &mut numbers, &mut read.group_letters);
-        self.drop_letters(core, now, &unusable);
-        self.keep(core, &numbers);
+        let UnopenedLetters { mut damaged, early } =
+            self.open_all(core, letters, &mut done, &mut read.group_letters);
+        if more && !pass.is_exhausted() {
+            pass.early = early;
+            self.pass = Some(pass);
+        } else if more {
+            self.is_pass_due = true;
+        } else if !self.is_pass_due {
+            // Nothing has arrived during this pass, so the messages before these are lost.
+            damaged.extend(early);
+        }
+        drop_letters(core, now, &damaged);
+        self.remove_when_stored(core, &done);
         match read.group_letters.is_empty() {
-            true => self.remove(core, now, &[]),
+            true => self.end_round(core, now, &[]),
             false => self.handle_stored(core, now),
         }
         read
     }
 
-    /// Opens letters, each after the one that it names, and sorts them. Returns those that are of no use.
+    /// Adds an item to the size of the mailbox, unless an earlier pass has done that.
+    fn count(&mut self, item: &MailItem) {
+        if let MailContent::Letter { part, .. } = &item.content
+            && item.number > self.counted_to
+        {
+            (self.bytes, self.counted_to) = (self.bytes + part.sealed.len(), item.number);
+            // A letter that was refused has had no more room than this.
+            self.was_full |= self.bytes + LETTER_PARTS_MAX * LETTER_PART_MAX > MAILBOX_BYTES;
+        }
+    }
+
+    /// Opens letters, each after the one that it names, and sorts them.
     fn open_all(
         &mut self,
         core: &mut Core,
         mut letters: Vec<WholeLetter>,
         done: &mut Vec<u64>,
         of_groups: &mut Vec<GroupLetter>,
-    ) -> Vec<WholeLetter> {
+    ) -> UnopenedLetters {
         let mut damaged = Vec::new();
         loop {
             let count = letters.len();
             for letter in std::mem::take(&mut letters) {
-                let opened = self.open(core, &letter);
-                if !matches!(opened, OpenedLetter::Stays | OpenedLetter::Early) {
-                    self.bytes += letter.bytes.len();
-                    // A letter that was refused has had no more room than this.
-                    self.was_full |= self.bytes + LETTER_PARTS_MAX * LETTER_PART_MAX > MAILBOX_BYTES;
-                }
-                match opened {
+                match self.open(core, &letter) {
                     OpenedLetter::Done => done.extend(letter.numbers),
                     OpenedLetter::OfGroup { ticket, before, messages } => {
                         of_groups.push(GroupLetter { ticket, before, messages, numbers: letter.numbers });
@@ -173,35 +180,21 @@ impl MailboxReader {
                 }
             }
             if letters.len() == count {
-                damaged.extend(letters);
-                return damaged;
+                return UnopenedLetters { damaged, early: letters };
             }
         }
     }
 
-    /// Removes letters without receipts. If they stayed, any user could fill the mailbox for good.
-    fn drop_letters(&mut self, core: &mut Core, now: Instant, letters: &[WholeLetter]) {
-        let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
-        for part in numbers.chunks(MAIL_PAGE_MAX) {
-            self.has_more |= self.has_rest;
-            core.tracker.ask(now, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
-        }
-        let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
-        for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
-            core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
-        }
-    }
-
     /// Ends a round. The tracker can remove these items once all records so far are durable.
-    pub(super) fn remove(&mut self, core: &mut Core, now: Instant, numbers: &[u64]) {
-        self.is_reading = false;
-        self.keep(core, numbers);
+    pub(super) fn end_round(&mut self, core: &mut Core, now: Instant, numbers: &[u64]) {
+        self.is_in_round = false;
+        self.remove_when_stored(core, numbers);
         self.handle_stored(core, now);
     }
 
     /// Whether there was no room for more messages, and all have been read.
     pub(super) fn was_full(&self) -> bool {
-        self.was_full && !self.has_more && !self.is_reading
+        self.was_full && self.pass.is_none() && !self.is_pass_due && !self.is_in_round
     }
 
     /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
@@ -223,20 +216,17 @@ impl MailboxReader {
         }
     }
 
-    fn keep(&mut self, core: &Core, numbers: &[u64]) {
-        if !numbers.is_empty() {
-            self.has_more |= self.has_rest;
-            let records = core.journal.records();
-            self.kept.extend(numbers.chunks(MAIL_PAGE_MAX).map(|part| (records, part.to_vec())));
-        }
+    fn remove_when_stored(&mut self, core: &Core, numbers: &[u64]) {
+        let records = core.journal.records();
+        self.removable.extend(numbers.chunks(MAIL_PAGE_MAX).map(|part| (records, part.to_vec())));
     }
 
     /// Opens a letter. Shows it if it has a private message that has not come before.
     fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
         let WholeLetter { from, key, id, .. } = *letter;
         let to = core.config.name;
-        core.note_key(from, key);
         if core.known_users.key(from).is_some_and(|known| known != key) {
+            core.note_key(from, key);
             // The letter stays at the tracker until both users have compared a code.
             return OpenedLetter::Stays;
         }
@@ -252,6 +242,8 @@ impl MailboxReader {
             log::warn!("dropped a letter from {from} that does not open");
             return OpenedLetter::Damaged;
         };
+        // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
+        core.note_key(from, key);
         if core.journal.note_letter(from, id) {
             self.announce(core);
             core.note_seen(from);
@@ -272,12 +264,24 @@ impl MailboxReader {
 
     /// Lets the tracker remove what is durable here.
     pub(super) fn handle_stored(&mut self, core: &mut Core, now: Instant) {
-        while self.kept.front().is_some_and(|(records, _)| core.journal.is_stored(*records))
-            && let Some((_, numbers)) = self.kept.pop_front()
+        while self.removable.front().is_some_and(|(records, _)| core.journal.is_stored(*records))
+            && let Some((_, numbers)) = self.removable.pop_front()
         {
             let numbers = numbers.into_iter().collect();
             core.tracker.ask(now, TrackerQuestion::TakeMail { numbers });
         }
         self.read(core, now);
+    }
+}
+
+/// Removes letters without receipts. If they stayed, any user could fill the mailbox for good.
+fn drop_letters(core: &mut Core, now: Instant, letters: &[WholeLetter]) {
+    let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
+    for part in numbers.chunks(MAIL_PAGE_MAX) {
+        core.tracker.ask(now, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
+    }
+    let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
+    for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
+        core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
     }
 }

@@ -59,6 +59,7 @@ mod letter_keys;
 mod letters;
 mod list_requests;
 mod machine;
+mod mail_pass;
 mod mailbox;
 mod name_conflicts;
 mod name_pattern;

@@ -47,10 +47,13 @@ impl Core {
             None if self.known_users.has_room() => {
                 self.know_user(KnownUser { user, key, is_verified: false });
             }
+            None => {
+                log::warn!("not remembering the key of {user}: too many users are known; !verify still works")
+            }
             Some(known) if known.key != key && self.known_users.insert_other(other, key) => {
                 self.notice(None, Notice::KeyChanged { user: other });
             }
-            _ => {}
+            Some(_) => {}
         }
     }
 

@@ -92,7 +92,7 @@ impl Memory {
                 restored.known_peers.truncate(KNOWN_PEERS_MAX);
             }
             JournalRecord::TrackerMet { tracker, key } => {
-                replace(&mut restored.trackers, (tracker, key), |known| known.0 == tracker);
+                replace(&mut restored.trackers, (tracker.clone(), key), |known| known.0 == tracker);
             }
             JournalRecord::UserKeyKnown(known) => {
                 replace(&mut restored.known_users, known, |other| other.user == known.user);

@@ -29,6 +29,11 @@ impl Allowance {
         Allowance::new(now, REQUESTS_BURST, REQUESTS_PER_SECOND)
     }
 
+    /// Creates the bucket by which a client paces its requests. It leaves a quarter for reports and heartbeats.
+    pub fn for_pacing(now: Instant) -> Allowance {
+        Allowance::new(now, REQUESTS_BURST / 4 * 3, REQUESTS_PER_SECOND / 4 * 3)
+    }
+
     /// Creates the bucket for a client's datagrams to other nodes. A token is a byte.
     ///
     /// `in_advance` is how many bytes the client may send at once beyond the burst.

@@ -1,6 +1,8 @@
 //! Tests of private messages to users who are away: each arrives once, in order, whichever way it comes.
 
-use decury::base::id::MessageId;
+use decury::base::id::{Incarnation, MemberId, MessageId};
+use decury_tracker::limits::LETTER_PART_MAX;
+use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
@@ -191,6 +193,78 @@ fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
     let other = returns(&mut world, other);
     world.pass(5 * SECOND);
     assert_eq!(count(&world, other, is_receipt), 0);
+    let key = world.nodes[other].session.core.me;
+    quit(&mut world, other);
+    let bob = returns(&mut world, bob);
+    world.wait(bob, |event| is_notice(event, "key_changed"));
+    let code = key.safety_code(&world.nodes[bob].session.core.me);
+    world.type_line(bob, &format!("!verify ann~{} {code}", key.short()));
+    world.pass(SECOND);
+    assert_eq!(received(&world, bob), [("it is me".to_owned(), true)], "until both have compared a code");
+}
+
+/// Posts junk to the second node's user: the first parts of a letter with two.
+fn post_junk(world: &mut SessionWorld, from: usize, count: u64, parts: usize) {
+    let (to, key) = (world.nodes[1].session.core.config.name, world.nodes[1].session.core.me);
+    let id = MessageId { sender: MemberId { incarnation: Incarnation(99), join: 0 }, count };
+    let core = &mut world.nodes[from].session.core;
+    let mut letter = PostedLetter::seal(core, to, key, id, &[0; LETTER_PART_MAX], b"").unwrap();
+    for _ in 0..parts {
+        letter.ask(core, world.now, to);
+        letter.parts.pop_front();
+    }
+    world.pass(SECOND / 100);
+}
+
+#[test]
+fn incomplete_letters_hide_no_later_ones_and_cost_no_connection() {
+    let mut world = with_accounts(&["ann", "bob", "eve"]);
+    quit(&mut world, 1);
+    // Reading all of them twice at once would exceed the tracker's rate of requests.
+    (1..=900).for_each(|count| post_junk(&mut world, 2, count, 1));
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_stored);
+    quit(&mut world, 0);
+    let bob = returns(&mut world, 1);
+    post_junk(&mut world, 2, 901, 1);
+    world.pass(10 * SECOND);
+    assert_eq!(received(&world, bob), [("one".to_owned(), true)]);
+    assert_eq!(count(&world, bob, |event| is_notice(event, "tracker_lost")), 0);
+}
+
+#[test]
+fn long_letters_of_several_senders_arrive_although_their_parts_alternate() {
+    let mut world = with_accounts(&["ann", "bob", "cid", "dan"]);
+    quit(&mut world, 1);
+    let (senders, long) = ([0, 2, 3], "x".repeat(60_000));
+    for sender in senders {
+        world.type_line(sender, &format!("!p bob {long}"));
+    }
+    world.pass(SECOND);
+    senders.into_iter().for_each(|sender| quit(&mut world, sender));
+    let bob = returns(&mut world, 1);
+    world.pass(SECOND);
+    assert_eq!(received(&world, bob).len(), 3);
+}
+
+#[test]
+fn a_letter_that_does_not_open_makes_no_user_known() {
+    let mut world = with_accounts(&["eve", "bob"]);
+    post_junk(&mut world, 0, 1, 2);
+    world.wait(1, |event| is_notice(event, "letter_missing"));
+    assert!(world.nodes[1].memory.restored().known_users.is_empty());
+}
+
+#[test]
+fn the_sender_learns_once_that_the_tracker_cannot_save_a_letter() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    world.tracker.as_mut().unwrap().store_mut().set_disk(SimulatedDisk::Full);
+    world.type_line(0, "!p bob one");
+    world.pass(60 * SECOND);
+    assert_eq!(count(&world, 0, |event| is_notice(event, "letter_delayed")), 1);
+    world.tracker.as_mut().unwrap().store_mut().set_disk(SimulatedDisk::Working);
+    world.wait(0, is_stored);
 }
 
 #[test]

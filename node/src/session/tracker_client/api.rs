@@ -18,6 +18,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
 use super::KnownTrackers;
+use crate::session::host_name::HostName;
 
 /// A client's configuration.
 #[derive(Clone, Debug)]
@@ -89,8 +90,11 @@ pub enum TrackerQuestion {
         /// The part.
         part: Box<LetterPart>,
     },
-    /// Read the beginning of this user's mailbox. Answer: [`Reply::Mail`].
-    Mail,
+    /// Read a part of this user's mailbox. Answer: [`Reply::Mail`].
+    Mail {
+        /// Read only items with a higher number.
+        after: u64,
+    },
     /// Remove items from this user's mailbox. Answer: [`Reply::Done`].
     TakeMail {
         /// The items' numbers.
@@ -112,7 +116,7 @@ impl TrackerQuestion {
             TrackerQuestion::Post { to, ref part } => {
                 TrackerRequest::Post { to, part: LetterPart::clone(part) }
             }
-            TrackerQuestion::Mail => TrackerRequest::Mail { after: 0 },
+            TrackerQuestion::Mail { after } => TrackerRequest::Mail { after },
             TrackerQuestion::DropMail { ref numbers } => {
                 TrackerRequest::DropMail { numbers: numbers.clone() }
             }
@@ -247,10 +251,10 @@ pub enum TrackerClientEvent {
         /// The key that it has.
         found: TrackerKey,
     },
-    /// The node has signed in at this tracker for the first time. From now on, it accepts no other key at this address.
+    /// The node has signed in at this tracker for the first time. From now on, it accepts no other key there.
     NewTracker {
-        /// The tracker.
-        tracker: SocketAddr,
+        /// The tracker, as the user has named it.
+        tracker: HostName,
         /// Its key.
         key: TrackerKey,
     },

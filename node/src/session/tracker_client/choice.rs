@@ -8,16 +8,19 @@ use decury_tracker::stream_machine::StreamAction;
 
 use super::link::TrackerLink;
 use super::{TrackerClient, TrackerClientEvent};
+use crate::session::host_name::HostName;
 
 impl TrackerClient {
-    /// Replaces the list of trackers, unless the client is signed in.
+    /// Replaces the addresses of the trackers and the hosts behind them, unless the client is signed in.
     ///
     /// An attempt to reach a tracker that is no longer in the list ends.
-    pub fn set_trackers(&mut self, now: Instant, trackers: Vec<SocketAddr>) {
-        if self.tracker().is_some()
-            || matches!(self.link, TrackerLink::Ended)
-            || trackers == self.config.trackers
-        {
+    pub fn set_trackers(&mut self, now: Instant, hosts: Vec<(SocketAddr, HostName)>) {
+        if self.tracker().is_some() || matches!(self.link, TrackerLink::Ended) {
+            return;
+        }
+        let trackers: Vec<SocketAddr> = hosts.iter().map(|(address, _)| *address).collect();
+        self.config.known_trackers.set_hosts(hosts);
+        if trackers == self.config.trackers {
             return;
         }
         let tried = self.address();
@@ -44,7 +47,7 @@ impl TrackerClient {
     /// Uses only this tracker from now on. It must have `key`, unless another one is known for its address.
     pub fn move_to(&mut self, now: Instant, tracker: SocketAddr, key: Option<TrackerKey>) {
         if let Some(key) = key
-            && self.config.known_trackers.introduce(tracker, key)
+            && let Some(tracker) = self.config.known_trackers.introduce(tracker, key)
         {
             self.events.push_back(TrackerClientEvent::NewTracker { tracker, key });
         }

@@ -17,12 +17,14 @@ mod link;
 mod pending;
 mod relay;
 mod relayed;
+mod timeouts;
 
 pub use api::{
     ConnectionTrouble, QuestionFailure, Reply, TrackerClientConfig, TrackerClientEvent, TrackerQuestion,
 };
 
 pub use known_trackers::KnownTrackers;
+pub use timeouts::OVERDUE_AFTER;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -46,14 +48,12 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use link::{Open, TrackerLink};
 use pending::PendingQuestions;
-use relayed::RelayedDatagrams;
+use timeouts::AnswerTime;
 
 /// The pause after the first round of failed attempts. It doubles with each further round.
 pub const BACK_OFF_MIN: Duration = Duration::from_millis(200);
 /// The longest pause between rounds.
 pub const BACK_OFF_MAX: Duration = Duration::from_secs(5);
-/// Time after which the client gives up a connection that has not opened or an answer that has not arrived.
-pub const OVERDUE_AFTER: Duration = Duration::from_secs(3);
 
 /// The shortest time between messages that only show other nodes that this one is alive.
 pub const LIVENESS_EVERY: Duration = Duration::from_millis(250);
@@ -68,6 +68,7 @@ pub struct TrackerClient {
     tracker: usize,
     /// The number of failed attempts since the last sign-in that lasted.
     failures: u32,
+    answer_time: AnswerTime,
     signed_in_before: bool,
     reported_unreachable: bool,
     /// Whether the last sign-in has left the user without the account that it asked for.
@@ -97,6 +98,7 @@ impl TrackerClient {
             link,
             tracker: 0,
             failures: 0,
+            answer_time: AnswerTime::default(),
             signed_in_before: false,
             reported_unreachable: false,
             lacks_account: false,
@@ -221,12 +223,12 @@ impl TrackerClient {
         self.actions.push_back(StreamAction::Write { stream: open.stream, bytes });
     }
 
-    /// Sends all unsent questions if signed in.
+    /// Sends the unsent questions if signed in, but not so fast that the tracker closes the connection.
     fn send_pending(&mut self, now: Instant) {
-        if self.tracker().is_none() {
-            return;
-        }
-        for (number, request) in self.pending.take_unsent() {
+        while let TrackerLink::Open(open) = &mut self.link
+            && open.may_ask(now, self.pending.has_unsent())
+            && let Some((number, request)) = self.pending.take_unsent()
+        {
             self.send(now, number, request);
         }
     }
@@ -385,7 +387,9 @@ impl TrackerClient {
 
     fn handle_answer(&mut self, now: Instant, request: u32, result: Result<TrackerAnswer, TrackerRefusal>) {
         let TrackerLink::Open(open) = &mut self.link else { return };
-        open.unanswered.retain(|(number, _)| *number != request);
+        if let Some(sent) = open.take_unanswered(request) {
+            self.answer_time.add(now.since(sent));
+        }
         open.relayed.handle_answer(request);
         match (open.terms, result) {
             (None, Ok(TrackerAnswer::Welcome(welcome))) => self.handle_welcome(now, welcome),
@@ -413,7 +417,7 @@ impl TrackerClient {
         let heartbeat = Duration::from_millis(u64::from(welcome.heartbeat_ms.max(10)));
         open.terms = Some((now, heartbeat));
         if let Some(key) = open.key.filter(|_| welcome.keeps_key)
-            && self.config.known_trackers.learn(tracker, key)
+            && let Some(tracker) = self.config.known_trackers.learn(tracker, key)
         {
             self.events.push_back(TrackerClientEvent::NewTracker { tracker, key });
         }
@@ -454,28 +458,6 @@ impl TrackerClient {
         let pause = if self.refusals < reported_after { BACK_OFF_MIN } else { BACK_OFF_MAX };
         self.link = TrackerLink::Waiting { until: now + pause };
     }
-
-    /// Returns the connection's next deadline.
-    fn link_timeout(&self) -> Option<Wakeup> {
-        match &self.link {
-            TrackerLink::Waiting { until } => {
-                Some(Wakeup { at: *until, reason: "tracker client: connect again" })
-            }
-            TrackerLink::Opening { since, .. } => {
-                Some(Wakeup { at: *since + OVERDUE_AFTER, reason: "tracker client: connect timeout" })
-            }
-            TrackerLink::Open(open) => {
-                let heartbeat = open.terms.map(|(_, every)| open.last_sent + every);
-                let heartbeat = heartbeat.map(|at| Wakeup { at, reason: "tracker client: heartbeat" });
-                let oldest = open.waits_since().map(|sent| sent + OVERDUE_AFTER);
-                Wakeup::earliest(
-                    heartbeat,
-                    oldest.map(|at| Wakeup { at, reason: "tracker client: answer timeout" }),
-                )
-            }
-            TrackerLink::Ended => None,
-        }
-    }
 }
 
 impl StreamMachine for TrackerClient {
@@ -486,10 +468,7 @@ impl StreamMachine for TrackerClient {
         let mut frames = self.config.protection.call();
         self.actions.push_back(StreamAction::Write { stream, bytes: frames.take_answer() });
         let is_open = frames.is_open();
-        let (key, terms, last_sent, unanswered) = (None, None, now, VecDeque::new());
-        let relayed = RelayedDatagrams::new(now);
-        let open = Open { stream, frames, key, terms, last_sent, unanswered, relayed };
-        self.link = TrackerLink::Open(Box::new(open));
+        self.link = TrackerLink::Open(Box::new(Open::new(now, stream, frames)));
         if is_open {
             self.sign_in(now);
         }
@@ -531,23 +510,7 @@ impl StreamMachine for TrackerClient {
 
     fn handle_stream_timeout(&mut self, now: Instant) {
         self.expire_pending(now);
-        if self.link_timeout().is_none_or(|wakeup| wakeup.at > now) {
-            return;
-        }
-        match &self.link {
-            TrackerLink::Waiting { .. } => self.connect(now),
-            TrackerLink::Opening { .. } => self.drop_connection(now, ConnectionTrouble::NoAnswer),
-            TrackerLink::Open(open) => match open.waits_since() {
-                Some(sent) if sent + OVERDUE_AFTER <= now => {
-                    self.drop_connection(now, ConnectionTrouble::NoAnswer);
-                }
-                _ => {
-                    let number = self.number();
-                    self.send(now, number, TrackerRequest::Heartbeat);
-                }
-            },
-            TrackerLink::Ended => {}
-        }
+        self.handle_link_timeout(now);
     }
 
     fn poll_stream(&mut self, _now: Instant) -> Option<StreamAction> {

@@ -61,9 +61,14 @@ impl PendingQuestions {
         Ok(())
     }
 
-    /// Returns the requests to send now, with their numbers.
-    pub(super) fn take_unsent(&mut self) -> Vec<(u32, TrackerRequest)> {
-        self.queue.iter_mut().filter_map(|pending| Some((pending.number, pending.unsent.take()?))).collect()
+    /// Whether a request waits to be sent.
+    pub(super) fn has_unsent(&self) -> bool {
+        self.queue.iter().any(|pending| pending.unsent.is_some())
+    }
+
+    /// Returns the next request to send, with its number.
+    pub(super) fn take_unsent(&mut self) -> Option<(u32, TrackerRequest)> {
+        self.queue.iter_mut().find_map(|pending| Some((pending.number, pending.unsent.take()?)))
     }
 
     /// Marks all unanswered questions to be asked again from the beginning, because the connection is lost.
@@ -86,7 +91,7 @@ impl PendingQuestions {
         let at =
             self.queue.iter().position(|pending| pending.number == number && pending.unsent.is_none())?;
         let result = match result {
-            Ok(answer) => Ok(self.queue[at].turn(answer)?),
+            Ok(answer) => Ok(self.queue[at].add_page(answer)?),
             Err(refusal) => Err(QuestionFailure::Refused(refusal)),
         };
         let pending = self.queue.remove(at)?;
@@ -113,7 +118,7 @@ impl PendingQuestions {
 impl PendingQuestion {
     /// Converts an answer into the reply. Returns `None` if a list has more parts, and prepares the request for the
     /// next one.
-    fn turn(&mut self, answer: TrackerAnswer) -> Option<Reply> {
+    fn add_page(&mut self, answer: TrackerAnswer) -> Option<Reply> {
         self.pages += 1;
         let last_page = self.pages >= PAGES_MAX;
         match answer {

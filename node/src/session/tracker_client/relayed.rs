@@ -44,6 +44,11 @@ impl RelayedDatagrams {
         may_leave
     }
 
+    /// Whether any datagram has arrived on this connection.
+    pub(super) fn is_used(&self) -> bool {
+        self.read > 0
+    }
+
     /// Whether to send a confirmation.
     pub(super) fn is_confirmation_due(&self) -> bool {
         let unread = self.read - self.read_confirmed;

@@ -112,7 +112,7 @@ fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
 fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     let user: [u8; 32] = db.query_row("SELECT value FROM facts WHERE name = 'user'", [], |row| row.get(0))?;
     let trackers =
-        list(db, "SELECT address, key FROM trackers", |row| Ok((parsed(row, 0)?, TrackerKey(row.get(1)?))))?;
+        list(db, "SELECT host, key FROM trackers", |row| Ok((parsed(row, 0)?, TrackerKey(row.get(1)?))))?;
     let known_users = list(db, "SELECT name, key, verified FROM users", |row| {
         Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
     })?;

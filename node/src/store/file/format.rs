@@ -14,6 +14,7 @@ pub(super) const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-8.sql"),
         include_str!("formats/to-9.sql"),
         include_str!("formats/to-10.sql"),
+        include_str!("formats/to-11.sql"),
     ],
 };
 

@@ -68,7 +68,7 @@ CREATE TABLE met (
 );
 
 -- The keys of the trackers that this node has signed in at.
-CREATE TABLE trackers (address TEXT PRIMARY KEY, key BLOB NOT NULL) WITHOUT ROWID;
+CREATE TABLE trackers (host TEXT PRIMARY KEY, key BLOB NOT NULL) WITHOUT ROWID;
 
 -- The keys by which this node knows other users. A user is verified once both have compared a code.
 CREATE TABLE users (

@@ -1,9 +1,12 @@
+mod fail_over;
+mod keys;
+
 use std::net::IpAddr;
 
 use decury::base::id::{GroupId, Incarnation, UserName};
 use decury::base::list::List;
 use decury::base::member::NamedNode;
-use decury::identity::{KeyPair, NodeKeys, UserSecret};
+use decury::identity::{NodeKeys, UserSecret};
 use decury::order::Order;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::protocol::messages::{FoundUser, Joined, UserEntry};
@@ -559,41 +562,4 @@ fn a_join_answered_after_it_was_given_up_is_taken_back() {
     let Some(StreamAction::Write { bytes, .. }) = client.poll_stream(now) else { panic!("nothing is sent") };
     let asked: TrackerRequestFrame = stream::decode(&bytes[2..]).unwrap();
     assert_eq!(asked.body, TrackerRequest::Leave { group: group("lobby") });
-}
-
-/// Creates a client that encrypts its stream, and the event after it has tried a tracker with this key.
-fn signs_in_with(tracker_key: u8, known_trackers: KnownTrackers) -> Vec<TrackerClientEvent> {
-    let protection = |n: u8| StreamProtection::sealed(KeyPair::from_bytes([n; 32]), [n; 32]);
-    let keys = NodeKeys::new(&UserSecret::from_bytes(&[1; 32]), "ann".parse().unwrap(), [1; 32]);
-    let mut world = ClientWorld::default();
-    let (heartbeat, lease) = (Duration::from_secs(5), Duration::from_secs(15));
-    let config = server::ServerConfig { heartbeat, lease, keeps_key: true, ..Default::default() };
-    world.trackers.insert(tracker(1), Server::new(config, protection(tracker_key)));
-    let mut ann = client("ann", 1, &[tracker(1)], world.now);
-    ann.config.protection = StreamProtection::sealed(keys.pair().clone(), [3; 32]);
-    ann.config.certificate = keys.certificate();
-    ann.config.incarnation = keys.incarnation();
-    ann.config.known_trackers = known_trackers;
-    world.clients.push(ann);
-    world.pass(MINUTE);
-    world.events(0)
-}
-
-#[test]
-fn a_tracker_is_recognised_by_its_key() {
-    let [right, wrong] = [2, 9].map(|n| TrackerKey(KeyPair::from_bytes([n; 32]).public()));
-    let met = TrackerClientEvent::NewTracker { tracker: tracker(1), key: right };
-    let known = |key| KnownTrackers::new(None, [(tracker(1), key)]);
-    let only = |key| KnownTrackers::new(Some(key), [(tracker(1), wrong)]);
-    for (known, is_new) in [(KnownTrackers::default(), true), (known(right), false), (only(right), true)] {
-        let events = signs_in_with(2, known);
-        assert_eq!(events.contains(&met), is_new, "{events:?}");
-        assert!(matches!(events.last(), Some(TrackerClientEvent::SignedIn { .. })));
-    }
-    for known in [known(wrong), only(wrong)] {
-        let refused = TrackerClientEvent::WrongKey { tracker: tracker(1), expected: wrong, found: right };
-        let why = ConnectionTrouble::WrongKey;
-        let events = signs_in_with(2, known);
-        assert_eq!(events, [refused, TrackerClientEvent::Unreachable { tracker: tracker(1), why }]);
-    }
 }

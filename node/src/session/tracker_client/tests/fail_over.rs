@@ -1,0 +1,42 @@
+//! Tests of how long a client waits for a silent tracker.
+
+use super::super::timeouts::FAIL_OVER_AFTER;
+use super::*;
+
+/// Creates a client that is signed in at the first of these trackers.
+fn world_with(trackers: u8) -> ClientWorld {
+    let mut world = ClientWorld::default();
+    (1..=trackers).for_each(|n| world.start(n));
+    world.add("ann", &(1..=trackers).map(tracker).collect::<Vec<_>>());
+    world
+}
+
+/// Asks a silent tracker, and returns the time until the client gives up. The next tracker must answer.
+fn time_to_give_up(world: &mut ClientWorld) -> Duration {
+    let asked_at = world.now;
+    world.mute = true;
+    world.clients[0].ask(asked_at, TrackerQuestion::Groups);
+    while world.clients[0].tracker().is_some() {
+        world.pass(Duration::from_millis(10));
+    }
+    let waited = world.now.since(asked_at);
+    world.mute = false;
+    world.pass(2 * BACK_OFF_MIN);
+    assert!(matches!(world.events(0).last(), Some(TrackerClientEvent::Answer { result: Ok(_), .. })));
+    waited
+}
+
+#[test]
+fn a_client_waits_less_if_it_has_another_tracker() {
+    assert_eq!(time_to_give_up(&mut world_with(1)), OVERDUE_AFTER);
+    assert_eq!(time_to_give_up(&mut world_with(2)), FAIL_OVER_AFTER);
+}
+
+#[test]
+fn a_client_on_a_slow_line_does_not_keep_moving() {
+    let mut world = world_with(2);
+    time_to_give_up(&mut world);
+    assert_eq!(time_to_give_up(&mut world), OVERDUE_AFTER);
+    world.pass(MINUTE);
+    assert_eq!(time_to_give_up(&mut world), FAIL_OVER_AFTER, "after many quick answers");
+}
