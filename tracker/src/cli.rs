@@ -51,12 +51,12 @@ pub struct Cli {
     command: Option<TrackerCommand>,
 }
 
-/// Another task than serving.
+/// A command for a running tracker.
 #[derive(Debug, Subcommand)]
 enum TrackerCommand {
     /// Show the statistics that nodes reported when they ended, the oldest first
     Reports(QuestionArgs),
-    /// Show how a running tracker is: users, accounts, groups, waiting messages
+    /// Show the status of a running tracker: users, accounts, groups, waiting messages
     Status(QuestionArgs),
     /// Copy the accounts and mailboxes of a running tracker to a file
     Backup {
@@ -103,9 +103,20 @@ struct OperatorArgs {
     #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER", default_value = "127.0.0.1:7400", value_parser = ResolvedAddresses::parse)]
     tracker: ResolvedAddresses,
 
-    /// The tracker's data directory, whose key it asks for [default: ~/.local/state/decury-tracker/PORT]
+    /// The tracker's data directory, which holds its key [default: ~/.local/state/decury-tracker/PORT]
     #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA")]
     data: Option<PathBuf>,
+
+    /// Print the result as a JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+impl OperatorArgs {
+    fn task(self, operation: OperatorTask) -> TrackerTask {
+        let OperatorArgs { tracker: ResolvedAddresses(trackers), data, json } = self;
+        TrackerTask::Operate { operation, trackers, data: DataPlace::of_option(data), json }
+    }
 }
 
 /// The addresses of a host name.
@@ -131,24 +142,26 @@ pub enum TrackerTask {
         /// Whether to print a JSON object instead of lines.
         json: bool,
     },
-    /// Copy a tracker's data to a file.
-    Backup {
-        /// The file.
-        file: PathBuf,
+    /// Do something that only a tracker's operator may do.
+    Operate {
+        /// The operation.
+        operation: OperatorTask,
         /// The tracker's addresses.
         trackers: Vec<SocketAddr>,
         /// The place of the tracker's key.
         data: DataPlace,
+        /// Whether to print a JSON object instead of a sentence.
+        json: bool,
     },
-    /// Remove a user's account.
-    Forget {
-        /// The user.
-        user: UserName,
-        /// The tracker's addresses.
-        trackers: Vec<SocketAddr>,
-        /// The place of the tracker's key.
-        data: DataPlace,
-    },
+}
+
+/// An operation that needs the tracker's own key.
+#[derive(Clone, Debug)]
+pub enum OperatorTask {
+    /// Copy the tracker's data to this file.
+    Backup(PathBuf),
+    /// Remove this user's account.
+    Forget(UserName),
 }
 
 const AFTER_HELP: &str = "A duration is a number and a unit: us, ms or s, as in 500ms.\n\
@@ -183,14 +196,8 @@ impl Cli {
             Some(TrackerCommand::Status(asked)) => {
                 Ok(TrackerTask::Status { json: asked.json, trackers: asked.trackers() })
             }
-            Some(TrackerCommand::Backup { file, tracker: OperatorArgs { tracker, data } }) => {
-                let (trackers, data) = (tracker.0, DataPlace::of_option(data));
-                Ok(TrackerTask::Backup { file, trackers, data })
-            }
-            Some(TrackerCommand::Forget { user, tracker: OperatorArgs { tracker, data } }) => {
-                let (trackers, data) = (tracker.0, DataPlace::of_option(data));
-                Ok(TrackerTask::Forget { user, trackers, data })
-            }
+            Some(TrackerCommand::Backup { file, tracker }) => Ok(tracker.task(OperatorTask::Backup(file))),
+            Some(TrackerCommand::Forget { user, tracker }) => Ok(tracker.task(OperatorTask::Forget(user))),
             Some(TrackerCommand::Other(words)) => Err(unknown(words.first().map_or("", String::as_str))),
         }
     }

@@ -39,6 +39,8 @@ pub const ALL_GROUPS_MAX: usize = 16_384;
 pub const NAMES_MAX: usize = 65_536;
 /// Time for which the name of a deleted account stays reserved for its owner.
 pub const RESERVED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+/// Shortest time between two searches for what deleted accounts have left behind.
+pub const SWEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 /// Shortest time between two notes of when a user was last seen.
 pub const SEEN_EVERY: Duration = Duration::from_secs(1);
 /// Notes of when users were last seen that wait for the disk. Further ones are dropped.

@@ -2,19 +2,18 @@
 
 use std::io::{self, BufWriter, Write as _};
 use std::net::SocketAddr;
-use std::path::Path;
 use std::process::ExitCode;
 
-use decury::base::id::UserName;
 use decury::io::token;
 use decury_cli::signals;
 use decury_tracker::ask::{AskError, operate, status};
-use decury_tracker::cli::{Cli, TrackerTask};
+use decury_tracker::cli::{Cli, OperatorTask, TrackerTask};
 use decury_tracker::data::DataPlace;
 use decury_tracker::host::{StartError, Tracker, TrackerOptions};
 use decury_tracker::protocol::messages::TrackerRequest;
 use decury_tracker::reports;
 use mio::Interest;
+use serde_json::json;
 use signal_hook::consts::signal::SIGXFSZ;
 use signal_hook_mio::v1_0::Signals;
 use thiserror::Error;
@@ -44,8 +43,9 @@ fn main() -> ExitCode {
             reports::show(&trackers, json, out).map_err(TrackerFailure::from)
         }
         TrackerTask::Status { trackers, json } => show_status(&trackers, json),
-        TrackerTask::Backup { file, trackers, data } => backup(&file, &trackers, &data),
-        TrackerTask::Forget { user, trackers, data } => forget(user, &trackers, &data),
+        TrackerTask::Operate { operation, trackers, data, json } => {
+            run_operation(operation, &trackers, &data, json)
+        }
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -63,15 +63,15 @@ fn run(options: TrackerOptions) -> Result<(), TrackerFailure> {
     let mut signals = Signals::new(signals::ending().into_iter().chain([SIGXFSZ]))?;
     tracker.driver().registry().register(&mut signals, token::SIGNALS, Interest::READABLE)?;
     announce(&tracker).map_err(TrackerFailure::Output)?;
-    let mut told = None;
+    let mut ended_by = None;
     tracker.run(|driver| {
         if driver.has_event(token::SIGNALS) {
-            told = signals.pending().find(|&signal| signal != SIGXFSZ);
+            ended_by = signals.pending().find(|&signal| signal != SIGXFSZ);
         }
-        told.is_some()
+        ended_by.is_some()
     })?;
     // Ignore an error: stderr may be closed.
-    _ = writeln!(io::stderr(), "tracker: ended by {}", told.map_or("itself", signals::name));
+    _ = writeln!(io::stderr(), "tracker: ended by {}", ended_by.map_or("itself", signals::name));
     Ok(())
 }
 
@@ -86,16 +86,27 @@ fn show_status(trackers: &[SocketAddr], json: bool) -> Result<(), TrackerFailure
     io::stdout().write_all(text.as_bytes()).map_err(TrackerFailure::Output)
 }
 
-fn backup(file: &Path, trackers: &[SocketAddr], data: &DataPlace) -> Result<(), TrackerFailure> {
-    let file = std::path::absolute(file)?;
-    let path = file.to_str().ok_or(TrackerFailure::Path)?.bytes().collect();
-    operate(trackers, data, TrackerRequest::Backup { path })?;
-    writeln!(io::stdout(), "saved to {}", file.display()).map_err(TrackerFailure::Output)
-}
-
-fn forget(user: UserName, trackers: &[SocketAddr], data: &DataPlace) -> Result<(), TrackerFailure> {
-    operate(trackers, data, TrackerRequest::Forget { user })?;
-    writeln!(io::stdout(), "{user} has no account any more; the name is free").map_err(TrackerFailure::Output)
+fn run_operation(
+    operation: OperatorTask,
+    trackers: &[SocketAddr],
+    data: &DataPlace,
+    json: bool,
+) -> Result<(), TrackerFailure> {
+    let (request, sentence, object) = match operation {
+        OperatorTask::Backup(file) => {
+            let file = std::path::absolute(file)?;
+            let file = file.to_str().ok_or(TrackerFailure::Path)?;
+            let request = TrackerRequest::Backup { path: file.bytes().collect() };
+            (request, format!("saved to {file}"), json!({ "saved": file }))
+        }
+        OperatorTask::Forget(user) => {
+            let sentence = format!("{user} has no account any more; the name is free");
+            (TrackerRequest::Forget { user }, sentence, json!({ "forgotten": user.to_string() }))
+        }
+    };
+    operate(trackers, data, request)?;
+    let line = if json { object.to_string() } else { sentence };
+    writeln!(io::stdout(), "{line}").map_err(TrackerFailure::Output)
 }
 
 /// Prints the address that the tracker listens on, its key, and the addresses for other machines.

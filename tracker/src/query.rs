@@ -21,6 +21,11 @@ use thiserror::Error;
 /// Time after which a tracker that has not answered counts as unavailable.
 pub const ANSWERED_WITHIN: Duration = Duration::from_secs(5);
 
+/// Time for a backup.
+const BACKUP_WITHIN: Duration = Duration::from_secs(10 * 60);
+/// Interval of the heartbeats during a backup.
+const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
+
 /// The reason why there is no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum QueryError {
@@ -30,6 +35,9 @@ pub enum QueryError {
     /// There was no answer in time.
     #[error("no answer within {} s", ANSWERED_WITHIN.as_secs())]
     NoAnswer,
+    /// The tracker has begun a backup, and not finished it in time.
+    #[error("the backup has not finished within {} minutes; check the disk", BACKUP_WITHIN.as_secs() / 60)]
+    Unfinished,
     /// The answer does not follow the tracker's protocol.
     #[error("this server is not a tracker, or has an incompatible version")]
     NoTracker,
@@ -55,6 +63,8 @@ pub struct Query {
     until: Instant,
     /// Deadline for the answer of the last tracker.
     end: Instant,
+    /// When to send the next heartbeat, so that the lease outlasts a backup.
+    heartbeat_at: Option<Instant>,
     /// The parts of the answer.
     answers: Vec<TrackerAnswer>,
     ended: Option<Result<(), QueryError>>,
@@ -64,14 +74,15 @@ pub struct Query {
 impl Query {
     /// Asks the first of the trackers.
     ///
-    /// [`Query::outcome`] returns a result within [`ANSWERED_WITHIN`], unless answers come in several parts.
+    /// [`Query::outcome`] returns a result within [`ANSWERED_WITHIN`], unless answers come in several parts, or a
+    /// tracker has begun a backup.
     pub fn new(
         now: Instant,
         trackers: impl IntoIterator<Item = SocketAddr>,
         mut protection: StreamProtection,
         question: TrackerRequest,
     ) -> Query {
-        let mut enquiry = Query {
+        let mut query = Query {
             trackers: trackers.into_iter().collect(),
             stream: StreamId(0),
             frames: protection.call(),
@@ -79,12 +90,13 @@ impl Query {
             question,
             until: now,
             end: now + ANSWERED_WITHIN,
+            heartbeat_at: None,
             answers: Vec::new(),
             ended: None,
             actions: VecDeque::new(),
         };
-        enquiry.connect(now);
-        enquiry
+        query.connect(now);
+        query
     }
 
     /// Returns all parts of the answer, or the reason why there is none; `None` until then.
@@ -103,6 +115,14 @@ impl Query {
         self.actions.push_back(StreamAction::Open { stream: self.stream, to });
     }
 
+    /// Sends the first request, once the stream is open.
+    fn begin(&mut self, now: Instant) {
+        if matches!(self.question, TrackerRequest::Backup { .. }) {
+            (self.until, self.heartbeat_at) = (now + BACKUP_WITHIN, Some(now + HEARTBEAT_EVERY));
+        }
+        self.ask(self.question.clone());
+    }
+
     fn ask(&mut self, body: TrackerRequest) {
         let bytes = self.frames.encode(&TrackerRequestFrame { request: 0, body });
         self.actions.push_back(StreamAction::Write { stream: self.stream, bytes });
@@ -118,11 +138,12 @@ impl Query {
         }
         (self.stream, self.frames) = (StreamId(self.stream.0 + 2), self.protection.call());
         self.answers.clear();
+        self.heartbeat_at = None;
         self.connect(now);
     }
 
-    fn handle_told(&mut self, now: Instant, told: TrackerFrame) {
-        match told {
+    fn handle_frame(&mut self, now: Instant, frame: TrackerFrame) {
+        match frame {
             TrackerFrame::Answer { result: Ok(answer), .. } => {
                 let Ok(next) = self.next_request(&answer) else {
                     return self.give_up(now, QueryError::NoTracker);
@@ -174,11 +195,11 @@ fn run_numbers(answer: &TrackerAnswer) -> impl Iterator<Item = u64> + Clone {
 }
 
 impl StreamMachine for Query {
-    fn handle_opened(&mut self, _now: Instant, stream: StreamId, _peer: SocketAddr) {
+    fn handle_opened(&mut self, now: Instant, stream: StreamId, _peer: SocketAddr) {
         if self.is_asking(stream) {
             self.answer();
             if self.frames.is_open() {
-                self.ask(self.question.clone());
+                self.begin(now);
             }
         }
     }
@@ -187,9 +208,9 @@ impl StreamMachine for Query {
         while self.is_asking(stream) {
             let item = self.frames.next_item(&mut bytes);
             self.answer();
-            let told = match item {
+            let frame = match item {
                 Ok(Some(StreamItem::Open(_))) => {
-                    self.ask(self.question.clone());
+                    self.begin(now);
                     continue;
                 }
                 Ok(Some(StreamItem::Frame(frame))) => stream::decode(&frame),
@@ -197,8 +218,8 @@ impl StreamMachine for Query {
                 Ok(None) => return,
                 Err(error) => Err(error),
             };
-            match told {
-                Ok(told) => self.handle_told(now, told),
+            match frame {
+                Ok(frame) => self.handle_frame(now, frame),
                 Err(_) => self.give_up(now, QueryError::NoTracker),
             }
         }
@@ -212,7 +233,10 @@ impl StreamMachine for Query {
 
     fn handle_stream_timeout(&mut self, now: Instant) {
         if self.ended.is_none() && self.until <= now {
-            self.give_up(now, QueryError::NoAnswer);
+            self.give_up(now, self.heartbeat_at.map_or(QueryError::NoAnswer, |_| QueryError::Unfinished));
+        } else if self.ended.is_none() && self.heartbeat_at.is_some_and(|at| at <= now) {
+            self.heartbeat_at = Some(now + HEARTBEAT_EVERY);
+            self.ask(TrackerRequest::Heartbeat);
         }
     }
 
@@ -221,7 +245,9 @@ impl StreamMachine for Query {
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
-        self.ended.is_none().then_some(Wakeup { at: self.until, reason: "query: answer timeout" })
+        let answer = Wakeup { at: self.until, reason: "query: answer timeout" };
+        let heartbeat = self.heartbeat_at.map(|at| Wakeup { at, reason: "query: heartbeat" });
+        Wakeup::earliest(Some(answer), heartbeat).filter(|_| self.ended.is_none())
     }
 }
 
@@ -238,7 +264,7 @@ mod tests {
         Instant::from_micros(millis * 1_000)
     }
 
-    fn query(trackers: &[SocketAddr]) -> Query {
+    fn query_to(trackers: &[SocketAddr]) -> Query {
         Query::new(
             at(0),
             trackers.iter().copied(),
@@ -257,76 +283,93 @@ mod tests {
         stream::encode(&TrackerFrame::Answer { request: 0, result: Ok(answer) })
     }
 
-    fn numbers(enquiry: &Query) -> Vec<u64> {
-        enquiry.outcome().unwrap().unwrap().iter().flat_map(run_numbers).collect()
+    fn numbers(query: &Query) -> Vec<u64> {
+        query.outcome().unwrap().unwrap().iter().flat_map(run_numbers).collect()
     }
 
     /// Creates a query whose first tracker is connected and has sent its version.
     fn connected() -> Query {
-        let mut enquiry = query(&[HERE]);
-        enquiry.handle_opened(at(0), StreamId(0), HERE);
-        enquiry.handle_bytes(at(0), StreamId(0), &[stream::VERSION]);
-        enquiry
+        let mut query = query_to(&[HERE]);
+        query.handle_opened(at(0), StreamId(0), HERE);
+        query.handle_bytes(at(0), StreamId(0), &[stream::VERSION]);
+        query
     }
 
     #[test]
     fn an_answer_in_parts_is_requested_part_by_part() {
-        let mut enquiry = connected();
-        enquiry.handle_bytes(at(10), StreamId(0), &page(&[3, 5], true));
-        assert_eq!(enquiry.outcome(), None);
-        let asked = std::iter::from_fn(|| enquiry.poll_stream(at(10))).last();
+        let mut query = connected();
+        query.handle_bytes(at(10), StreamId(0), &page(&[3, 5], true));
+        assert_eq!(query.outcome(), None);
+        let asked = std::iter::from_fn(|| query.poll_stream(at(10))).last();
         let after = stream::encode(&TrackerRequestFrame {
             request: 0,
             body: TrackerRequest::Runs { after: Some(5) },
         });
         assert_eq!(asked, Some(StreamAction::Write { stream: StreamId(0), bytes: after }));
-        enquiry.handle_bytes(at(20), StreamId(0), &page(&[6], false));
-        assert_eq!(numbers(&enquiry), [3, 5, 6]);
-        assert_eq!(enquiry.poll_stream_timeout(), None);
+        query.handle_bytes(at(20), StreamId(0), &page(&[6], false));
+        assert_eq!(numbers(&query), [3, 5, 6]);
+        assert_eq!(query.poll_stream_timeout(), None);
     }
 
     #[test]
     fn each_tracker_is_asked_in_turn_and_the_last_error_is_returned() {
-        let mut enquiry = query(&[HERE, HERE]);
-        enquiry.handle_closed(at(1), StreamId(0));
-        enquiry.handle_closed(at(1), StreamId(0));
-        assert_eq!(enquiry.outcome(), None);
+        let mut query = query_to(&[HERE, HERE]);
+        query.handle_closed(at(1), StreamId(0));
+        query.handle_closed(at(1), StreamId(0));
+        assert_eq!(query.outcome(), None);
         let mut opened = Vec::new();
-        while let Some(action) = enquiry.poll_stream(at(1)) {
+        while let Some(action) = query.poll_stream(at(1)) {
             if let StreamAction::Open { stream, .. } = action {
                 opened.push(stream.0);
             }
         }
         assert_eq!(opened, [0, 2]);
-        let end = enquiry.poll_stream_timeout().unwrap().at;
+        let end = query.poll_stream_timeout().unwrap().at;
         assert!(end <= at(0) + ANSWERED_WITHIN, "{end}");
-        enquiry.handle_stream_timeout(end);
-        assert_eq!(enquiry.outcome(), Some(Err(QueryError::NoAnswer)));
-        assert_eq!(query(&[]).outcome(), Some(Err(QueryError::NoConnection)));
+        query.handle_stream_timeout(end);
+        assert_eq!(query.outcome(), Some(Err(QueryError::NoAnswer)));
+        assert_eq!(query_to(&[]).outcome(), Some(Err(QueryError::NoConnection)));
     }
 
     #[test]
     fn an_invalid_answer_ends_the_query() {
         for nonsense in [page(&[2, 2], false), page(&[], true), b"\x05\x00HTTP/".to_vec(), vec![0, 0]] {
-            let mut enquiry = connected();
-            enquiry.handle_bytes(at(1), StreamId(0), &nonsense);
-            assert_eq!(enquiry.outcome(), Some(Err(QueryError::NoTracker)), "{nonsense:?}");
+            let mut query = connected();
+            query.handle_bytes(at(1), StreamId(0), &nonsense);
+            assert_eq!(query.outcome(), Some(Err(QueryError::NoTracker)), "{nonsense:?}");
         }
-        let mut enquiry = query(&[HERE]);
-        enquiry.handle_opened(at(0), StreamId(0), HERE);
-        enquiry.handle_bytes(at(0), StreamId(0), b"HTTP/1.1 400 Bad Request");
-        assert_eq!(enquiry.outcome(), Some(Err(QueryError::NoTracker)));
+        let mut query = query_to(&[HERE]);
+        query.handle_opened(at(0), StreamId(0), HERE);
+        query.handle_bytes(at(0), StreamId(0), b"HTTP/1.1 400 Bad Request");
+        assert_eq!(query.outcome(), Some(Err(QueryError::NoTracker)));
+    }
+
+    #[test]
+    fn a_backup_may_take_longer_than_the_lease() {
+        let backup = TrackerRequest::Backup { path: "/copy".bytes().collect() };
+        let mut query = Query::new(at(0), [HERE], StreamProtection::Plain, backup);
+        query.handle_opened(at(0), StreamId(0), HERE);
+        query.handle_bytes(at(0), StreamId(0), &[stream::VERSION]);
+        for second in 1..=60 {
+            let now = query.poll_stream_timeout().unwrap().at;
+            query.handle_stream_timeout(now);
+            let last = std::iter::from_fn(|| query.poll_stream(now)).last();
+            assert!(now == at(second * 1_000) && matches!(last, Some(StreamAction::Write { .. })));
+        }
+        let done = TrackerFrame::Answer { request: 0, result: Ok(TrackerAnswer::Done) };
+        query.handle_bytes(at(60_000), StreamId(0), &stream::encode(&done));
+        assert_eq!(query.outcome(), Some(Ok(&[TrackerAnswer::Done][..])));
     }
 
     #[test]
     fn an_endless_answer_is_cut() {
-        let mut enquiry = connected();
+        let mut query = connected();
         let mut next = 1;
-        while enquiry.outcome().is_none() {
+        while query.outcome().is_none() {
             let numbers: Vec<u64> = (next..next + 100).collect();
-            enquiry.handle_bytes(at(1), StreamId(0), &page(&numbers, true));
+            query.handle_bytes(at(1), StreamId(0), &page(&numbers, true));
             next += 100;
         }
-        assert_eq!(numbers(&enquiry).len(), RUNS_MAX);
+        assert_eq!(numbers(&query).len(), RUNS_MAX);
     }
 }

@@ -8,7 +8,7 @@ use decury::identity::KeyPair;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::harness::{RunningTracker, TestWorld};
-use crate::process::{Process, program};
+use crate::process::{Process, program, signal};
 
 const COUNT: usize = 5;
 
@@ -50,6 +50,13 @@ impl<'a> Machines<'a> {
         let (mut member, tracker) = self.running[machine].take().unwrap();
         member.kill();
         tracker.kill();
+    }
+
+    /// Stops everything on a machine, as a power cut does: its connections stay open, and nothing answers.
+    pub(crate) fn freeze(&mut self, machine: usize) {
+        let (member, tracker) = self.running[machine].as_ref().unwrap();
+        signal(member.id(), "STOP");
+        tracker.signal("STOP");
     }
 
     /// Returns the addresses of all trackers, beginning with that of a machine.

@@ -24,7 +24,8 @@ use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 8] = [
+const ALL: [(&str, fn()); 9] = [
+    ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
     ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
@@ -143,6 +144,8 @@ fn users_stay_together() {
     }
     // Changes are refused, and soon enough that clients do not give up on the tracker.
     world.node("dan", &["--tracker", &machines.at(3, 7400)]).notice("no_account");
+    nodes[1].types("!p whole are you there?");
+    nodes[1].notice("letter_delayed");
     let refusal = machines.forget(3, "ann");
     assert!(refusal.contains("the tracker cannot save changes now"), "{refusal}");
     (0..3).for_each(|machine| machines.start_again(machine));
@@ -240,23 +243,37 @@ fn messages_wait() {
     }
 }
 
+fn silent_death() {
+    fail_over(0, |machines, at| machines.freeze(at));
+}
+
 /// Prints the times from the death of a node's machine until its message for an absent user is stored.
 fn measure_fail_over() {
-    let mut times = [0, 1, 2, 3, 4, 0, 1, 2, 3].map(|at| {
-        let world = TestWorld::new();
-        let mut machines = Machines::start(&world);
-        node(&world, &machines, "bob", at).kill();
-        let mut ann = node(&world, &machines, "ann", at);
-        let mut store = |count| {
-            ann.types("!p bob hello");
-            ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
-        };
-        store(1);
-        let began = Instant::now();
-        machines.kill(at);
-        store(2);
-        began.elapsed()
-    });
-    times.sort();
-    println!("median {:.2?} of {times:.2?}", times[times.len() / 2]);
+    let deaths: [(&str, Death); 2] =
+        [("killed", |machines, at| machines.kill(at)), ("silent", |machines, at| machines.freeze(at))];
+    for (how, die) in deaths {
+        let mut times = [0, 1, 2, 3, 4, 0, 1, 2, 3].map(|at| fail_over(at, die));
+        times.sort();
+        println!("{how}: median {:.2?} of {times:.2?}", times[times.len() / 2]);
+    }
+}
+
+/// A way for a machine to die.
+type Death = fn(&mut Machines, usize);
+
+/// Ends a node's machine, and returns the time until its next message for an absent user is stored.
+fn fail_over(at: usize, die: Death) -> Duration {
+    let world = TestWorld::new();
+    let mut machines = Machines::start(&world);
+    node(&world, &machines, "bob", at).kill();
+    let mut ann = node(&world, &machines, "ann", at);
+    let mut store = |count| {
+        ann.types("!p bob hello");
+        ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
+    };
+    store(1);
+    let began = Instant::now();
+    die(&mut machines, at);
+    store(2);
+    began.elapsed()
 }

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
+use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::identity::{Certificate, UserKey};
@@ -31,6 +32,13 @@ pub(super) struct Account {
     is_deleted: bool,
 }
 
+impl Account {
+    /// Whether it is deleted, and its name no longer reserved.
+    fn has_expired(&self, at_us: u64) -> bool {
+        self.is_deleted && Duration::from_micros(at_us.saturating_sub(self.seen_us)) >= RESERVED_FOR
+    }
+}
+
 /// All accounts, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Accounts(BTreeMap<UserName, Account>);
@@ -53,9 +61,7 @@ impl Accounts {
 
     /// Returns the key to which a name belongs.
     pub(super) fn owner(&self, name: UserName, at_us: u64) -> Option<UserKey> {
-        let reserved_us = u64::try_from(RESERVED_FOR.as_micros()).unwrap_or(u64::MAX);
-        let is_free = |account: &Account| account.is_deleted && at_us >= account.seen_us + reserved_us;
-        self.0.get(&name).filter(|account| !is_free(account)).map(|account| account.key)
+        self.0.get(&name).filter(|account| !account.has_expired(at_us)).map(|account| account.key)
     }
 
     /// Handles an entry of the store. Returns false if it is invalid.
@@ -106,10 +112,22 @@ impl Directory {
         Some(self.with_mail(name, self.accounts.change(name, Some(deleted))))
     }
 
-    /// Returns the change that removes all traces of an account. The name is then free.
+    /// Returns the change that removes an account and its mailbox. The name is then free.
     pub fn removal(&self, name: UserName) -> Option<StoreChange> {
         let is_known = self.accounts.0.contains_key(&name);
         is_known.then(|| self.with_mail(name, self.accounts.change(name, None)))
+    }
+
+    /// Returns the changes that remove what deleted accounts leave behind.
+    ///
+    /// These are names whose reservation has ended, and letters that were on their way during a deletion.
+    pub fn sweep_changes(&self, at_us: u64) -> impl Iterator<Item = StoreChange> {
+        let expired = self.accounts.0.iter().filter(move |(_, account)| account.has_expired(at_us));
+        let expired = expired.map(|(name, _)| self.accounts.change(*name, None));
+        let ownerless = self.mailboxes.names().filter(|name| !self.has_account(*name));
+        // Another tracker may have created the account again, so the change expects it as it is here.
+        let unchanged = |name| StoreChange { writes: Vec::new(), ..self.accounts.change(name, None) };
+        expired.chain(ownerless.map(move |name| self.with_mail(name, unchanged(name))))
     }
 
     /// Returns the change that reads the account of an unknown user. Another tracker may just have created it.

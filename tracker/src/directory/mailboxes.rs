@@ -65,6 +65,11 @@ impl Mailboxes {
             .flat_map(|(name, mailbox)| mailbox.items().keys().map(|number| key(MAIL, *name, *number)))
     }
 
+    /// Returns the users for whom something waits.
+    pub(super) fn names(&self) -> impl Iterator<Item = UserName> {
+        self.of.keys().copied()
+    }
+
     /// Returns the size of all mailboxes together.
     pub(super) fn size(&self) -> MailSize {
         self.size

@@ -11,7 +11,7 @@ use decury::base::time::Instant;
 
 use super::{Server, session};
 use crate::directory::{DirectoryChange, SessionId};
-use crate::limits::{UNHANDLED_MAX, UNSTORED_MAX};
+use crate::limits::{SWEEP_EVERY, UNHANDLED_MAX, UNSTORED_MAX};
 use crate::protocol::mail::LetterPart;
 use crate::protocol::messages::{
     Closing, SignIn, TrackerAnswer, TrackerContact, TrackerFrame, TrackerNotice, TrackerRefusal,
@@ -29,6 +29,8 @@ pub(super) struct StoreChanges {
     open: VecDeque<(Purpose, Vec<KeyValue>)>,
     /// Users at other trackers who are being looked for.
     sought: BTreeSet<UserName>,
+    /// The earliest time for the next sweep.
+    sweep_at: Instant,
 }
 
 /// The reason for a change.
@@ -40,7 +42,7 @@ enum Purpose {
     Removal { stream: StreamId, asked: Box<TrackerRequestFrame> },
     /// A user was seen. Nothing waits for this.
     Sighting(UserName),
-    /// Letters were never completed. Nothing waits for their removal.
+    /// Entries are of no more use. Nothing waits for their removal.
     Tidying,
     /// Other trackers are to know what has changed about a user.
     Sharing(UserName),
@@ -149,13 +151,15 @@ impl<S: DirectoryStore> Server<S> {
         }
     }
 
-    /// Removes the letters to a user that were never completed.
-    pub(super) fn tidy_mailbox(&mut self, now: Instant, name: UserName) {
-        if self.changes.open.len() < UNSTORED_MAX
-            && let Some(change) = self.directory.tidying(name, self.time_of_day(now))
-        {
-            self.changes.add(Purpose::Tidying, change);
+    /// Tidies up at a sign-in: letters to this user that were never completed, and now and then deleted accounts.
+    pub(super) fn tidy(&mut self, now: Instant, name: UserName) {
+        let (at_us, room) = (self.time_of_day(now), UNSTORED_MAX.saturating_sub(self.changes.open.len()));
+        let mut changes = Vec::from_iter(self.directory.tidying(name, at_us));
+        if now >= self.changes.sweep_at {
+            self.changes.sweep_at = now + SWEEP_EVERY;
+            changes.extend(self.directory.sweep_changes(at_us).take(room));
         }
+        changes.into_iter().take(room).for_each(|change| self.changes.add(Purpose::Tidying, change));
     }
 
     /// Returns the change that stores a part of a client's letter; `None` if it is there already.

@@ -299,7 +299,7 @@ impl<S: DirectoryStore> Server<S> {
             );
             if let Some(result) = self.carry_out(now, stream, body) {
                 let is_signed_out = is_sign_out && result.is_ok();
-                if looks_up && !self.is_store_reached {
+                if (looks_up || result == Err(TrackerRefusal::NoSuchUser)) && !self.is_store_reached {
                     self.tell(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
                 }
                 self.answer(stream, request, result);
@@ -400,7 +400,7 @@ impl<S: DirectoryStore> Server<S> {
         if let Some(connection) = self.connections.get_mut(&stream)
             && connection.name.replace(name).is_none()
         {
-            self.tidy_mailbox(now, name);
+            self.tidy(now, name);
         }
         let ServerConfig { heartbeat, lease, keeps_key, .. } = self.config;
         Ok(TrackerAnswer::Welcome(Welcome {

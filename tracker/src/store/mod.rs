@@ -58,7 +58,7 @@ pub enum StoreEvent {
     Result(ChangeResult),
     /// Entries that have changed. Other trackers may have done it, or this one.
     News(Vec<KeyValue>),
-    /// All entries but those with large values, because some news are lost.
+    /// All entries but those with large values, because some news is lost.
     All(Vec<KeyValue>),
     /// Whether the store accepts changes from now on. Until the first such event, it does.
     Reached(bool),
@@ -69,7 +69,7 @@ pub trait DirectoryStore: std::fmt::Debug {
     /// Accepts the changes of one turn, which share a commit.
     fn submit(&mut self, changes: Vec<StoreChange>);
 
-    /// Returns the next event. Only a shared store has others than results.
+    /// Returns the next event. Only a shared store has news.
     fn poll(&mut self) -> Option<StoreEvent>;
 
     /// Returns this tracker's number, if others may share the store.

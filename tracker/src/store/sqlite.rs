@@ -27,7 +27,7 @@ const CHANGES_PER_COMMIT: usize = 4_096;
 #[derive(Debug)]
 pub struct SqliteStore {
     changes: Option<Sender<Vec<StoreChange>>>,
-    results: Receiver<ChangeResult>,
+    events: Receiver<StoreEvent>,
     /// Number of changes without a result.
     open: usize,
     thread: Option<JoinHandle<()>>,
@@ -38,7 +38,7 @@ struct StoreWriter {
     path: PathBuf,
     connection: Connection,
     changes: Receiver<Vec<StoreChange>>,
-    results: Sender<ChangeResult>,
+    events: Sender<StoreEvent>,
     waker: Waker,
     has_failed: bool,
 }
@@ -55,18 +55,18 @@ impl SqliteStore {
         tuned
             .and_then(|()| connection.pragma_update(None, "wal_autocheckpoint", LOG_PAGES))
             .map_err(|error| explain(&path, &error))?;
-        let ((changes, receiver), (sender, results)) = (channel(), channel());
+        let ((changes, receiver), (sender, events)) = (channel(), channel());
         let writer = StoreWriter {
             path: path.clone(),
             connection,
             changes: receiver,
-            results: sender,
+            events: sender,
             waker,
             has_failed: false,
         };
         let thread = thread::Builder::new().name("store".to_owned()).spawn(move || writer.run());
         let thread = Some(thread.map_err(unusable)?);
-        Ok((SqliteStore { changes: Some(changes), results, open: 0, thread }, entries))
+        Ok((SqliteStore { changes: Some(changes), events, open: 0, thread }, entries))
     }
 }
 
@@ -80,13 +80,13 @@ impl DirectoryStore for SqliteStore {
     }
 
     fn poll(&mut self) -> Option<StoreEvent> {
-        let result = match self.results.try_recv() {
-            Ok(result) => result,
-            Err(TryRecvError::Disconnected) if self.open > 0 => ChangeResult::Failed,
+        let event = match self.events.try_recv() {
+            Ok(event) => event,
+            Err(TryRecvError::Disconnected) if self.open > 0 => StoreEvent::Result(ChangeResult::Failed),
             Err(_) => return None,
         };
-        self.open = self.open.saturating_sub(1);
-        Some(StoreEvent::Result(result))
+        self.open -= usize::from(matches!(event, StoreEvent::Result(_)));
+        Some(event)
     }
 }
 
@@ -109,7 +109,10 @@ impl StoreWriter {
             let began = Instant::now();
             let results = self.write(&batch);
             (last_len, last_commit) = (batch.len(), began.elapsed());
-            self.report(results.as_ref().err());
+            // A full disk still answers reads.
+            if results.is_err() || batch.iter().any(|change| !change.writes.is_empty()) {
+                self.report(results.as_ref().err());
+            }
             let results =
                 results.unwrap_or_else(|_| batch.iter().map(|change| self.read_only(change)).collect());
             for (change, mut result) in batch.iter().zip(results) {
@@ -120,7 +123,7 @@ impl StoreWriter {
                     result = ChangeResult::Failed;
                 }
                 // If the main loop has ended already, no one needs the results.
-                _ = self.results.send(result);
+                _ = self.events.send(StoreEvent::Result(result));
             }
             self.waker.wake();
         }
@@ -172,10 +175,11 @@ impl StoreWriter {
         let name = aside.to_str().ok_or(io::ErrorKind::InvalidFilename)?;
         self.connection.execute("VACUUM INTO ?", params![name]).map_err(io::Error::other)?;
         fs::File::open(aside)?.sync_all()?;
-        fs::rename(aside, path)
+        fs::rename(aside, path)?;
+        path.parent().map_or(Ok(()), |directory| fs::File::open(directory)?.sync_all())
     }
 
-    /// Logs the first failure of a series, and its end.
+    /// Reports the first failure of a series, and its end.
     fn report(&mut self, error: Option<&Error>) {
         let path = self.path.display();
         match error {
@@ -188,13 +192,14 @@ impl StoreWriter {
                     _ => "check the disk and the permissions",
                 };
                 log::error!(
-                    "cannot write to {path}: {error}; {advice}. Until then, new users get no account"
+                    "cannot write to {path}: {error}; {advice}. Until then, no new accounts or letters are saved"
                 );
             }
             None if self.has_failed => log::warn!("{path} is writable again"),
-            _ => {}
+            _ => return,
         }
         self.has_failed = error.is_some();
+        _ = self.events.send(StoreEvent::Reached(!self.has_failed));
     }
 }
 

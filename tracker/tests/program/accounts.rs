@@ -4,7 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use decury_tracker::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
+use decury_tracker::protocol::messages::{
+    TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
+};
 
 use crate::support::{Client, TrackerProgram, output, sign_in_as};
 
@@ -103,6 +105,13 @@ fn a_backup_of_a_running_tracker_has_all_accounts() {
         assert_eq!((saved.status.code(), text), (Some(0), format!("saved to {}\n", file.display())));
     }
     assert!(is_taken(sign_in(&other.start(), "bob", 2)));
+    let json = |words: [&str; 2]| {
+        let printed = output(&[&words[..], &["--json", "--tracker", &at, "--data", data.path()]].concat());
+        serde_json::from_slice::<serde_json::Value>(&printed.stdout).unwrap()
+    };
+    let copy = other.0.join("copy.db").to_str().unwrap().to_owned();
+    assert_eq!(json(["backup", &copy])["saved"], copy);
+    assert_eq!(json(["forget", "bob"])["forgotten"], "bob");
     assert_eq!(backup(&other).status.code(), Some(1), "another tracker's key");
 }
 
@@ -142,6 +151,9 @@ fn on_a_full_disk_new_users_are_guests_until_there_is_room() {
     assert_eq!(bob.join("lobby").contacts.len(), 0);
     assert_eq!(ann.ask(TrackerRequest::DeleteAccount), Err(TrackerRefusal::NotSaved));
     assert_eq!(ann.users(), ["ann", "bob"]);
+    ann.send(TrackerRequest::Groups { after: None });
+    assert_eq!(ann.told(), Some(TrackerFrame::Notice(TrackerNotice::Outdated)));
+    assert!(matches!(ann.told(), Some(TrackerFrame::Answer { result: Ok(_), .. })));
     limit("unlimited");
     assert!(sign_in(&tracker, "bob", 2).unwrap().1);
     assert_eq!(ann.ask(TrackerRequest::DeleteAccount), Ok(TrackerAnswer::Done));

@@ -113,6 +113,11 @@ impl Client {
         self.0.seal(body)
     }
 
+    /// Sends a request without waiting for its answer.
+    pub(crate) fn send(&mut self, body: TrackerRequest) {
+        self.0.send(body).unwrap();
+    }
+
     /// Waits for the next frame. Returns `None` once the connection has ended.
     pub(crate) fn told(&mut self) -> Option<TrackerFrame> {
         self.0.next_frame().unwrap()

@@ -1,6 +1,10 @@
 //! Tests of what the server stores, and of its answers while it waits for the store.
 
+use decury::base::id::{MemberId, MessageId};
+
 use super::*;
+use crate::limits::{RESERVED_FOR, SWEEP_EVERY};
+use crate::protocol::mail::LetterPart;
 use crate::store::memory::SimulatedDisk;
 
 /// A sign-in of a user who keeps the key with this number.
@@ -150,4 +154,25 @@ fn only_the_operator_removes_the_accounts_of_others() {
     world.open(3);
     let forget = TrackerRequest::Forget { user: "ann".parse().unwrap() };
     assert_eq!(world.ask(3, forget), Err(TrackerRefusal::NotOperator));
+}
+
+#[test]
+fn a_deleted_account_leaves_nothing_in_the_store_after_its_reservation() {
+    let mut world = ServerWorld::new();
+    world.sign_in_to_stay(1, "ann", 1).unwrap();
+    world.sign_in(3, "bob", 2).unwrap();
+    // The letter is on its way to the store when ann's request arrives.
+    let id = MessageId { sender: MemberId { incarnation: Incarnation(2), join: 0 }, count: 1 };
+    let part = LetterPart { id, part: 0, parts: 1, sealed: List::new() };
+    let post = TrackerRequest::Post { to: "ann".parse().unwrap(), part };
+    world.server.handle_bytes(world.now, StreamId(3), &asked(7, post));
+    world.bytes(1, &asked(7, TrackerRequest::DeleteAccount));
+    let mut entries_after = |time, stream| {
+        world.pass(time);
+        world.sign_in(stream, "cid", 3).unwrap();
+        world.server.store.entries().len()
+    };
+    assert_eq!(entries_after(Duration::ZERO, 5), 2);
+    assert_eq!(entries_after(SWEEP_EVERY, 7), 1, "the reservation");
+    assert_eq!(entries_after(RESERVED_FOR, 9), 0);
 }

@@ -3,7 +3,7 @@
 //! One thread sends the changes and keeps the tracker's lease, another one watches what changes. The first one also passes
 //! on the news, always between two requests. So what a request has returned never hides something newer.
 //!
-//! **Each transaction rises the tracker's own number** in the cluster, and has its former value as a condition. So if
+//! **Each transaction raises the tracker's own number** in the cluster, and has its former value as a condition. So if
 //! the answer to a transaction is lost, it can be sent again, to any member: it happens once. The number has the
 //! tracker's lease. When that has ended, nothing is written before the others know that this tracker is back.
 

@@ -32,7 +32,7 @@ pub(super) enum WorkerInput {
     Changes(Vec<StoreChange>),
     /// Changes in the cluster, by any tracker.
     News(Vec<KeyValue>),
-    /// All entries, because some news are lost.
+    /// All entries, because some news is lost.
     All(Vec<KeyValue>),
     End,
 }

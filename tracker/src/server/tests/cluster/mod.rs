@@ -27,6 +27,8 @@ struct Cluster {
     /// The entries that end with a tracker.
     live: BTreeMap<String, TrackerNumber>,
     events: BTreeMap<TrackerNumber, VecDeque<StoreEvent>>,
+    /// News on its way to each tracker. The results of later changes overtake it, as they do with etcd's watches.
+    news: BTreeMap<TrackerNumber, VecDeque<Vec<KeyValue>>>,
     /// The sealed bytes of every part that was ever written.
     sealed: Vec<Vec<u8>>,
     is_reached: bool,
@@ -55,11 +57,17 @@ impl Cluster {
                     _ => _ = self.live.remove(key),
                 }
             }
-            for events in self.events.values_mut() {
-                events.push_back(StoreEvent::News(writes.clone()));
-            }
+            self.news.values_mut().for_each(|news| news.push_back(writes.clone()));
         }
         result
+    }
+
+    /// Lets some of the news arrive at a tracker. Returns whether there was any.
+    fn pass_news(&mut self, to: TrackerNumber) -> bool {
+        let news = self.news.entry(to).or_default();
+        let (has_news, count) = (!news.is_empty(), self.rng.below(news.len() as u64 + 1) as usize);
+        self.events.entry(to).or_default().extend(news.drain(..count).map(StoreEvent::News));
+        has_news
     }
 
     /// Removes the entries that end with a tracker.
@@ -82,10 +90,11 @@ impl Cluster {
 }
 
 impl SharedStore {
-    /// Lets the store handle the next change of this tracker, if there is one.
+    /// Lets the store handle the next change of this tracker. Returns whether there was one, or news.
     fn handle(&mut self) -> bool {
-        let Some(change) = self.sent.pop_front() else { return false };
         let mut cluster = self.cluster.borrow_mut();
+        let has_news = cluster.pass_news(self.me);
+        let Some(change) = self.sent.pop_front() else { return has_news };
         let is_lost = cluster.rng.chance(1, 10);
         let result = match cluster.is_reached {
             false => ChangeResult::Failed,
@@ -149,6 +158,7 @@ impl ClusterWorld {
             entries: MemoryStore::default(),
             live: BTreeMap::new(),
             events: BTreeMap::new(),
+            news: BTreeMap::new(),
             sealed: Vec::new(),
             is_reached: true,
             rng: Rng::from_seed(seed),
@@ -175,7 +185,7 @@ impl ClusterWorld {
         self.started += 1;
         let me = TrackerNumber(self.started);
         let mut cluster = self.cluster.borrow_mut();
-        cluster.events.insert(me, VecDeque::new());
+        cluster.news.insert(me, VecDeque::new());
         let entries = cluster.entries.entries();
         let store = SharedStore { me, cluster: Rc::clone(&self.cluster), sent: VecDeque::new() };
         Server::with_store(config(), StreamProtection::Plain, store, entries)
@@ -185,7 +195,7 @@ impl ClusterWorld {
     fn crash(&mut self, at: usize) {
         let me = self.trackers[at].store().me;
         let mut cluster = self.cluster.borrow_mut();
-        cluster.events.remove(&me);
+        cluster.news.remove(&me);
         cluster.end_lease(me);
         drop(cluster);
         self.trackers[at] = self.tracker();
@@ -407,7 +417,7 @@ fn a_new_account_is_found_at_a_tracker_that_has_no_news_of_it_yet() {
     world.sign_in(1, 0);
     world.work(true);
     world.sign_in(2, 1);
-    world.cluster.borrow_mut().events.insert(world.trackers[0].store().me, VecDeque::new());
+    world.cluster.borrow_mut().news.insert(world.trackers[0].store().me, VecDeque::new());
     let mut find = |user| world.ask_as(1, TrackerRequest::Find { user: name(user).parse().unwrap() });
     assert!(matches!(find(2), Some(Ok(TrackerAnswer::Away { .. }))));
     assert_eq!(find(3), Some(Err(TrackerRefusal::NoSuchUser)));
