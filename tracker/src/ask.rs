@@ -2,14 +2,15 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
 
 use decury::identity::KeyPair;
 use decury::io::{Driver, NoEntropy, random_bytes};
 use thiserror::Error;
 
-use crate::data::{DataPlace, KeyError, operator_keys};
+use crate::data::{DataPlace, KeyError, is_own_file, operator_keys};
 use crate::protocol::frame_stream::StreamProtection;
-use crate::protocol::messages::{TrackerAnswer, TrackerRequest};
+use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
 use crate::protocol::status::TrackerStatus;
 use crate::query::{Query, QueryError};
 use crate::tcp::Streams;
@@ -25,6 +26,17 @@ pub enum AskError {
         /// The error of the last one.
         trouble: QueryError,
     },
+    /// The path of a backup cannot be sent to a tracker.
+    #[error("the path of the backup must be UTF-8")]
+    Path,
+    /// A backup would replace one of the tracker's own files.
+    #[error("{0} is one of the tracker's own files; choose another name for the backup")]
+    OwnFile(PathBuf),
+    /// The tracker has not written a backup.
+    #[error(
+        "the tracker cannot write {0}; its log says why. For a cluster, use `etcdctl snapshot save FILE`"
+    )]
+    NoBackup(PathBuf),
     /// The tracker's own key cannot be read.
     #[error(transparent)]
     Key(#[from] KeyError),
@@ -67,7 +79,7 @@ pub fn ask(
     }
 }
 
-/// Asks the first tracker that answers how it is.
+/// Returns the status of the first tracker that answers.
 pub fn status(trackers: &[SocketAddr]) -> Result<TrackerStatus, AskError> {
     let answers = ask(trackers, KeyPair::from_bytes(random_bytes()?), TrackerRequest::Status)?;
     match answers[..] {
@@ -82,6 +94,24 @@ pub fn operate(
     data: &DataPlace,
     question: TrackerRequest,
 ) -> Result<Vec<TrackerAnswer>, AskError> {
-    let port = trackers.first().map_or(0, SocketAddr::port);
-    ask(trackers, operator_keys(data, port)?, question)
+    ask(trackers, operator_keys(data, port(trackers))?, question)
+}
+
+/// Lets a tracker copy its data to a file with an absolute path.
+pub fn back_up(trackers: &[SocketAddr], data: &DataPlace, file: &Path) -> Result<(), AskError> {
+    if is_own_file(data, port(trackers), file) {
+        return Err(AskError::OwnFile(file.to_owned()));
+    }
+    let path = file.to_str().ok_or(AskError::Path)?.bytes().collect();
+    match operate(trackers, data, TrackerRequest::Backup { path }) {
+        Err(AskError::Trouble { trouble: QueryError::Refused(TrackerRefusal::NotSaved), .. }) => {
+            Err(AskError::NoBackup(file.to_owned()))
+        }
+        answers => answers.map(drop),
+    }
+}
+
+/// Returns the port that names the tracker's default data directory.
+fn port(trackers: &[SocketAddr]) -> u16 {
+    trackers.first().map_or(0, SocketAddr::port)
 }

@@ -1,5 +1,6 @@
 //! The tracker's data directory, which holds its key and its accounts.
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -11,6 +12,7 @@ use decury_cli::data_dir::{DataDir, DataError, state_dir};
 use thiserror::Error;
 
 use crate::protocol::tracker_key::TrackerKey;
+use crate::store::sqlite::TRACKER_FILE;
 
 /// The place of a tracker's data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,6 +85,19 @@ impl DataPlace {
 pub(crate) fn operator_keys(place: &DataPlace, port: u16) -> Result<KeyPair, KeyError> {
     let path = place.path(port)?.ok_or(KeyError::NoOperator)?.join("key");
     read(&path)?.ok_or(KeyError::Missing(path))
+}
+
+/// Whether a path names one of the files that the tracker at this port works with.
+pub(crate) fn is_own_file(place: &DataPlace, port: u16, file: &Path) -> bool {
+    let is_own_name = |name: &str| {
+        let ending = name.strip_prefix(TRACKER_FILE);
+        matches!(name, "key" | "key.former" | "lock") || matches!(ending, Some("" | "-wal" | "-journal"))
+    };
+    let directory = place.path(port).ok().flatten().and_then(|path| path.canonicalize().ok());
+    let parent = file.parent().and_then(|parent| parent.canonicalize().ok());
+    parent.is_some()
+        && parent == directory
+        && file.file_name().and_then(OsStr::to_str).is_some_and(is_own_name)
 }
 
 impl TrackerData {

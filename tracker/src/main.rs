@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use decury::io::token;
 use decury_cli::signals;
-use decury_tracker::ask::{AskError, operate, status};
+use decury_tracker::ask::{AskError, back_up, operate, status};
 use decury_tracker::cli::{Cli, OperatorTask, TrackerTask};
 use decury_tracker::data::DataPlace;
 use decury_tracker::host::{StartError, Tracker, TrackerOptions};
@@ -25,8 +25,6 @@ enum TrackerFailure {
     Start(#[from] StartError),
     #[error(transparent)]
     Ask(#[from] AskError),
-    #[error("the path of the backup must be UTF-8")]
-    Path,
     #[error("cannot write to standard output: {0}")]
     Output(io::Error),
     #[error("cannot continue: {0}")]
@@ -92,19 +90,20 @@ fn run_operation(
     data: &DataPlace,
     json: bool,
 ) -> Result<(), TrackerFailure> {
-    let (request, sentence, object) = match operation {
+    let (sentence, object) = match operation {
         OperatorTask::Backup(file) => {
             let file = std::path::absolute(file)?;
-            let file = file.to_str().ok_or(TrackerFailure::Path)?;
-            let request = TrackerRequest::Backup { path: file.bytes().collect() };
-            (request, format!("saved to {file}"), json!({ "saved": file }))
+            back_up(trackers, data, &file)?;
+            (format!("saved to {}", file.display()), json!({ "saved": file.to_string_lossy() }))
         }
         OperatorTask::Forget(user) => {
-            let sentence = format!("{user} has no account any more; the name is free");
-            (TrackerRequest::Forget { user }, sentence, json!({ "forgotten": user.to_string() }))
+            operate(trackers, data, TrackerRequest::Forget { user })?;
+            (
+                format!("{user} has no account any more; the name is free"),
+                json!({ "forgotten": user.as_str() }),
+            )
         }
     };
-    operate(trackers, data, request)?;
     let line = if json { object.to_string() } else { sentence };
     writeln!(io::stdout(), "{line}").map_err(TrackerFailure::Output)
 }

@@ -24,7 +24,7 @@ use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 9] = [
+const ALL: [(&str, fn()); 10] = [
     ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
@@ -32,6 +32,7 @@ const ALL: [(&str, fn()); 9] = [
     ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
     ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
     ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
+    ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
     ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
     ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
 ];

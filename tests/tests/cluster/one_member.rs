@@ -133,6 +133,28 @@ pub(crate) fn compaction() {
     lists(&mut ann, &["ann", "cid"]);
 }
 
+pub(crate) fn restore() {
+    let machine = SingleMachine::new();
+    let SingleMachine { world, ip } = &machine;
+    let url = format!("http://{ip}:2379");
+    let mut member = machine.member(&url, "");
+    let tracker = world.run_tracker(&mut machine.tracker(&format!("--etcd {url}")));
+    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
+    member.kill();
+    assert!(machine.command(Command::new("cp"), "-r default.etcd backup").status().unwrap().success());
+    member = machine.member(&url, "");
+    // The cluster's revision gets far ahead of the backup's.
+    (0..100).for_each(|_| _ = ask_etcd(&url, "kv/put", &json!({"key": "AA=="})));
+    let second = world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data second")));
+    world.node("bob", &["--tracker", &second.address]).kill();
+    lists(&mut ann, &["ann", "bob"]);
+    second.kill();
+    member.kill();
+
+    let _member = machine.member(&url, "--data-dir backup");
+    lists(&mut ann, &["ann"]);
+}
+
 fn logs(tracker: &Process, text: &str) {
     tracker.until(text, |said| said.errors.iter().any(|line| line.contains(text)).then_some(()));
 }

@@ -52,6 +52,8 @@ pub(super) struct Mailbox {
     items: BTreeMap<u64, MailHead>,
     /// Each sender's parts: the message, the place in its letter, and the item's number.
     parts: BTreeMap<UserName, BTreeSet<(MessageId, u8, u64)>>,
+    /// The receipts: the receiver of the message, the message, and the item's number.
+    receipts: BTreeSet<(UserName, MessageId, u64)>,
     size: MailSize,
 }
 
@@ -111,6 +113,8 @@ impl Mailbox {
         self.size += self.growth(&head);
         if let Some(letter) = head.letter {
             self.parts.entry(head.from).or_default().insert((head.id, letter.part, number));
+        } else {
+            self.receipts.insert((head.from, head.id, number));
         }
         self.items.insert(number, head);
     }
@@ -123,7 +127,13 @@ impl Mailbox {
                 self.parts.remove(&head.from);
             }
         }
+        self.receipts.remove(&(head.from, head.id, number));
         self.size -= self.growth(&head);
+    }
+
+    /// Whether there is a receipt for this message from this user.
+    pub(super) fn has_receipt(&self, from: UserName, id: MessageId) -> bool {
+        self.receipts.range((from, id, 0)..=(from, id, u64::MAX)).next().is_some()
     }
 
     /// Whether there is room for a part of a letter.

@@ -110,7 +110,7 @@ fn add(change: &mut StoreChange, name: UserName, number: u64, head: &MailHead) {
 }
 
 impl Directory {
-    /// Returns the change that puts a part of a letter into a user's mailbox; `None` if it is there already.
+    /// Returns the change that puts a part of a letter into a user's mailbox; `None` if it is or was there.
     ///
     /// `budget` is the limit for all mailboxes together, in bytes.
     pub fn posting(
@@ -130,7 +130,9 @@ impl Directory {
         let letter = Some(LetterHead { key: sender.key, part: part.part, parts: part.parts, len });
         let head = MailHead { from, id: part.id, letter };
         let mailbox = self.mailboxes.of.get(&to);
-        if mailbox.is_some_and(|mailbox| mailbox.copies(&head).next().is_some()) {
+        // A restarted sender posts its letters again while it still reads their receipts.
+        let is_delivered = self.mailboxes.of.get(&from).is_some_and(|own| own.has_receipt(to, part.id));
+        if is_delivered || mailbox.is_some_and(|mailbox| mailbox.copies(&head).next().is_some()) {
             return Ok(None);
         }
         let has_room = mailbox.is_none_or(|mailbox| mailbox.has_room(&head, self.has_account(from)));

@@ -54,6 +54,8 @@ struct SignedInUser {
     session: SessionId,
     /// When the user signed in, in microseconds since 1970.
     since_us: u64,
+    /// When the node last answered a search from another tracker.
+    heard_us: u64,
     connected: bool,
     incarnation: Incarnation,
     key: UserKey,
@@ -284,8 +286,17 @@ impl Directory {
         }
         let groups = BTreeSet::new();
         let connected = true;
-        let user =
-            SignedInUser { session, since_us, connected, incarnation, key, superseded, addresses, groups };
+        let user = SignedInUser {
+            session,
+            since_us,
+            heard_us: since_us,
+            connected,
+            incarnation,
+            key,
+            superseded,
+            addresses,
+            groups,
+        };
         self.users.insert(name, user);
         self.key_names.entry(key).or_default().push(name);
         self.sessions.insert(session, name);

@@ -33,6 +33,8 @@ struct SharedUser {
     tracker: TrackerNumber,
     /// When the user signed in.
     since_us: u64,
+    /// When the node last answered a search from another tracker.
+    heard_us: u64,
     key: UserKey,
     incarnation: Incarnation,
     addresses: Addresses,
@@ -128,6 +130,7 @@ impl Directory {
         SharedUser {
             tracker,
             since_us: user.since_us,
+            heard_us: user.heard_us,
             key: user.key,
             incarnation: user.incarnation,
             addresses: user.addresses.clone(),
@@ -163,7 +166,7 @@ impl Directory {
 
     /// Applies what another tracker knows about a user.
     fn apply_shared(&mut self, name: UserName, user: SharedUser) -> DirectoryOutcome {
-        let SharedUser { since_us, key, incarnation, addresses, groups, .. } = user;
+        let SharedUser { since_us, heard_us, key, incarnation, addresses, groups, .. } = user;
         let mut outcome = DirectoryOutcome::default();
         let is_known =
             |known: &&mut SignedInUser| known.session.is_elsewhere() && known.incarnation == incarnation;
@@ -182,7 +185,11 @@ impl Directory {
                     self.enter(session, since_us, node, &groups.iter().map(|report| report.group).collect());
             }
         }
-        let former = self.users.get(&name).map(|user| user.groups.clone()).unwrap_or_default();
+        let mut former = BTreeSet::new();
+        if let Some(user) = self.users.get_mut(&name) {
+            user.heard_us = heard_us;
+            former.clone_from(&user.groups);
+        }
         for group in former.into_iter().filter(|group| groups.iter().all(|report| report.group != *group)) {
             outcome.notices.extend(self.leave(name, group).notices);
         }
@@ -199,6 +206,19 @@ impl Directory {
     pub(crate) fn seeking(&self, user: UserName, contact: &TrackerContact) -> StoreChange {
         let value = postcard::to_stdvec(contact).unwrap_or_default();
         StoreChange { writes: vec![(format!("{LIVE}{SOUGHT}{user}"), Some(value))], ..StoreChange::default() }
+    }
+
+    /// Notes for other trackers that a node has answered their search. Other signs of life stay out of the store.
+    pub(crate) fn note_heard(&mut self, name: UserName, at_us: u64) {
+        if let Some(user) = self.users.get_mut(&name) {
+            user.heard_us = at_us;
+            self.shared.note_change(name);
+        }
+    }
+
+    /// Returns the time of that, by the clock of the node's tracker.
+    pub(crate) fn heard_us(&self, name: UserName) -> u64 {
+        self.users.get(&name).map_or(0, |user| user.heard_us)
     }
 
     fn handle_sought(&self, name: UserName, value: Option<&[u8]>) -> Option<DirectoryOutcome> {

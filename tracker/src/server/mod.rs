@@ -7,6 +7,7 @@
 
 mod admission;
 mod changes;
+mod find;
 mod quotas;
 mod relay;
 
@@ -18,7 +19,7 @@ use crate::limits::{HEARTBEAT, LEASE, TrackerLimits};
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
-    Closing, FoundUser, SignIn, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
+    Closing, SignIn, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
     TrackerRequestFrame, Welcome,
 };
 use crate::protocol::status::TrackerStatus;
@@ -76,6 +77,8 @@ struct ClientConnection {
     /// The user's name, once signed in.
     name: Option<UserName>,
     heard: Instant,
+    /// Whether another tracker waits for a sign of life from this client.
+    is_sought: bool,
     /// The bytes behind a request that waits for the store, if there is one.
     unhandled: Option<Vec<u8>>,
     /// Time of the next check for silence, which is this connection's entry among `checks`.
@@ -256,6 +259,11 @@ impl<S: DirectoryStore> Server<S> {
     fn deliver(&mut self, outcome: DirectoryOutcome) -> Result<TrackerAnswer, TrackerRefusal> {
         let DirectoryOutcome { result, notices, replaced } = outcome;
         for (SessionId(to), notice) in notices {
+            if let (TrackerNotice::Sought { .. }, Some(client)) =
+                (&notice, self.connections.get_mut(&StreamId(to)))
+            {
+                client.is_sought = true;
+            }
             self.tell(StreamId(to), &TrackerFrame::Notice(notice));
         }
         if let Some(replaced) = replaced {
@@ -273,8 +281,12 @@ impl<S: DirectoryStore> Server<S> {
     }
 
     fn handle_request(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
+        let at_us = self.time_of_day(now);
         let Some(connection) = self.connections.get_mut(&stream) else { return };
         connection.heard = now;
+        if let Some(name) = connection.name.filter(|_| std::mem::take(&mut connection.is_sought)) {
+            self.directory.note_heard(name, at_us);
+        }
         self.counted.requests += 1;
         // Relayed datagrams have limits of their own. Those beyond these are dropped, and count as requests.
         if let TrackerRequest::Relay { to, datagram } = &asked.body
@@ -412,39 +424,6 @@ impl<S: DirectoryStore> Server<S> {
         }))
     }
 
-    /// Finds a user's node, and informs it of the node that looks for it.
-    ///
-    /// Both must send datagrams for a firewall to let them through.
-    fn find(
-        &mut self,
-        now: Instant,
-        stream: StreamId,
-        user: UserName,
-    ) -> Result<TrackerAnswer, TrackerRefusal> {
-        let key = self.directory.account_key(user);
-        let (SessionId(sought), contact) = match (self.directory.find(user), key) {
-            (Err(TrackerRefusal::Away), Some(key)) => return Ok(TrackerAnswer::Away { key }),
-            (found, _) => found?,
-        };
-        // Another tracker would have removed its entry if the user were gone.
-        let is_elsewhere = SessionId(sought).is_elsewhere();
-        let unheard = if is_elsewhere { now } else { Instant::ZERO };
-        let heard = self.connections.get(&StreamId(sought)).map_or(unheard, |sought| sought.heard);
-        if let Some(contact) = self.directory.contact(session(stream)).filter(|_| StreamId(sought) != stream)
-        {
-            if is_elsewhere {
-                self.seek_elsewhere(user, &contact);
-            }
-            self.tell(StreamId(sought), &TrackerFrame::Notice(TrackerNotice::Sought { contact }));
-        }
-        Ok(TrackerAnswer::Found(FoundUser {
-            contact,
-            silent_ms: millis(now.since(heard)),
-            is_elsewhere,
-            key,
-        }))
-    }
-
     /// Closes a connection that has been silent for the lease, or schedules the next check.
     fn check(&mut self, now: Instant, stream: StreamId) {
         let Some(connection) = self.connections.get_mut(&stream) else { return };
@@ -481,6 +460,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             relayed: RelayedTraffic::new(now, self.config.limits.relayed_per_second),
             name: None,
             heard: now,
+            is_sought: false,
             unhandled: None,
             check,
         };

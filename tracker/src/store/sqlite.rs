@@ -1,5 +1,6 @@
 //! A store in an SQLite file, written by a thread. Changes that arrive during one commit share the next one.
 
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, JoinHandle};
@@ -173,9 +174,11 @@ impl StoreWriter {
             _ => {}
         }
         let name = aside.to_str().ok_or(io::ErrorKind::InvalidFilename)?;
-        self.connection.execute("VACUUM INTO ?", params![name]).map_err(io::Error::other)?;
-        fs::File::open(aside)?.sync_all()?;
-        fs::rename(aside, path)?;
+        let file = fs::File::options().write(true).create_new(true).mode(0o600).open(aside)?;
+        let copied = self.connection.execute("VACUUM INTO ?", params![name]).map_err(io::Error::other);
+        let renamed = copied.and_then(|_| file.sync_all()).and_then(|()| fs::rename(aside, path));
+        // A part of a copy would keep the disk full.
+        renamed.inspect_err(|_| _ = fs::remove_file(aside))?;
         path.parent().map_or(Ok(()), |directory| fs::File::open(directory)?.sync_all())
     }
 

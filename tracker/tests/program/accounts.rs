@@ -1,6 +1,7 @@
 //! Tests of the accounts on the disk, through kill -9, a full disk and a damaged file.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -113,6 +114,24 @@ fn a_backup_of_a_running_tracker_has_all_accounts() {
     assert_eq!(json(["backup", &copy])["saved"], copy);
     assert_eq!(json(["forget", "bob"])["forgotten"], "bob");
     assert_eq!(backup(&other).status.code(), Some(1), "another tracker's key");
+}
+
+#[test]
+fn a_backup_is_private_and_replaces_none_of_the_trackers_own_files() {
+    let data = AccountsDir::new("own-files");
+    let tracker = data.start();
+    let at = tracker.address.to_string();
+    let backup = |name: &str| {
+        let file = data.0.join(name);
+        let ended = output(&["backup", file.to_str().unwrap(), "--tracker", &at, "--data", data.path()]);
+        String::from_utf8(ended.stderr).unwrap()
+    };
+    for name in ["key", "tracker.db", "./tracker.db-wal"] {
+        assert!(backup(name).contains("one of the tracker's own files"), "{name}");
+    }
+    assert!(backup("missing/copy.db").contains("the tracker cannot write"));
+    assert_eq!(backup("tracker.db.copy"), "");
+    assert_eq!(fs::metadata(data.0.join("tracker.db.copy")).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
 #[test]

@@ -8,6 +8,7 @@ use decury::order::Order;
 
 use super::*;
 use crate::limits::{NETWORK_SHARE, REQUESTS_BURST};
+use crate::protocol::messages::FoundUser;
 use crate::protocol::stream::FrameReader;
 
 mod accounts;

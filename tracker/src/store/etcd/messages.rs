@@ -157,6 +157,8 @@ pub(super) struct WatchedRange {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(super) struct WatchAnswer {
     #[serde(default)]
+    pub(super) header: EtcdHeader,
+    #[serde(default)]
     pub(super) events: Vec<WatchedChange>,
     #[serde(default)]
     pub(super) canceled: bool,

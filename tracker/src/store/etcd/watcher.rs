@@ -41,21 +41,22 @@ impl Watcher {
             let range =
                 WatchedRange { key: start, range_end: end, start_revision: Number(self.revision.0 + 1) };
             let (news, revision) = (&self.news, &mut self.revision);
-            let (mut is_wanted, mut is_compacted) = (true, false);
+            let (mut is_wanted, mut is_lost) = (true, false);
             let watched = self.client.stream("/v3/watch", &Watch { create_request: range }, |streamed| {
-                let Streamed { result: WatchAnswer { events, canceled } } = streamed;
-                is_compacted = canceled;
+                let Streamed { result: WatchAnswer { header, events, canceled } } = streamed;
+                // A cluster that was restored from a backup is at an earlier revision.
+                is_lost = canceled || header.revision < *revision;
                 // The answer's header can be far ahead of its events.
                 if let Some(last) = events.last() {
                     *revision = (*revision).max(last.kv.mod_revision);
                     is_wanted = news.send(WorkerInput::News(events.into_iter().map(entry).collect())).is_ok();
                 }
-                is_wanted && !is_compacted
+                is_wanted && !is_lost
             });
             if !is_wanted {
                 return;
             }
-            if is_compacted && !self.read_again() {
+            if is_lost && !self.read_again() {
                 return;
             }
             if let Err(error) = watched {
@@ -69,7 +70,7 @@ impl Watcher {
         }
     }
 
-    /// Reads all entries, because the cluster has forgotten the changes since the last news. Returns false if no one
+    /// Reads all entries, because the cluster has forgotten or undone changes. Returns false if no one
     /// wants them.
     fn read_again(&mut self) -> bool {
         match entries(&mut self.client) {
@@ -78,7 +79,7 @@ impl Watcher {
                 self.news.send(WorkerInput::All(entries)).is_ok()
             }
             Err(error) => {
-                log::warn!("cannot read the entries again: {error}");
+                log::info!("cannot read the entries again: {error}");
                 thread::sleep(AGAIN_AFTER);
                 true
             }

@@ -422,3 +422,24 @@ fn a_new_account_is_found_at_a_tracker_that_has_no_news_of_it_yet() {
     assert!(matches!(find(2), Some(Ok(TrackerAnswer::Away { .. }))));
     assert_eq!(find(3), Some(Err(TrackerRefusal::NoSuchUser)));
 }
+
+#[test]
+fn a_tracker_knows_whether_a_node_at_another_one_answers() {
+    for answers in [true, false] {
+        let mut world = ClusterWorld::new(0);
+        (1..=2).for_each(|user| world.sign_in(user, user as usize));
+        let silent_ms = |world: &mut ClusterWorld| {
+            world.work(true);
+            world.now += Duration::from_secs(2);
+            let found = world.ask_as(1, TrackerRequest::Find { user: name(2).parse().unwrap() });
+            let Some(Ok(TrackerAnswer::Found(found))) = found else { panic!("{found:?}") };
+            world.work(true);
+            found.silent_ms
+        };
+        silent_ms(&mut world);
+        if answers {
+            world.ask_as(2, TrackerRequest::Heartbeat);
+        }
+        assert_eq!(silent_ms(&mut world), if answers { 2_000 } else { 4_000 });
+    }
+}
