@@ -32,6 +32,8 @@ pub enum AccountNotice {
         /// The receiver.
         user: UserName,
     },
+    /// Letters with a group's messages stay in the mailbox until this computer joins the group.
+    GroupLettersWait,
     /// The user gets a group's messages also while away, or no longer.
     Keep {
         /// The group.
@@ -55,6 +57,7 @@ impl AccountNotice {
             AccountNotice::Mailbox { .. } => "mailbox",
             AccountNotice::LetterMissing { .. } => "letter_missing",
             AccountNotice::LetterDelayed { .. } => "letter_delayed",
+            AccountNotice::GroupLettersWait => "group_letters_wait",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
             AccountNotice::Deleted { .. } => "account_deleted",
@@ -79,7 +82,9 @@ impl AccountNotice {
             | AccountNotice::LetterMissing { user }
             | AccountNotice::LetterDelayed { user }
             | AccountNotice::Deleted { user } => Some(user),
-            AccountNotice::Mailbox { .. } | AccountNotice::Keep { .. } => None,
+            AccountNotice::Mailbox { .. } | AccountNotice::GroupLettersWait | AccountNotice::Keep { .. } => {
+                None
+            }
         }
     }
 }
@@ -105,6 +110,9 @@ impl fmt::Display for AccountNotice {
             AccountNotice::LetterDelayed { user } => write!(
                 f,
                 "the tracker cannot save your message to {user} now; it waits on this computer and will be sent later"
+            ),
+            AccountNotice::GroupLettersWait => f.write_str(
+                "your mailbox has messages of a group that you joined on another computer; join it here to read them",
             ),
             AccountNotice::Keep { group, is_on: true } => write!(
                 f,

@@ -14,6 +14,17 @@ use super::{
     SessionEvent, group_codec, groups, progress,
 };
 
+impl Command {
+    /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
+    fn keyed_group(&self) -> Option<GroupName> {
+        match self {
+            Command::CreateSecret { group, .. } => Some(*group),
+            Command::Accept { invitation } => Some(invitation.group),
+            _ => None,
+        }
+    }
+}
+
 impl Session {
     /// Executes a command. At least one event with the line's number answers it.
     ///
@@ -23,6 +34,9 @@ impl Session {
         let core = &mut self.core;
         let waiting = self.waiting.len();
         match command {
+            _ if command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) => {
+                self.waiting.defer(core, WaitingLine::AfterLeave(InputLine { re, command }));
+            }
             Command::Join { group, order } => self.act_on(now, re, Some(group), GroupAction::Join(order)),
             Command::Switch { group } => self.act_on(now, re, Some(group), GroupAction::Switch),
             Command::CreateSecret { group, order } => {
@@ -112,6 +126,7 @@ impl Session {
                 WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
                 WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
                 WaitingLine::Search { re, words } => self.search(re, words),
+                WaitingLine::AfterLeave(line) => self.submit(now, line),
             }
         }
     }

@@ -46,8 +46,7 @@ impl Session {
         for (by, id) in receipts {
             self.private.handle_receipt(&mut self.core, by, id);
         }
-        let (core, keeper) = (&self.core, &self.keeper);
-        if self.group_mail.receive(group_letters, |ticket| keeper.group_of(core, ticket)) {
+        if self.group_mail.receive(&mut self.core, group_letters, &self.keeper, &self.groups) {
             self.mailbox.announce(&mut self.core);
         }
     }

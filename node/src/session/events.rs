@@ -122,8 +122,9 @@ impl Session {
         if self.groups.handle_admitted(group) {
             self.note_members(now, &view);
             self.keeper.handle_view(&mut self.core, now, group, &view, &[]);
+            let has_letters = self.group_mail.handle_joined(group, self.core.secrets.id(group, view.order));
             self.groups.handle_joined(&mut self.core, now, group, view);
-            if self.keeper.is_wished(&self.core, group) {
+            if has_letters || self.keeper.is_wished(&self.core, group) {
                 self.mailbox.rewind(&mut self.core, now);
             }
             self.retry_waiting(now);

@@ -115,7 +115,7 @@ impl Groups {
         match action {
             GroupAction::Join(_) if group.is_alias() => {
                 let text = format!("#{group} is a secret group; ask one of its members for an invitation");
-                core.error(re, ErrorCode::NotInvited, text);
+                self.refuse_join(core, re, ErrorCode::NotInvited, text);
                 GroupFollowUp::Done
             }
             GroupAction::Join(order) => {
@@ -209,7 +209,7 @@ impl Groups {
     /// Creates the key of a secret group, unless this node is in it. Returns false if it rejects the line.
     #[must_use]
     pub(super) fn create_key(
-        &self,
+        &mut self,
         core: &mut Core,
         re: Option<u64>,
         group: GroupName,
@@ -217,13 +217,13 @@ impl Groups {
     ) -> bool {
         if group.as_str().len() > SECRET_NAME_MAX {
             let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
-            core.error(re, ErrorCode::BadName, text);
+            self.refuse_join(core, re, ErrorCode::BadName, text);
             return false;
         }
         if self.get(group).is_none() {
             core.secrets.create(group, order.unwrap_or_default());
         } else if !core.secrets.contains(group) {
-            core.in_another_group(re, group);
+            self.refuse_second(core, re, group);
             return false;
         }
         true
@@ -231,15 +231,27 @@ impl Groups {
 
     /// Takes the key of an invitation, unless this node is in the group. Returns false if it rejects the line.
     #[must_use]
-    pub(super) fn accept_key(&self, core: &mut Core, re: Option<u64>, invitation: &Invitation) -> bool {
+    pub(super) fn accept_key(&mut self, core: &mut Core, re: Option<u64>, invitation: &Invitation) -> bool {
         let &Invitation { group, order, key, .. } = invitation;
         if self.get(group).is_none() {
             core.secrets.set(group, key, order);
         } else if core.secrets.key(group) != key {
-            core.in_another_group(re, group);
+            self.refuse_second(core, re, group);
             return false;
         }
         true
+    }
+
+    /// Rejects a join because this node is in another group of that name.
+    fn refuse_second(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+        let text = format!("you are in another group called #{group}; leave it first, with !e {group}");
+        self.refuse_join(core, re, ErrorCode::AlreadyJoined, text);
+    }
+
+    /// Rejects a join. No group is current afterwards: the next lines may be meant for a secret one.
+    fn refuse_join(&mut self, core: &mut Core, re: Option<u64>, code: ErrorCode, text: String) {
+        core.error(re, code, text);
+        self.clear_current(core);
     }
 
     /// Joins the group of an invitation through the node that wrote it.

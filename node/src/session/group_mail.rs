@@ -2,14 +2,18 @@
 //!
 //! The group merges them with what its members send. The tracker removes a letter once its messages are on the disk.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupName, MessageId};
+use decury::base::id::{GroupId, GroupName, MessageId};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 
 use super::core::Core;
+use super::groups::Groups;
+use super::journal_record::Restored;
 use super::keep_wish::Ticket;
+use super::keeper::Keeper;
+use super::{AccountNotice, Notice};
 
 /// A letter with messages of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,28 +44,78 @@ pub(super) struct GroupMail {
     done: Vec<u64>,
     /// Whether the mailbox waits for the end.
     is_open: bool,
+    /// The groups that this computer has been in.
+    known: BTreeMap<GroupName, GroupId>,
+    /// Whether letters stay in the mailbox until this node joins their group.
+    has_unclaimed: bool,
+    /// Whether the user knows that.
+    has_reported: bool,
+}
+
+/// The place where a letter belongs.
+enum LetterPlace {
+    Group(GroupName),
+    /// A group that the user has joined on another computer.
+    OtherComputer,
+    /// The ticket is forged, or the user has left the group.
+    Nowhere,
 }
 
 impl GroupMail {
-    /// Accepts letters. `group_of` returns the group of a ticket, if the user has given it to one.
-    ///
-    /// Returns whether there is one for a group.
+    pub(super) fn new(restored: &Restored) -> GroupMail {
+        let known = restored.former.iter().map(|(name, former)| (*name, former.group)).collect();
+        GroupMail { known, ..GroupMail::default() }
+    }
+
+    /// Notes that this node has joined a group. Returns whether letters in the mailbox may have waited for that.
+    #[must_use]
+    pub(super) fn handle_joined(&mut self, group: GroupName, id: GroupId) -> bool {
+        self.known.insert(group, id);
+        std::mem::take(&mut self.has_unclaimed)
+    }
+
+    /// Accepts letters. Returns whether there is one for a group.
     pub(super) fn receive(
         &mut self,
+        core: &mut Core,
         letters: Vec<GroupLetter>,
-        group_of: impl Fn(Ticket) -> Option<GroupName>,
+        keeper: &Keeper,
+        groups: &Groups,
     ) -> bool {
         self.is_open |= !letters.is_empty();
         for letter in letters {
             let GroupLetter { ticket, before, messages, numbers } = letter;
-            match group_of(ticket).zip(StoredMessage::decode_all(&messages)) {
-                Some((group, messages)) => {
+            let place = match keeper.group_of(core, ticket) {
+                Some(group) => LetterPlace::Group(group),
+                None => self.place(core, ticket, groups),
+            };
+            match (place, StoredMessage::decode_all(&messages)) {
+                (LetterPlace::Nowhere, _) | (_, None) => self.done.extend(numbers),
+                (LetterPlace::Group(group), Some(messages)) => {
+                    self.has_unclaimed |= !groups.is_member(group);
                     self.letters.push(OpenLetter { group, before, messages, numbers });
                 }
-                None => self.done.extend(numbers),
+                (LetterPlace::OtherComputer, Some(_)) => {
+                    self.has_unclaimed = true;
+                    if !groups.is_joining() && !std::mem::replace(&mut self.has_reported, true) {
+                        core.notice(None, Notice::Account(AccountNotice::GroupLettersWait));
+                    }
+                }
             }
         }
         !self.letters.is_empty()
+    }
+
+    /// Finds the place of a letter that this computer has not asked for.
+    fn place(&self, core: &Core, ticket: Ticket, groups: &Groups) -> LetterPlace {
+        let Some(id) = core.letters.group_of(ticket) else { return LetterPlace::Nowhere };
+        match self.known.iter().find(|(_, known)| **known == id) {
+            Some((&group, _)) if groups.get(group).is_some() || core.journal.returns_to(group) => {
+                LetterPlace::Group(group)
+            }
+            Some(_) => LetterPlace::Nowhere,
+            None => LetterPlace::OtherComputer,
+        }
     }
 
     /// Gives the messages to their groups. Call this when the endpoint has no event.

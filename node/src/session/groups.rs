@@ -83,6 +83,11 @@ impl Groups {
         self.get(group).is_some_and(GroupState::is_member)
     }
 
+    /// Whether this node is leaving a group for good.
+    pub(super) fn is_leaving(&self, group: GroupName) -> bool {
+        matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
+    }
+
     /// Whether this node is still joining a group.
     pub(super) fn is_joining(&self) -> bool {
         self.states.values().any(GroupState::is_joining)
@@ -113,6 +118,14 @@ impl Groups {
             core.append(JournalRecord::Current { group });
         }
         self.current = group;
+    }
+
+    /// Makes no group current, and reports that if one was.
+    pub(super) fn clear_current(&mut self, core: &mut Core) {
+        if self.current.is_some() {
+            self.set_current(core, None);
+            core.emit(SessionEvent::Current { re: None, group: None });
+        }
     }
 
     /// Restores the current group of a former session, if this node returns to it.

@@ -341,8 +341,7 @@ impl Groups {
     ) {
         core.error(intent.re, failure.code, failure.text);
         if self.current() == Some(group) {
-            self.set_current(core, None);
-            core.emit(SessionEvent::Current { re: None, group: None });
+            self.clear_current(core);
         }
     }
 }

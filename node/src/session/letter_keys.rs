@@ -31,7 +31,16 @@ impl LetterKeys {
 
     /// Returns what others need in order to store a group's messages for this node's user.
     pub(super) fn wish(&self, group: GroupId) -> KeepWish {
-        KeepWish { key: self.user(), ticket: Ticket(self.0.derive("ticket", &group.0.to_le_bytes())) }
+        let id = group.0.to_le_bytes();
+        let mut ticket = self.0.derive("ticket", &id);
+        ticket[..id.len()].copy_from_slice(&id);
+        KeepWish { key: self.user(), ticket: Ticket(ticket) }
+    }
+
+    /// Returns the group of a ticket if this user has issued it, on whichever computer.
+    pub(super) fn group_of(&self, ticket: Ticket) -> Option<GroupId> {
+        let group = GroupId(u64::from_le_bytes(*ticket.0.first_chunk()?));
+        (self.wish(group).ticket == ticket).then_some(group)
     }
 }
 

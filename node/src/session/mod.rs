@@ -223,7 +223,7 @@ impl Session {
             groups: Groups::default(),
             files: Files::new(std::mem::take(&mut restored.files)),
             keeper: Keeper::new(&restored, now),
-            group_mail: GroupMail::default(),
+            group_mail: GroupMail::new(&restored),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
             mailbox: MailboxReader::default(),
             peers: Peers::default(),

@@ -227,8 +227,7 @@ impl PrivateMessages {
                 self.write_letters(core, now, to, key);
                 return true;
             }
-            // The tracker counts a machine that has gone to sleep as connected until its lease ends.
-            Ok(Reply::Found(FoundUser { key: Some(key), .. })) if why == Some(AbsenceCause::Silent) => {
+            Ok(Reply::Found(FoundUser { key: Some(key), .. })) if self.needs_letters(to, why) => {
                 self.write_letters(core, now, to, key);
                 return true;
             }
@@ -237,7 +236,7 @@ impl PrivateMessages {
                 return true;
             }
             Ok(Reply::Found(_)) => match why {
-                Some(AbsenceCause::Unreachable(obstacle)) => {
+                Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
                     (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))
                 }
                 Some(AbsenceCause::Silent) => (ErrorCode::NotHere, not_here(to)),
@@ -258,6 +257,17 @@ impl PrivateMessages {
         };
         self.refuse_unsent(core, now, to, code, &text);
         true
+    }
+
+    /// Whether messages to a user who is signed in, but out of reach, go through the mailbox.
+    fn needs_letters(&self, to: UserName, why: Option<AbsenceCause>) -> bool {
+        match why {
+            // The tracker counts a machine that has gone to sleep as connected until its lease ends.
+            Some(AbsenceCause::Silent | AbsenceCause::CutOff(_)) => true,
+            // Messages that were answered with `sent` must arrive.
+            Some(AbsenceCause::Unreachable(_)) => self.queues.has_sent(to),
+            None => false,
+        }
     }
 
     /// Refuses unsent messages, because their receiver cannot be reached. Sent messages continue to wait.

@@ -170,6 +170,12 @@ impl PrivateQueues {
         self.unsent().any(|message| message.to == to)
     }
 
+    /// Whether a message to this user has been sent, and is not confirmed.
+    pub(super) fn has_sent(&self, to: UserName) -> bool {
+        let first = self.queues.get(&to).and_then(|queue| queue.messages.front());
+        first.is_some_and(|message| message.status != KnownStatus::Nothing)
+    }
+
     /// Whether there is room for another message of `len` bytes.
     pub(super) fn has_room(&self, to: UserName, len: usize) -> bool {
         let bytes: usize = self.unsent().map(|message| message.text.len()).sum();
@@ -309,9 +315,10 @@ impl PrivateQueues {
         unreported.map(mark).collect()
     }
 
-    /// Removes the oldest queue of an absent user if there are too many.
+    /// Removes the oldest queue of an absent user if there are too many. Queues that a mailbox has do not count.
     pub(super) fn overflow(&mut self) -> VecDeque<PrivateMessage> {
-        let away = || self.queues.iter().filter(|(_, queue)| queue.is_away());
+        let is_stored = |queue: &Queue| queue.messages.iter().all(|it| it.status == KnownStatus::Stored);
+        let away = || self.queues.iter().filter(|(_, queue)| queue.is_away() && !is_stored(queue));
         let first = away().min_by_key(|(_, queue)| queue.number).map(|(to, _)| *to);
         let first = first.filter(|_| away().count() > AWAY_USERS_MAX);
         first.and_then(|to| self.queues.remove(&to)).map(|queue| queue.messages).unwrap_or_default()

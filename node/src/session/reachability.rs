@@ -39,6 +39,8 @@ const CHECK_EVERY: Duration = Duration::from_secs(15);
 pub(super) enum AbsenceCause {
     /// The node is running, but the network prevents contact.
     Unreachable(Obstacle),
+    /// The same, but the nodes share a group, so they may meet again in a moment.
+    CutOff(Obstacle),
     /// The node does not contact the tracker either: its machine is asleep or gone.
     Silent,
 }
@@ -232,7 +234,9 @@ impl Reachability {
             }
         } else if is_running {
             let obstacle = find_obstacle(&core.config.addresses, addresses);
-            absent.why = Some(AbsenceCause::Unreachable(obstacle));
+            let cause =
+                if absent.groups.is_empty() { AbsenceCause::Unreachable } else { AbsenceCause::CutOff };
+            absent.why = Some(cause(obstacle));
             absent.ask_at = Some(now + CHECK_EVERY);
             absent.report(core, obstacle);
         } else {
@@ -246,7 +250,7 @@ impl Reachability {
     pub(super) fn absent_from(&self, group: GroupName) -> impl Iterator<Item = MemberSummary> + '_ {
         let absent = self.absent.values().filter(move |absent| absent.groups.contains_key(&group));
         absent.filter_map(|absent| match absent.why {
-            Some(AbsenceCause::Unreachable(obstacle)) => {
+            Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
                 let (name, obstacle) = (absent.name, Some(obstacle));
                 Some(MemberSummary { name, reached: Reached::No, rtt: None, obstacle, is_verified: false })
             }

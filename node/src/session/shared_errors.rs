@@ -58,10 +58,4 @@ impl Core {
         let text = "cancelled, because you quit before a tracker answered";
         self.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
     }
-
-    /// Rejects a line that means another group with the name of one that this node is in.
-    pub(super) fn in_another_group(&mut self, re: Option<u64>, group: GroupName) {
-        let text = format!("you are in another group called #{group}; leave it first, with !e {group}");
-        self.error(re, ErrorCode::AlreadyJoined, text);
-    }
 }

@@ -8,7 +8,7 @@ use decury::endpoint::SendError;
 
 use super::core::Core;
 use super::group_commands::{GroupAction, GroupCommand};
-use super::{Chat, ErrorCode, HistoryPart};
+use super::{Chat, ErrorCode, HistoryPart, InputLine};
 
 /// The number of lines that can wait. Further lines fail with `busy`.
 const WAITING_MAX: usize = 64;
@@ -41,7 +41,7 @@ impl WaitingLines {
         let waits_for_room = |line: &WaitingLine| match line {
             WaitingLine::Task(task) => is_member(task.group),
             WaitingLine::Private { .. } => true,
-            WaitingLine::History { .. } | WaitingLine::Search { .. } => false,
+            WaitingLine::History { .. } | WaitingLine::Search { .. } | WaitingLine::AfterLeave(_) => false,
         };
         self.lines.iter().any(waits_for_room)
     }
@@ -97,6 +97,8 @@ pub(super) enum WaitingLine {
     History { re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart },
     /// The search waits until other requests are answered.
     Search { re: Option<u64>, words: Vec<String> },
+    /// The join waits until this node has left another group of that name.
+    AfterLeave(InputLine),
 }
 
 impl WaitingLine {
@@ -104,6 +106,7 @@ impl WaitingLine {
     fn re(&self) -> Option<u64> {
         match self {
             WaitingLine::Task(task) => task.re,
+            WaitingLine::AfterLeave(line) => line.re,
             WaitingLine::Private { re, .. }
             | WaitingLine::History { re, .. }
             | WaitingLine::Search { re, .. } => *re,

@@ -14,9 +14,14 @@ use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
 use super::report::{MessageRange, STORED_MAX};
 use crate::session::posted_letters::PostedLetter;
 use crate::session::private_codec::GROUP_LETTER_HEAD;
+use crate::session::tracker_client::LIVENESS_EVERY;
 
 /// Time that each member gives those before it to store a message.
 const TURN: Duration = Duration::from_secs(5);
+/// Time in which a running node contacts the tracker, after another one has looked for it.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(1);
+/// Pause before the next attempt, if the user is signed in and not in the group yet, or no tracker answers.
+pub(super) const AGAIN_AFTER: Duration = Duration::from_secs(5);
 /// The size of the messages in one letter, so that it has one part. A longer message is alone in its letter.
 const LETTER_ROOM: usize = LETTER_PART_MAX - LETTER_OVERHEAD - GROUP_LETTER_HEAD;
 
@@ -59,6 +64,8 @@ pub(super) struct AbsentMember {
     queue: VecDeque<KeptMessage>,
     bytes: usize,
     pub(super) stage: KeeperStage,
+    /// When the tracker passed on the first request that the user's node has not answered.
+    sought_at: Option<Instant>,
 }
 
 /// The messages of one letter.
@@ -77,7 +84,7 @@ impl AbsentMember {
         let stage = KeeperStage::Waiting { until: now };
         let range = |id: &MessageId| MessageRange { sender: id.sender, first: 1, last: id.count };
         let stored = before.iter().filter(|_| has_before).map(range).collect();
-        AbsentMember { before, stored, queue: VecDeque::new(), bytes: 0, stage }
+        AbsentMember { before, stored, queue: VecDeque::new(), bytes: 0, stage, sought_at: None }
     }
 
     /// Returns the first message that waits.
@@ -112,6 +119,21 @@ impl AbsentMember {
     pub(super) fn due(&self, rank: u32) -> Option<Instant> {
         let KeeperStage::Waiting { until } = self.stage else { return None };
         Some(until.max(self.queue.front()?.at + TURN * rank))
+    }
+
+    /// Handles that the user is signed in, and was last heard `silent` ago. Returns when to ask again.
+    ///
+    /// Returns `None` if the node does not answer: the tracker counts a sleeping machine as connected for a while.
+    pub(super) fn handle_signed_in(&mut self, now: Instant, silent: Duration) -> Option<Instant> {
+        let sought_at = *self.sought_at.get_or_insert(now);
+        if now < sought_at + ANSWERS_WITHIN {
+            return Some(sought_at + ANSWERS_WITHIN);
+        }
+        let has_answered = silent < now.since(sought_at) + 2 * LIVENESS_EVERY;
+        has_answered.then(|| {
+            self.sought_at = Some(now);
+            now + AGAIN_AFTER
+        })
     }
 
     /// Waits for another turn, because another member is storing messages.

@@ -25,7 +25,7 @@ use super::keep_wish::{KeepWish, Ticket};
 use super::posted_letters::PostedLetter;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, ErrorCode, JournalRecord, Notice, SessionEvent, group_codec, private_codec};
-use absent::{AbsentMember, KeeperStage, LetterContent};
+use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
 use kept_group::KeptGroup;
 use latest::LatestMessages;
 use report::KeeperReport;
@@ -36,8 +36,6 @@ const WISHES_MAX: usize = 32;
 const REPORT_AFTER: Duration = Duration::from_millis(500);
 /// Time for others to report which messages the user has of those that this member gets as history.
 const HISTORY_AFTER: Duration = Duration::from_secs(1);
-/// Pause before the next attempt, if the user is signed in and not in the group yet, or no tracker answers.
-const AGAIN_AFTER: Duration = Duration::from_secs(5);
 
 /// This node's part in storing messages for absent members.
 #[derive(Clone, Debug, Default)]
@@ -245,6 +243,12 @@ impl Keeper {
             }
             match result {
                 Ok(Reply::Away { key }) if *key == wish.key => post(core, now, user, wish, absent),
+                Ok(Reply::Found(found)) if found.key == Some(wish.key) => {
+                    match absent.handle_signed_in(now, Duration::from_millis(found.silent_ms.into())) {
+                        Some(until) => absent.stage = KeeperStage::Waiting { until },
+                        None => post(core, now, user, wish, absent),
+                    }
+                }
                 // The user has no mailbox, or another user has the name at this tracker.
                 Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
                     absent.stage = KeeperStage::Refused

@@ -15,6 +15,7 @@ use super::{SECOND, is_notice};
 use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, group_codec, private_codec};
+use crate::store::memory::Memory;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
 fn with_wish(names: &[&str], order: &str) -> SessionWorld {
@@ -306,6 +307,44 @@ fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
             |event: &SessionEvent| matches!(event, SessionEvent::Message { message, .. } if !message.proven);
         assert_eq!(world.nodes[bob].events.iter().any(is_unproven), knows_ticket);
     }
+}
+
+#[test]
+fn a_member_whose_machine_sleeps_misses_nothing() {
+    let mut world = with_wish(&["ann", "bob"], "causal");
+    world.nodes[1].asleep = true;
+    world.nodes[1].events.clear();
+    world.pass(3 * SECOND);
+    say(&mut world, 0, &["one"]);
+    quit(&mut world, 0);
+    world.nodes[1].asleep = false;
+    world.pass(10 * SECOND);
+    assert_eq!(world.nodes[1].texts(), ["one"]);
+}
+
+#[test]
+fn letters_wait_until_a_new_computer_joins_their_group() {
+    let mut world = with_wish(&["ann", "bob"], "causal");
+    quit(&mut world, 1);
+    say(&mut world, 0, &["one", "two"]);
+    quit(&mut world, 0);
+    let restored = world.nodes[1].memory.restored();
+    world.nodes[1].memory = Memory::new("bob".parse().unwrap(), restored.user);
+    let bob = returns(&mut world, 1);
+    world.wait(bob, |event| is_notice(event, "group_letters_wait"));
+    world.join(bob, "!j lobby");
+    world.pass(5 * SECOND);
+    assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
+}
+
+#[test]
+fn letters_of_a_group_that_the_user_has_left_do_not_fill_the_mailbox() {
+    let mut world = with_wish(&["ann", "bob"], "causal");
+    world.answer(1, "!e lobby");
+    let said = world.nodes[0].memory.restored().former[&group("lobby")].messages.clone();
+    let ticket = ticket_of_bob(&world);
+    write_letter(&mut world, 0, ticket, &said);
+    assert_eq!(world.tracker.unwrap().directory().waiting_mail("bob".parse().unwrap()), None);
 }
 
 /// Lets three members talk, quit, crash, return, and lose the tracker at random. In the end all are back and have everything

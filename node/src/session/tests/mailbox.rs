@@ -6,9 +6,9 @@ use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
-use super::{SECOND, is_notice};
+use super::{SECOND, code, is_notice};
 use crate::session::posted_letters::PostedLetter;
-use crate::session::{Command, SessionEvent};
+use crate::session::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
 ///
@@ -372,4 +372,64 @@ fn a_message_to_a_machine_that_has_just_gone_to_sleep_is_stored() {
     world.nodes[1].asleep = false;
     world.pass(10 * SECOND);
     assert_eq!(received(&world, 1), [("one".to_owned(), true)]);
+}
+
+#[test]
+fn messages_to_a_member_who_is_cut_off_go_through_the_mailbox() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    world.blocked.insert((0, 1));
+    // The tracker would relay their datagrams.
+    world.answer(0, "!fault from=bob,cut");
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    world.pass(5 * SECOND);
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_receipt);
+    assert_eq!(received(&world, 1), [("one".to_owned(), true)]);
+}
+
+#[test]
+fn a_sent_message_arrives_although_its_receiver_has_become_unreachable() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_receipt);
+    world.blocked.insert((0, 1));
+    world.type_line(0, "!p bob two");
+    world.pass(30 * SECOND);
+    assert_eq!(received(&world, 1), [("one".to_owned(), false), ("two".to_owned(), true)]);
+}
+
+#[test]
+fn a_restarted_sender_does_not_post_delivered_letters_again() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    for number in 0..400 {
+        world.type_line(0, &format!("!p bob {number}"));
+        world.pass(SECOND / 100);
+    }
+    quit(&mut world, 0);
+    let bob = returns(&mut world, 1);
+    world.pass(SECOND);
+    quit(&mut world, bob);
+    let ann = returns(&mut world, 0);
+    world.pass(5 * SECOND);
+    assert_eq!(count(&world, ann, is_receipt), 400);
+    assert_eq!(world.tracker.unwrap().directory().waiting_mail("bob".parse().unwrap()), None);
+}
+
+#[test]
+fn messages_in_mailboxes_are_never_given_up() {
+    let names: Vec<String> = (0..66).map(|number| format!("user{number}")).collect();
+    let mut world = with_accounts(&["ann", "bob"]);
+    for name in &names {
+        let user = world.add(name, true);
+        world.wait(user, |event| matches!(event, SessionEvent::Ready { .. }));
+        quit(&mut world, user);
+        world.type_line(0, &format!("!p {name} hello"));
+    }
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_receipt);
+    world.nodes[1].asleep = true;
+    world.type_line(0, "!p bob two");
+    world.pass(30 * SECOND);
+    assert_eq!(count(&world, 0, |event| code(event) == Some(ErrorCode::Abandoned)), 0);
 }

@@ -41,6 +41,7 @@ fn a_tracker_learns_no_name_of_a_secret_group() {
     assert!(world.tracks(alias) && !world.tracks(group("lobby")));
     let refused = world.answer(0, &format!("!j {alias}"));
     assert_eq!(code(&refused), Some(ErrorCode::NotInvited));
+    world.answer(0, "!w lobby");
     world.type_line(0, "psst");
     world.submit(0, Command::Quit);
     world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
@@ -87,4 +88,23 @@ fn a_failed_join_does_not_make_the_name_that_of_an_open_group() {
     let invitation = invite(&mut world, 0);
     assert_eq!(code(&accept(&mut world, 1, &invitation)), Some(ErrorCode::NameTaken));
     assert_eq!(code(&world.answer(1, "!j lobby")), Some(ErrorCode::NameTaken), "it is still the secret one");
+}
+
+#[test]
+fn text_for_a_secret_group_never_goes_to_the_open_one_of_that_name() {
+    let mut world = SessionWorld::with(&["ann", "bob", "eve"]);
+    create(&mut world, 0, "lobby");
+    let invitation = invite(&mut world, 0);
+    (1..=2).for_each(|node| world.join(node, "!j lobby"));
+    accept(&mut world, 1, &invitation);
+    assert_eq!(code(&world.answer(1, "psst")), Some(ErrorCode::NoCurrentGroup));
+    world.answer(1, "!w lobby");
+    create(&mut world, 1, "lobby");
+    assert_eq!(code(&world.answer(1, "psst")), Some(ErrorCode::NoCurrentGroup));
+    // A script follows the error's advice, and does not wait for the leave.
+    world.type_line(1, "!e lobby");
+    assert_eq!(first_view(&accept(&mut world, 1, &invitation)).1, 2);
+    world.type_line(1, "psst");
+    world.pass(SECOND);
+    assert_eq!([0, 2].map(|node| world.nodes[node].texts().len()), [1, 0]);
 }
