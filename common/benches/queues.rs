@@ -71,7 +71,7 @@ fn order_round(all: &mut [DeliveryOrder], sent: &mut u64) {
     let mut delivered = 0;
     while delivered < expected {
         for from in 0..all.len() {
-            (0..all.len()).filter(|&to| to != from).for_each(|to| tell(all, from, to));
+            (0..all.len()).filter(|&to| to != from).for_each(|to| pass_frames(all, from, to));
         }
         let before = delivered;
         for order in all.iter_mut() {
@@ -82,7 +82,7 @@ fn order_round(all: &mut [DeliveryOrder], sent: &mut u64) {
 }
 
 /// Passes everything that one member has to send about the order to another.
-fn tell(all: &mut [DeliveryOrder], from: Rank, to: Rank) {
+fn pass_frames(all: &mut [DeliveryOrder], from: Rank, to: Rank) {
     let section = Section { group: GroupId(1), view: None };
     loop {
         let mut packer = Packer::new(Header { from: Incarnation(1), to: None, hops: 0 });

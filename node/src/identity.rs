@@ -106,7 +106,7 @@ pub fn run(
     })?;
     let fresh = UserSecret::from_bytes(&random_bytes()?);
     let current = || exchange_user(&store, name, &fresh, None);
-    let told = match command {
+    let report = match command {
         IdentityCommand::Show => format!("{name}\n{}\n", current()?.key()),
         IdentityCommand::Export { file, phrase } => {
             let secret = current()?;
@@ -124,20 +124,20 @@ pub fn run(
         IdentityCommand::Import { file, phrase } => {
             let secret = read(file, &phrase.with(ask))?;
             let former = current()?;
-            let mut told = format!("{name} has the key {} now\n", secret.key());
+            let mut report = format!("{name} has the key {} now\n", secret.key());
             if former != secret {
                 let kept = directory.path().join(format!("identity-{}", former.key().short()));
                 // The file exists if this key was replaced before.
                 if !kept.exists() {
                     write(&kept, &IdentityFile::Open(former))?;
                 }
-                told += &format!("the former one is in {}\n", kept.display());
+                report += &format!("the former one is in {}\n", kept.display());
             }
             exchange_user(&store, name, &secret, Some(&secret))?;
-            told
+            report
         }
     };
-    out.write_all(told.as_bytes()).and_then(|()| out.flush()).map_err(IdentityError::Output)
+    out.write_all(report.as_bytes()).and_then(|()| out.flush()).map_err(IdentityError::Output)
 }
 
 /// Writes a key to a new file that only its owner can read.

@@ -121,7 +121,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
         limits: args.limits.into(),
         seed: random_u64()?,
         faults: args.fault.clone(),
-        patient: !io::stdin().is_terminal(),
+        input_can_wait: !io::stdin().is_terminal(),
     };
     let first = first_requests(args, &restored);
     // The name of a secret group means that group, and its key is only in the store.

@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn invalid_arguments_are_refused_by_name() {
-        for (arguments, told) in [
+        for (arguments, expected) in [
             (&["--frobnicate"][..], "--frobnicate"),
             (&["--listen", "nonsense"], "HOST:PORT"),
             (&["--lease", "15"], "a number and a unit"),
@@ -285,7 +285,7 @@ mod tests {
             (&["forget", "a/b"], "a name has 1 to 50"),
         ] {
             let error = task(arguments).unwrap_err();
-            assert!(error.contains(told), "{arguments:?}: {error}");
+            assert!(error.contains(expected), "{arguments:?}: {error}");
         }
         for (data, place) in [(":memory:", DataPlace::Memory), ("/tmp", DataPlace::Directory("/tmp".into()))]
         {

@@ -159,7 +159,7 @@ mod tests {
 
     #[test]
     fn times_are_shown_in_a_suitable_unit() {
-        let told = [0, 119, 120, 7_199, 7_200, 172_799, 172_800].map(|seconds| roughly(seconds * 1_000_000));
-        assert_eq!(told, ["0 s", "119 s", "2 min", "119 min", "2 h", "47 h", "2 days"]);
+        let texts = [0, 119, 120, 7_199, 7_200, 172_799, 172_800].map(|seconds| roughly(seconds * 1_000_000));
+        assert_eq!(texts, ["0 s", "119 s", "2 min", "119 min", "2 h", "47 h", "2 days"]);
     }
 }

@@ -25,7 +25,7 @@ impl CookieJar {
     }
 
     /// Returns the cookie that proves `fact`.
-    pub(super) fn bake(&self, now: Instant, fact: &[u8]) -> Cookie {
+    pub(super) fn issue(&self, now: Instant, fact: &[u8]) -> Cookie {
         self.of(now.as_micros() / EPOCH, fact)
     }
 
@@ -54,7 +54,7 @@ mod tests {
         let jar = CookieJar::new(&mut SecretRng::from_seed([1; 32]));
         let other = CookieJar::new(&mut SecretRng::from_seed([2; 32]));
         let at = |seconds: u64| Instant::from_micros(seconds * 1_000_000);
-        let cookie = jar.bake(at(119), b"10.0.0.1");
+        let cookie = jar.issue(at(119), b"10.0.0.1");
         assert!(jar.accepts(at(119), b"10.0.0.1", &cookie) && jar.accepts(at(179), b"10.0.0.1", &cookie));
         assert!(!jar.accepts(at(180), b"10.0.0.1", &cookie));
         assert!(!jar.accepts(at(119), b"10.0.0.2", &cookie));

@@ -1,7 +1,7 @@
 //! All sessions of one node, and the handshakes that open them.
 //!
-//! Two round trips open a session. The first, [`Seek`](DatagramKind::Seek) and [`Here`](DatagramKind::Here), proves the
-//! initiator's address and returns the peer's key. It costs the peer no memory. The second agrees on the session's
+//! Two round trips open a session. The first, [`DatagramKind::CookieRequest`] and [`DatagramKind::CookieReply`], proves
+//! the initiator's address and returns the peer's key. It costs the peer no memory. The second agrees on the session's
 //! keys.
 //!
 //! Nothing here has a timer. Whenever this node has a datagram for a peer without a session, a question goes to the
@@ -132,8 +132,8 @@ impl Sessions {
     ) -> bool {
         let body = &datagram[Header::LEN..];
         let handled = match kind {
-            DatagramKind::Seek => self.handle_seek(now, header, from, body),
-            DatagramKind::Here => self.handle_here(now, header, from, body),
+            DatagramKind::CookieRequest => self.handle_cookie_request(now, header, from, body),
+            DatagramKind::CookieReply => self.handle_cookie_reply(now, header, from, body),
             DatagramKind::Initiate => self.handle_initiate(now, header, from, body),
             DatagramKind::Respond => self.handle_respond(now, header, from, body),
             DatagramKind::Plain | DatagramKind::Sealed => None,
@@ -145,7 +145,7 @@ impl Sessions {
     ///
     /// Later versions get no answer, so two nodes never answer each other without end.
     pub(super) fn show_version(&mut self, to: SocketAddr) {
-        self.answer(to, self.header(DatagramKind::Here, None));
+        self.answer(to, self.header(DatagramKind::CookieReply, None));
     }
 
     /// Forgets all peers that are neither known to the rest of this node nor in the middle of a handshake.
@@ -214,36 +214,49 @@ impl Sessions {
 
     /// Returns a question to a node, or to whichever node is at this address.
     pub(super) fn question(&self, now: Instant, to: Option<Incarnation>, address: SocketAddr) -> Transmit {
-        let mut bytes = self.header(DatagramKind::Seek, to);
+        let mut bytes = self.header(DatagramKind::CookieRequest, to);
         let asked_at = now.as_micros().to_le_bytes();
         bytes.extend(asked_at);
-        bytes.extend(self.jar.bake(now, &asked(to, asked_at)));
+        bytes.extend(self.jar.issue(now, &echo_subject(to, asked_at)));
         bytes.resize(HERE, 0);
         Transmit { to: address, bytes, segment: None }
     }
 
     /// Answers a question with a cookie for its sender's address and this node's key.
-    fn handle_seek(&mut self, now: Instant, header: &Header, from: SocketAddr, body: &[u8]) -> Option<()> {
+    fn handle_cookie_request(
+        &mut self,
+        now: Instant,
+        header: &Header,
+        from: SocketAddr,
+        body: &[u8],
+    ) -> Option<()> {
         let echo: &[u8; ECHO] = body.first_chunk()?;
         if Header::LEN + body.len() < HERE {
             return None;
         }
-        let mut here = self.header(DatagramKind::Here, Some(header.from));
-        here.extend(echo);
-        here.extend(self.jar.bake(now, &proven(header.from, from)));
-        here.extend(self.keys.public().0);
-        self.answer(from, here);
+        let mut reply = self.header(DatagramKind::CookieReply, Some(header.from));
+        reply.extend(echo);
+        reply.extend(self.jar.issue(now, &cookie_subject(header.from, from)));
+        reply.extend(self.keys.public().0);
+        self.answer(from, reply);
         Some(())
     }
 
     /// Begins a handshake with a node that has answered a question.
-    fn handle_here(&mut self, now: Instant, header: &Header, from: SocketAddr, body: &[u8]) -> Option<()> {
+    fn handle_cookie_reply(
+        &mut self,
+        now: Instant,
+        header: &Header,
+        from: SocketAddr,
+        body: &[u8],
+    ) -> Option<()> {
         let (asked_at, rest) = body.split_first_chunk()?;
         let (echo, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let (cookie, rest): (&Cookie, _) = rest.split_first_chunk()?;
         let key = PublicNodeKey(*rest.first_chunk()?);
-        let is_asked =
-            [Some(header.from), None].iter().any(|&to| self.jar.accepts(now, &asked(to, *asked_at), echo));
+        let is_asked = [Some(header.from), None]
+            .iter()
+            .any(|&to| self.jar.accepts(now, &echo_subject(to, *asked_at), echo));
         if !is_asked || key.incarnation() != header.from {
             return None;
         }
@@ -282,7 +295,7 @@ impl Sessions {
         body: &[u8],
     ) -> Option<()> {
         let (cookie, message): (&Cookie, _) = body.split_first_chunk()?;
-        if !self.jar.accepts(now, &proven(header.from, from), cookie)
+        if !self.jar.accepts(now, &cookie_subject(header.from, from), cookie)
             || !self.budget.take(now, from, &self.limits)
         {
             return None;
@@ -335,7 +348,7 @@ impl Sessions {
 }
 
 /// Returns the fact that the echo in an answer proves: this node has asked that one, or any node.
-fn asked(to: Option<Incarnation>, at: [u8; 8]) -> [u8; 17] {
+fn echo_subject(to: Option<Incarnation>, at: [u8; 8]) -> [u8; 17] {
     let mut fact = [b'?'; 17];
     fact[1..9].copy_from_slice(&to.map_or(0, |to| to.0).to_le_bytes());
     fact[9..].copy_from_slice(&at);
@@ -343,7 +356,7 @@ fn asked(to: Option<Incarnation>, at: [u8; 8]) -> [u8; 17] {
 }
 
 /// Returns the fact that a cookie proves: the node receives datagrams at this address.
-fn proven(node: Incarnation, address: SocketAddr) -> Vec<u8> {
+fn cookie_subject(node: Incarnation, address: SocketAddr) -> Vec<u8> {
     let ip = address.ip().to_canonical();
     [&b"!"[..], &node.0.to_le_bytes(), format!("{ip} {}", address.port()).as_bytes()].concat()
 }

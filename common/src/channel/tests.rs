@@ -88,8 +88,8 @@ fn a_question_an_answer_and_a_handshake_open_a_session() {
     let mut wire = ChannelNet::new(2);
     wire.open(0, 1);
     let kinds = wire.log.iter().map(|(.., bytes)| Header::decode(bytes).unwrap().0);
-    use DatagramKind::{Here, Initiate, Respond, Sealed, Seek};
-    assert_eq!(kinds.collect::<Vec<_>>(), [Seek, Here, Initiate, Respond, Sealed]);
+    use DatagramKind::{CookieReply, CookieRequest, Initiate, Respond, Sealed};
+    assert_eq!(kinds.collect::<Vec<_>>(), [CookieRequest, CookieReply, Initiate, Respond, Sealed]);
     wire.send(1, 0, 2);
     assert_eq!(wire.received, [(0, 2)], "the other direction works as well");
     let me = wire.channels[0].me;
@@ -257,7 +257,8 @@ fn a_node_that_was_forgotten_begins_again() {
 fn an_answer_is_never_longer_than_the_question_and_costs_no_memory() {
     let mut wire = ChannelNet::new(1);
     for n in 0..10_000_u64 {
-        let header = Header { from: Incarnation(n + 1), to: None, hops: 0 }.encode(DatagramKind::Seek);
+        let header =
+            Header { from: Incarnation(n + 1), to: None, hops: 0 }.encode(DatagramKind::CookieRequest);
         for length in [0, 24, 71, 72, 300] {
             let mut question = header.to_vec();
             question.resize(Header::LEN + length, 7);

@@ -12,7 +12,7 @@ use std::time::Duration;
 use super::Group;
 use super::history::StoredMessage;
 use super::history_check::HistoryCheck;
-use super::merge_history::weave;
+use super::merge_history::merge_lists;
 use crate::base::id::{GroupId, Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::{HISTORY_MAX, STORE_BYTES, STORE_MESSAGES};
 use crate::base::time::Instant;
@@ -114,7 +114,7 @@ pub(super) struct CatchUp {
     /// Messages known to the sources that have sent everything.
     claimed: Known,
     /// The messages received, one list for each source; the last list is still growing.
-    told: Vec<Vec<StoredMessage>>,
+    answers: Vec<Vec<StoredMessage>>,
     /// Checks who wrote the messages of the last list.
     check: HistoryCheck,
     messages: usize,
@@ -122,7 +122,7 @@ pub(super) struct CatchUp {
     /// Messages that the current source need not send.
     digest: Known,
     /// Messages that the current source knew.
-    teller_knew: Known,
+    source_knew: Known,
     part: u32,
     ask_at: Instant,
     /// Whether the current part has been requested.
@@ -144,6 +144,15 @@ pub(super) struct RecoveredHistory {
     pub(super) has_gap: bool,
 }
 
+/// A request for history that must be sent now.
+#[derive(Debug)]
+pub(super) struct DueRequest {
+    pub(super) to: Incarnation,
+    pub(super) request: HistoryRequest,
+    /// Whether the same request has had no answer before.
+    pub(super) is_repeated: bool,
+}
+
 impl CatchUp {
     /// Starts the requests; `known` is what this member knows after all deliveries before that view, and
     /// `is_continued` whether it continues an earlier stay.
@@ -163,12 +172,12 @@ impl CatchUp {
             known,
             wanted,
             claimed: Known::new(),
-            told: Vec::new(),
+            answers: Vec::new(),
             check,
             messages: 0,
             bytes: 0,
             digest: Known::new(),
-            teller_knew: Known::new(),
+            source_knew: Known::new(),
             part: 0,
             ask_at: now,
             is_asked: false,
@@ -180,26 +189,26 @@ impl CatchUp {
     }
 
     /// Handles a part of the history from a source.
-    pub(super) fn handle_past(&mut self, now: Instant, from: Incarnation, past: HistoryChunk) {
-        let is_awaited = past.view == self.view && past.part == self.part && self.is_asked;
+    pub(super) fn handle_history_chunk(&mut self, now: Instant, from: Incarnation, chunk: HistoryChunk) {
+        let is_awaited = chunk.view == self.view && chunk.part == self.part && self.is_asked;
         let Some(side) = self.asking.filter(|&side| is_awaited && self.sides[side].front() == Some(&from))
         else {
             return;
         };
-        let Some(known) = past.known else { return self.give_up_teller(now) };
-        note(&mut self.teller_knew, known, |member| self.members.contains_key(&member));
+        let Some(known) = chunk.known else { return self.give_up_source(now) };
+        note(&mut self.source_knew, known, |member| self.members.contains_key(&member));
         let before = self.messages;
-        past.said.into_iter().for_each(|said| self.take(said));
-        if let Some(list) = self.told.last_mut() {
+        chunk.said.into_iter().for_each(|said| self.take(said));
+        if let Some(list) = self.answers.last_mut() {
             self.check.check(list);
         }
-        if !past.more || (self.scope == HistoryScope::Latest && self.messages >= HISTORY_MAX) {
+        if !chunk.more || (self.scope == HistoryScope::Latest && self.messages >= HISTORY_MAX) {
             self.silent.remove(&side);
-            let knew = std::mem::take(&mut self.teller_knew);
+            let knew = std::mem::take(&mut self.source_knew);
             note(&mut self.claimed, knew, |member| self.members.contains_key(&member));
-            self.next_teller(now);
+            self.next_source(now);
         } else if self.messages == before {
-            self.give_up_teller(now);
+            self.give_up_source(now);
         } else {
             self.ask(now);
         }
@@ -214,7 +223,7 @@ impl CatchUp {
         }
         self.digest.insert(said.id.sender, said.id.count);
         (self.messages, self.bytes) = (self.messages + 1, self.bytes + said.payload.len());
-        if let Some(list) = self.told.last_mut() {
+        if let Some(list) = self.answers.last_mut() {
             list.push(StoredMessage::from_wire(said));
         }
     }
@@ -222,27 +231,22 @@ impl CatchUp {
     /// Returns the next request, if one is due, and whether it repeats an earlier one.
     ///
     /// `current` is the requester's view.
-    pub(super) fn advance(
-        &mut self,
-        now: Instant,
-        mesh: &Mesh,
-        current: &View,
-    ) -> Option<(Incarnation, HistoryRequest, bool)> {
+    pub(super) fn advance(&mut self, now: Instant, mesh: &Mesh, current: &View) -> Option<DueRequest> {
         while let Some(side) = self.asking {
-            let teller = *self.sides[side].front()?;
-            match current.rank_of_node(teller) {
+            let source = *self.sides[side].front()?;
+            match current.rank_of_node(source) {
                 Some(_) => self.gone_since = None,
                 None => _ = self.gone_since.get_or_insert(now),
             }
-            let may_answer = |since| !mesh.suspects(teller) && now.since(since) < GONE_AFTER;
+            let may_answer = |since| !mesh.suspects(source) && now.since(since) < GONE_AFTER;
             let is_gone = self.gone_since.is_some_and(|since| !may_answer(since));
-            if is_gone || !mesh.knows(teller) {
-                self.give_up_teller(now);
+            if is_gone || !mesh.knows(source) {
+                self.give_up_source(now);
                 continue;
             }
-            if mesh.suspects(teller) && self.sides[side].iter().any(|&other| !mesh.suspects(other)) {
-                self.sides[side].push_back(teller);
-                self.give_up_teller(now);
+            if mesh.suspects(source) && self.sides[side].iter().any(|&other| !mesh.suspects(other)) {
+                self.sides[side].push_back(source);
+                self.give_up_source(now);
                 continue;
             }
             if self.ask_at > now {
@@ -251,7 +255,8 @@ impl CatchUp {
             self.ask_at = now + ASK_REPEAT;
             self.is_repeated = std::mem::replace(&mut self.is_asked, true);
             let (view, part, scope, known) = (self.view, self.part, self.scope, digest(&self.digest));
-            return Some((teller, HistoryRequest { view, part, scope, known }, self.is_repeated));
+            let request = HistoryRequest { view, part, scope, known };
+            return Some(DueRequest { to: source, request, is_repeated: self.is_repeated });
         }
         None
     }
@@ -273,12 +278,12 @@ impl CatchUp {
     }
 
     /// Returns the result once there is no member left to ask.
-    pub(super) fn poll_told(&mut self) -> Option<RecoveredHistory> {
+    pub(super) fn poll_history(&mut self) -> Option<RecoveredHistory> {
         if self.asking.is_some() {
             return None;
         }
         let has_gap = !self.silent.is_empty() || self.has_holes();
-        let entries = weave(std::mem::take(&mut self.told));
+        let entries = merge_lists(std::mem::take(&mut self.answers));
         Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap })
     }
 
@@ -286,27 +291,27 @@ impl CatchUp {
     ///
     /// Its list ends before the first message that follows a missing one. A later merge may bring the missing one, which
     /// would then be delivered out of order.
-    fn give_up_teller(&mut self, now: Instant) {
+    fn give_up_source(&mut self, now: Instant) {
         let mut reach = self.reach();
         note(&mut reach, self.claimed.clone(), |_| true);
-        if let Some(list) = self.told.last_mut() {
+        if let Some(list) = self.answers.last_mut() {
             let is_in_order = |entry: &&StoredMessage| reach.get(&entry.id.sender) >= Some(&entry.id.count);
             let dropped = list.split_off(list.iter().take_while(is_in_order).count());
             self.messages -= dropped.len();
             self.bytes -= dropped.iter().map(|entry| entry.payload.len()).sum::<usize>();
         }
-        self.next_teller(now);
+        self.next_source(now);
     }
 
     /// Moves on from the current source, which has sent everything or will not.
     ///
     /// A newcomer asks the next source from the beginning, because that one may have delivered in another order.
-    fn next_teller(&mut self, now: Instant) {
+    fn next_source(&mut self, now: Instant) {
         if let Some(side) = self.asking {
             self.sides[side].pop_front();
         }
         if self.scope != HistoryScope::Side && !self.silent.is_empty() {
-            self.told.clear();
+            self.answers.clear();
             (self.messages, self.bytes) = (0, 0);
         }
         self.begin(now);
@@ -322,12 +327,12 @@ impl CatchUp {
             let left = (0..self.sides.len()).find(is_left)?;
             (self.scope != HistoryScope::Latest && self.has_holes()).then_some(left)
         });
-        self.teller_knew.clear();
+        self.source_knew.clear();
         self.digest = match self.scope {
             HistoryScope::Latest => Known::new(),
             HistoryScope::Side | HistoryScope::Missed => self.reach(),
         };
-        self.told.push(Vec::new());
+        self.answers.push(Vec::new());
         self.check.restart();
         self.ask(now);
     }
@@ -340,7 +345,7 @@ impl CatchUp {
     /// Returns how far each member's known and received messages reach without a gap.
     fn reach(&self) -> Known {
         let mut reach = self.known.clone();
-        note_received(&mut reach, &self.told.iter().flatten().map(|entry| entry.id).collect());
+        note_received(&mut reach, &self.answers.iter().flatten().map(|entry| entry.id).collect());
         reach
     }
 
@@ -352,9 +357,9 @@ impl CatchUp {
             HistoryScope::Latest if self.known.is_empty() => false,
             HistoryScope::Latest | HistoryScope::Missed => self.claimed.iter().any(lacks),
             HistoryScope::Side => {
-                let told = self.told.iter().flatten();
+                let answers = self.answers.iter().flatten();
                 self.wanted.iter().chain(&self.claimed).any(lacks)
-                    || told.map(|entry| (&entry.id.sender, &entry.id.count)).any(lacks)
+                    || answers.map(|entry| (&entry.id.sender, &entry.id.count)).any(lacks)
             }
         }
     }
@@ -362,30 +367,35 @@ impl CatchUp {
 
 impl Group {
     /// Handles a request for history. This node ignores it until it has delivered the requested view itself.
-    pub(super) fn handle_recall(&mut self, now: Instant, from: Incarnation, recall: &HistoryRequest) {
+    pub(super) fn handle_history_request(
+        &mut self,
+        now: Instant,
+        from: Incarnation,
+        request: &HistoryRequest,
+    ) {
         let Some(view) = self.membership.view() else { return };
         let is_member = view.rank_of_node(from).is_some();
-        let may_tell = match self.deliveries.history.may_tell(from, recall) {
-            None => is_member && view.id >= recall.view && !self.deliveries.will_come_to(recall.view),
-            Some(may_tell) => may_tell,
+        let may_answer = match self.deliveries.history.may_answer(from, request) {
+            None => is_member && view.id >= request.view && !self.deliveries.will_come_to(request.view),
+            Some(may_answer) => may_answer,
         };
-        if may_tell {
+        if may_answer {
             let history = &mut self.deliveries.history;
-            self.membership.tell_past(from, || history.recall(now, recall));
+            self.membership.send_history(from, || history.request(now, request));
         }
     }
 
     /// Handles a part of the history that this node has requested.
-    pub(super) fn handle_past(&mut self, now: Instant, from: Incarnation, past: HistoryChunk) {
-        self.deliveries.handle_past(now, from, past);
+    pub(super) fn handle_history_chunk(&mut self, now: Instant, from: Incarnation, chunk: HistoryChunk) {
+        self.deliveries.handle_history_chunk(now, from, chunk);
         self.learn_counts();
     }
 
     /// Sends the next request for history, if one is due.
     pub(super) fn advance_catch_up(&mut self, now: Instant, mesh: &Mesh) {
         let Some(view) = self.membership.view() else { return };
-        if let Some((node, recall, is_repeated)) = self.deliveries.advance(now, mesh, view) {
-            self.membership.ask_past(node, recall, is_repeated);
+        if let Some(DueRequest { to, request, is_repeated }) = self.deliveries.advance(now, mesh, view) {
+            self.membership.request_history(to, request, is_repeated);
         }
         self.learn_counts();
     }
@@ -433,7 +443,7 @@ mod tests {
         catch_up
     }
 
-    fn past(part: u32, known: u64, counts: &[u64], more: bool) -> HistoryChunk {
+    fn chunk(part: u32, known: u64, counts: &[u64], more: bool) -> HistoryChunk {
         let said = counts.iter().map(|&count| HistoryMessage {
             id: MessageId { sender: speaker(), count },
             from: "ann".parse().unwrap(),
@@ -445,36 +455,36 @@ mod tests {
         HistoryChunk { view: view(), part, known: Some(known), said: said.collect(), more }
     }
 
-    fn told(catch_up: &mut CatchUp) -> Option<(Vec<u64>, bool)> {
-        let told = catch_up.poll_told()?;
-        Some((told.entries.iter().map(|entry| entry.id.count).collect(), told.has_gap))
+    fn answers(catch_up: &mut CatchUp) -> Option<(Vec<u64>, bool)> {
+        let answers = catch_up.poll_history()?;
+        Some((answers.entries.iter().map(|entry| entry.id.count).collect(), answers.has_gap))
     }
 
     #[test]
     fn only_requested_and_new_messages_are_accepted() {
         let mut catch_up = asking();
-        catch_up.handle_past(NOW, MATE, past(1, 9, &[9], false));
-        catch_up.handle_past(NOW, TELLER, past(7, 9, &[9], false));
-        catch_up.handle_past(
+        catch_up.handle_history_chunk(NOW, MATE, chunk(1, 9, &[9], false));
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(7, 9, &[9], false));
+        catch_up.handle_history_chunk(
             NOW,
             TELLER,
-            HistoryChunk { view: ViewId { number: 4, ..view() }, ..past(1, 9, &[9], false) },
+            HistoryChunk { view: ViewId { number: 4, ..view() }, ..chunk(1, 9, &[9], false) },
         );
-        assert_eq!(told(&mut catch_up), None);
-        catch_up.handle_past(NOW, TELLER, past(1, 3, &[1, 2, 2, 3, 1], false));
-        assert_eq!(told(&mut catch_up), Some((vec![2, 3], false)));
+        assert_eq!(answers(&mut catch_up), None);
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 3, &[1, 2, 2, 3, 1], false));
+        assert_eq!(answers(&mut catch_up), Some((vec![2, 3], false)));
     }
 
     #[test]
     fn messages_that_one_source_lacks_are_requested_from_others_or_reported_as_a_gap() {
         for (stored, gap) in [(&[2, 3][..], false), (&[], true)] {
             let mut catch_up = asking();
-            catch_up.handle_past(NOW, TELLER, past(1, 4, &[4], false));
-            assert_eq!(told(&mut catch_up), None, "the next source is asked");
+            catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 4, &[4], false));
+            assert_eq!(answers(&mut catch_up), None, "the next source is asked");
             assert_eq!(catch_up.digest, Known::from([(speaker(), 1)]), "for all missing messages");
             catch_up.is_asked = true;
-            catch_up.handle_past(NOW, MATE, past(2, 4, stored, false));
-            assert_eq!(told(&mut catch_up), Some(([stored, &[4]].concat(), gap)));
+            catch_up.handle_history_chunk(NOW, MATE, chunk(2, 4, stored, false));
+            assert_eq!(answers(&mut catch_up), Some(([stored, &[4]].concat(), gap)));
         }
     }
 
@@ -495,8 +505,8 @@ mod tests {
             };
             let mut catch_up = CatchUp::new(NOW, sources, known.into_iter().collect(), false);
             catch_up.is_asked = true;
-            catch_up.handle_past(NOW, TELLER, past(1, 9, &[8, 9], false));
-            assert_eq!(told(&mut catch_up), Some((vec![8, 9], gap)));
+            catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[8, 9], false));
+            assert_eq!(answers(&mut catch_up), Some((vec![8, 9], gap)));
         }
     }
 
@@ -509,11 +519,11 @@ mod tests {
             Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
         let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, TELLER, past(1, 5, &[3, 4], true));
-        catch_up.next_teller(NOW);
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 5, &[3, 4], true));
+        catch_up.next_source(NOW);
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, MATE, past(catch_up.part, 5, &[4, 5], false));
-        assert_eq!(told(&mut catch_up), Some((vec![4, 5], false)));
+        catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, 5, &[4, 5], false));
+        assert_eq!(answers(&mut catch_up), Some((vec![4, 5], false)));
     }
 
     #[test]
@@ -526,14 +536,14 @@ mod tests {
         let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
         let counts: Vec<u64> = (1..=all).collect();
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, TELLER, past(1, all, &counts[..half as usize], true));
-        catch_up.next_teller(NOW);
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, all, &counts[..half as usize], true));
+        catch_up.next_source(NOW);
         for part in counts.chunks(half as usize) {
             catch_up.is_asked = true;
             let is_last = part.last() == Some(&all);
-            catch_up.handle_past(NOW, MATE, past(catch_up.part, all, part, !is_last));
+            catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, all, part, !is_last));
         }
-        assert_eq!(told(&mut catch_up), Some((counts, false)));
+        assert_eq!(answers(&mut catch_up), Some((counts, false)));
     }
 
     #[test]
@@ -545,30 +555,30 @@ mod tests {
         let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 2)]), true);
         assert_eq!(catch_up.digest, Known::from([(speaker(), 2)]), "what it knows is not sent again");
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, TELLER, past(1, 9, &[7, 8, 9], false));
-        assert_eq!(told(&mut catch_up), None, "the first source came later, and lacks older messages");
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[7, 8, 9], false));
+        assert_eq!(answers(&mut catch_up), None, "the first source came later, and lacks older messages");
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, MATE, past(2, 9, &[3, 4, 5, 6, 7, 8, 9], false));
-        assert_eq!(told(&mut catch_up), Some(((3..=9).collect(), false)));
+        catch_up.handle_history_chunk(NOW, MATE, chunk(2, 9, &[3, 4, 5, 6, 7, 8, 9], false));
+        assert_eq!(answers(&mut catch_up), Some(((3..=9).collect(), false)));
     }
 
     #[test]
     fn an_unfinished_answer_counts_only_up_to_the_first_missing_message() {
         let mut catch_up = asking();
-        catch_up.handle_past(NOW, TELLER, past(1, 9, &[2, 5, 6], true));
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[2, 5, 6], true));
         let mesh = Mesh::new(MATE, GONE_AFTER, 0);
         assert!(catch_up.advance(NOW, &mesh, &View { id: view(), members: Vec::new() }).is_none());
         assert_eq!(catch_up.messages, 1, "the dropped ones leave room for other sources");
-        assert_eq!(told(&mut catch_up), Some((vec![2], true)));
+        assert_eq!(answers(&mut catch_up), Some((vec![2], true)));
     }
 
     #[test]
     fn a_source_that_announces_more_but_sends_nothing_new_is_dropped() {
         let mut catch_up = asking();
-        catch_up.handle_past(NOW, TELLER, past(1, 9, &[2], true));
-        assert_eq!(told(&mut catch_up), None);
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[2], true));
+        assert_eq!(answers(&mut catch_up), None);
         catch_up.is_asked = true;
-        catch_up.handle_past(NOW, TELLER, past(2, 9, &[2], true));
-        assert_eq!(told(&mut catch_up), Some((vec![2], true)));
+        catch_up.handle_history_chunk(NOW, TELLER, chunk(2, 9, &[2], true));
+        assert_eq!(answers(&mut catch_up), Some((vec![2], true)));
     }
 }

@@ -7,7 +7,7 @@
 
 use std::collections::VecDeque;
 
-use super::catch_up::{CatchUp, RecoveredHistory, Sources};
+use super::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
 use super::history::{Former, History, StoredMessage};
 use super::unread::{Unread, size};
 use super::{Event, HeldMessage, Message, WaitsFor};
@@ -17,7 +17,7 @@ use crate::base::time::Instant;
 use crate::machine::Wakeup;
 use crate::membership::{Known, View, digest, note_delivered};
 use crate::mesh::Mesh;
-use crate::wire::membership::{Digest, HistoryChunk, HistoryRequest};
+use crate::wire::membership::{Digest, HistoryChunk};
 
 /// Number of unread fragments above which this member does not catch up on history.
 ///
@@ -244,20 +244,15 @@ impl Deliveries {
     }
 
     /// Handles a part of the history that this member requested.
-    pub(super) fn handle_past(&mut self, now: Instant, from: Incarnation, past: HistoryChunk) {
+    pub(super) fn handle_history_chunk(&mut self, now: Instant, from: Incarnation, chunk: HistoryChunk) {
         if let Some(catch_up) = &mut self.catch_up {
-            catch_up.handle_past(now, from, past);
+            catch_up.handle_history_chunk(now, from, chunk);
         }
         self.pump(now);
     }
 
     /// Returns the next history request if one is due, and whether it is a repetition.
-    pub(super) fn advance(
-        &mut self,
-        now: Instant,
-        mesh: &Mesh,
-        current: &View,
-    ) -> Option<(Incarnation, HistoryRequest, bool)> {
+    pub(super) fn advance(&mut self, now: Instant, mesh: &Mesh, current: &View) -> Option<DueRequest> {
         loop {
             let ask = self.catch_up.as_mut()?.advance(now, mesh, current);
             if ask.is_some() || !self.pump(now) {
@@ -276,10 +271,10 @@ impl Deliveries {
         let mut has_caught_up = false;
         loop {
             if let Some(catch_up) = &mut self.catch_up {
-                let Some(told) = catch_up.poll_told() else { return has_caught_up };
+                let Some(history) = catch_up.poll_history() else { return has_caught_up };
                 let view = catch_up.view();
                 self.catch_up = None;
-                self.tell(now, view, told);
+                self.finish_catch_up(now, view, history);
                 has_caught_up = true;
             }
             let Some(Item { event, begins }) = self.waiting.pop_front() else { return has_caught_up };
@@ -323,8 +318,8 @@ impl Deliveries {
     }
 
     /// Appends the messages that the other side delivered before this view, as far as they came.
-    fn tell(&mut self, now: Instant, view: ViewId, told: RecoveredHistory) {
-        self.pass_history(now, view, told);
+    fn finish_catch_up(&mut self, now: Instant, view: ViewId, history: RecoveredHistory) {
+        self.pass_history(now, view, history);
         self.history.mark_after(now, view);
         self.history.complete();
     }
@@ -333,8 +328,8 @@ impl Deliveries {
     ///
     /// A message after a missing one is delivered, but does not count as known. So other members send the missing one
     /// when they are there.
-    pub(super) fn pass_history(&mut self, now: Instant, view: ViewId, told: RecoveredHistory) {
-        let RecoveredHistory { mut entries, claimed, has_gap } = told;
+    pub(super) fn pass_history(&mut self, now: Instant, view: ViewId, history: RecoveredHistory) {
+        let RecoveredHistory { mut entries, claimed, has_gap } = history;
         let (before, stored) = (self.history.known().clone(), self.history.ids());
         self.history.learn(claimed.iter().map(|(&sender, &count)| MessageId { sender, count }));
         self.history.learn_received(entries.iter().map(|entry| entry.id).collect());

@@ -260,14 +260,14 @@ impl History {
     }
 
     /// Whether to serve this request now. `None` if there is no [`Mark`] for its view.
-    pub(super) fn may_tell(&self, node: Incarnation, recall: &HistoryRequest) -> Option<bool> {
-        let mark = self.marks.iter().find(|mark| mark.view == recall.view)?;
-        Some(mark.members.contains(&node) && (recall.scope == HistoryScope::Side || mark.after.is_some()))
+    pub(super) fn may_answer(&self, node: Incarnation, request: &HistoryRequest) -> Option<bool> {
+        let mark = self.marks.iter().find(|mark| mark.view == request.view)?;
+        Some(mark.members.contains(&node) && (request.scope == HistoryScope::Side || mark.after.is_some()))
     }
 
     /// Returns the answer to a request.
-    pub(super) fn recall(&mut self, now: Instant, recall: &HistoryRequest) -> HistoryChunk {
-        let &HistoryRequest { view, part, scope, known: ref digest } = recall;
+    pub(super) fn request(&mut self, now: Instant, request: &HistoryRequest) -> HistoryChunk {
+        let &HistoryRequest { view, part, scope, known: ref digest } = request;
         let mark = self.marks.iter_mut().find(|mark| mark.view == view);
         let place = mark.and_then(|mark| {
             mark.until = now + KEPT_FOR;
@@ -401,8 +401,8 @@ mod tests {
 
     fn ask(history: &mut History, scope: HistoryScope, known: u64) -> (Vec<u64>, bool) {
         let known = [(member(), known)].into_iter().collect();
-        let past = history.recall(NOW, &HistoryRequest { view: view().id, part: 1, scope, known });
-        (past.said.iter().map(|said| said.id.count).collect(), past.more)
+        let chunk = history.request(NOW, &HistoryRequest { view: view().id, part: 1, scope, known });
+        (chunk.said.iter().map(|said| said.id.count).collect(), chunk.more)
     }
 
     #[test]
@@ -411,13 +411,13 @@ mod tests {
         let mut history = store(3, 100);
         say(&mut history, NOW, 1..=9);
         history.mark_before(NOW, &view());
-        let recall = |scope| HistoryRequest { view: view().id, part: 1, scope, known: List::new() };
-        assert_eq!(history.may_tell(NODE, &recall(Latest)), Some(false), "it has not caught up itself");
+        let request = |scope| HistoryRequest { view: view().id, part: 1, scope, known: List::new() };
+        assert_eq!(history.may_answer(NODE, &request(Latest)), Some(false), "it has not caught up itself");
         say(&mut history, NOW, 10..=10);
         history.mark_after(NOW, view().id);
         say(&mut history, NOW, 11..=12);
-        assert_eq!(history.may_tell(NODE, &recall(Latest)), Some(true));
-        assert_eq!(history.may_tell(Incarnation(2), &recall(Side)), Some(false), "another view");
+        assert_eq!(history.may_answer(NODE, &request(Latest)), Some(true));
+        assert_eq!(history.may_answer(Incarnation(2), &request(Side)), Some(false), "another view");
         assert_eq!(ask(&mut history, Side, 0), ((1..=7).collect(), true));
         assert_eq!(ask(&mut history, Side, 7), (vec![8, 9], false));
         assert_eq!(ask(&mut history, Latest, 0), (vec![8, 9, 10], false));
@@ -435,7 +435,7 @@ mod tests {
             history.mark_before(second(n), &numbered(n));
             let request =
                 HistoryRequest { view: numbered(0).id, part: 1, scope: HistoryScope::Side, known: known() };
-            assert_eq!(history.recall(second(n), &request).said.len(), 2, "after {n} further changes");
+            assert_eq!(history.request(second(n), &request).said.len(), 2, "after {n} further changes");
         }
     }
 

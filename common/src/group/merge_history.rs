@@ -13,26 +13,26 @@ use super::history::StoredMessage;
 use crate::base::id::{MemberId, MessageId};
 
 /// Merges the lists into one.
-pub(super) fn weave(lists: Vec<Vec<StoredMessage>>) -> Vec<StoredMessage> {
+pub(super) fn merge_lists(lists: Vec<Vec<StoredMessage>>) -> Vec<StoredMessage> {
     let mut lists: Vec<VecDeque<StoredMessage>> = lists.into_iter().map(VecDeque::from).collect();
     let ids = |list: &VecDeque<StoredMessage>| list.iter().map(|entry| entry.id).collect();
-    let told: Vec<BTreeSet<MessageId>> = lists.iter().map(ids).collect();
+    let contents: Vec<BTreeSet<MessageId>> = lists.iter().map(ids).collect();
     let mut left: BTreeMap<MemberId, BTreeSet<u64>> = BTreeMap::new();
     for entry in lists.iter().flatten() {
         left.entry(entry.id.sender).or_default().insert(entry.id.count);
     }
-    let mut woven = Vec::new();
+    let mut merged = Vec::new();
     loop {
         for list in &mut lists {
             while list.front().is_some_and(|head| !stands(&left, head)) {
                 list.pop_front();
             }
         }
-        let Some(entry) = next(&mut lists, &told, &left) else { return woven };
+        let Some(entry) = next(&mut lists, &contents, &left) else { return merged };
         if let Some(counts) = left.get_mut(&entry.id.sender) {
             counts.remove(&entry.id.count);
         }
-        woven.push(entry);
+        merged.push(entry);
     }
 }
 
@@ -40,19 +40,19 @@ fn stands(left: &BTreeMap<MemberId, BTreeSet<u64>>, entry: &StoredMessage) -> bo
     left.get(&entry.id.sender).is_some_and(|counts| counts.contains(&entry.id.count))
 }
 
-/// Returns the next message; `told` has the original contents of each list.
+/// Returns the next message; `contents` has the original contents of each list.
 fn next(
     lists: &mut [VecDeque<StoredMessage>],
-    told: &[BTreeSet<MessageId>],
+    contents: &[BTreeSet<MessageId>],
     left: &BTreeMap<MemberId, BTreeSet<u64>>,
 ) -> Option<StoredMessage> {
     let lowest =
         |entry: &StoredMessage| left.get(&entry.id.sender).and_then(|counts| counts.first()).copied();
     let is_lowest = |head: &StoredMessage| lowest(head) == Some(head.id.count);
     let is_behind = |head: &StoredMessage| {
-        let mut others = lists.iter().zip(told);
-        others.any(|(list, told)| {
-            told.contains(&head.id) && list.front().is_some_and(|first| first.id != head.id)
+        let mut others = lists.iter().zip(contents);
+        others.any(|(list, contents)| {
+            contents.contains(&head.id) && list.front().is_some_and(|first| first.id != head.id)
         })
     };
     let heads = || lists.iter().map(VecDeque::front).enumerate().filter_map(|(n, head)| Some((n, head?)));
@@ -107,8 +107,8 @@ mod tests {
     #[test]
     fn merged_lists_keep_their_order_and_have_rising_numbers_and_no_duplicates() {
         for (lists, expected) in CASES {
-            let woven = weave(lists.iter().map(|ids| list(ids)).collect());
-            assert_eq!(woven, list(expected), "{lists:?}");
+            let merged = merge_lists(lists.iter().map(|ids| list(ids)).collect());
+            assert_eq!(merged, list(expected), "{lists:?}");
         }
     }
 }

@@ -103,7 +103,7 @@ pub struct Group {
     /// Since when history from outside the group has waited for the current view.
     outside_waits_since: Option<Instant>,
     /// Counters of the views before the current one.
-    past: Counters,
+    chunk: Counters,
     notices: GroupNotices,
     watchdog: Watchdog,
     now: Instant,
@@ -136,7 +136,7 @@ impl Group {
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
             outside_waits_since: None,
-            past: Counters::default(),
+            chunk: Counters::default(),
             notices: GroupNotices::new(settings.suspect_after),
             watchdog: Watchdog::new(settings.suspect_after),
             now,
@@ -478,7 +478,7 @@ impl Group {
     /// Returns the counters over all views.
     pub fn counters(&self) -> Counters {
         let now = self.live.as_ref().map(|live| live.multicast.counters()).unwrap_or_default();
-        self.past.plus(now)
+        self.chunk.plus(now)
     }
 
     fn with_membership<T>(
@@ -503,8 +503,10 @@ impl Group {
                 MembershipOutcome::MergeRefused => {
                     self.deliveries.push_news(now, Event::MergeRefused { group: self.name })
                 }
-                MembershipOutcome::HistoryRequest(from, recall) => self.handle_recall(now, from, &recall),
-                MembershipOutcome::HistoryChunk(from, past) => self.handle_past(now, from, past),
+                MembershipOutcome::HistoryRequest(from, request) => {
+                    self.handle_history_request(now, from, &request)
+                }
+                MembershipOutcome::HistoryChunk(from, chunk) => self.handle_history_chunk(now, from, chunk),
                 MembershipOutcome::Alone(cut) => self.end_alone(now, &cut),
             }
         }
@@ -521,7 +523,7 @@ impl Group {
             ended.extend(live.known());
             former = Some(live.view);
             membership::note_delivered(&mut self.before, &ended, |_| true);
-            self.past = self.past.plus(live.multicast.counters());
+            self.chunk = self.chunk.plus(live.multicast.counters());
         }
         if installed.out {
             self.stage = Departure::Out(now);

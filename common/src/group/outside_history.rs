@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::catch_up::RecoveredHistory;
 use super::deliveries::Deliveries;
 use super::history_check::HistoryCheck;
-use super::merge_history::weave;
+use super::merge_history::merge_lists;
 use super::{Group, StoredMessage};
 use crate::base::id::{MessageId, ViewId};
 use crate::base::limits::PAST_MESSAGES_MAX;
@@ -65,7 +65,7 @@ impl Group {
         self.outside_waits_since = None;
         messages.retain(|message| !is_of_member(message));
         // This sorts the messages of each sender, and removes duplicates.
-        let mut messages = weave(vec![messages]);
+        let mut messages = merge_lists(vec![messages]);
         HistoryCheck::new(self.id, view).check(&mut messages);
         let before: Vec<MessageId> = before.iter().copied().filter(|&id| !self.has_delivered(id)).collect();
         self.deliveries.add_history(now, view.id, messages, &before);
@@ -154,9 +154,9 @@ mod tests {
     #[test]
     fn overlapping_letters_give_each_message_once_and_in_order() {
         let letters = [(1, 1), (1, 3), (2, 1), (1, 2), (1, 3), (2, 1)];
-        let woven = weave(vec![letters.map(|(sender, count)| message(sender, count)).to_vec()]);
+        let merged = merge_lists(vec![letters.map(|(sender, count)| message(sender, count)).to_vec()]);
         let expected = [(1, 1), (1, 2), (1, 3), (2, 1)].map(|(sender, count)| message(sender, count));
-        assert_eq!(woven, expected);
+        assert_eq!(merged, expected);
     }
 
     #[test]
@@ -196,8 +196,8 @@ mod tests {
         assert!(!deliveries.has_unshared);
         let entries = (2..=4).map(|count| message(1, count)).collect();
         let claimed = Known::from([(message(1, 4).id.sender, 4)]);
-        let told = RecoveredHistory { entries, claimed, has_gap: false };
-        deliveries.pass_history(NOW, view, told);
+        let history = RecoveredHistory { entries, claimed, has_gap: false };
+        deliveries.pass_history(NOW, view, history);
         assert_eq!(delivered(&mut deliveries), (vec![(1, 2), (1, 3)], false));
         assert_eq!(known(&deliveries), Some(5));
         assert!(deliveries.has_unshared, "the source lacks the last one");

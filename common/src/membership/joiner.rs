@@ -10,7 +10,7 @@ use crate::wire::membership::{Digest, JoinRequest, Refusal};
 
 impl Membership {
     pub(super) fn advance_joiner(&mut self, cx: &mut Context<'_>) {
-        if self.finds_nobody(cx) {
+        if self.finds_no_member(cx) {
             match self.may_found {
                 true => self.found(),
                 false => self.outcomes.push(MembershipOutcome::Refused(Refusal::NotHere)),
@@ -45,7 +45,7 @@ impl Membership {
     ///
     /// Without contacts, this is clear. Otherwise no contact that has a view may be in reach, and this node must either be
     /// the first of the joining nodes for a short while, or have waited so long that the first one seems to fail.
-    fn finds_nobody(&self, cx: &Context<'_>) -> bool {
+    fn finds_no_member(&self, cx: &Context<'_>) -> bool {
         let mut contacts = self.roster.contacts().peekable();
         if contacts.peek().is_none() {
             return true;

@@ -325,16 +325,16 @@ impl Membership {
     /// Requests the messages before a view from this node.
     ///
     /// The same request is not sent again while it is still in flight.
-    pub fn ask_past(&mut self, node: Incarnation, recall: HistoryRequest, is_repeated: bool) {
+    pub fn request_history(&mut self, node: Incarnation, request: HistoryRequest, is_repeated: bool) {
         if !is_repeated || !self.bulk.is_sending(node, BulkKind::HistoryRequest) {
-            self.bulk.send(node, &BulkMessage::HistoryRequest(recall));
+            self.bulk.send(node, &BulkMessage::HistoryRequest(request));
         }
     }
 
     /// Sends this node the messages before a view, unless an earlier answer is still in flight.
-    pub fn tell_past(&mut self, node: Incarnation, past: impl FnOnce() -> HistoryChunk) {
+    pub fn send_history(&mut self, node: Incarnation, chunk: impl FnOnce() -> HistoryChunk) {
         if !self.bulk.is_sending(node, BulkKind::HistoryChunk) {
-            self.bulk.send(node, &BulkMessage::HistoryChunk(past()));
+            self.bulk.send(node, &BulkMessage::HistoryChunk(chunk()));
         }
     }
 

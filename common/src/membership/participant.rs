@@ -23,11 +23,11 @@ impl Membership {
             Some(BulkMessage::Prepare(prepare)) => self.handle_prepare(cx, from, prepare),
             Some(BulkMessage::Promise(promise)) => self.handle_promise(cx, from, promise),
             Some(BulkMessage::Cut(cut)) => self.handle_cut(cx, from, cut),
-            Some(BulkMessage::HistoryRequest(recall)) => {
-                self.outcomes.push(MembershipOutcome::HistoryRequest(from, recall))
+            Some(BulkMessage::HistoryRequest(request)) => {
+                self.outcomes.push(MembershipOutcome::HistoryRequest(from, request))
             }
-            Some(BulkMessage::HistoryChunk(past)) => {
-                self.outcomes.push(MembershipOutcome::HistoryChunk(from, past))
+            Some(BulkMessage::HistoryChunk(chunk)) => {
+                self.outcomes.push(MembershipOutcome::HistoryChunk(from, chunk))
             }
             None => {}
         }

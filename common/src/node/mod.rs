@@ -125,7 +125,8 @@ impl Node {
 
     /// Sends all further events to a channel that holds this many.
     ///
-    /// The channel closes when the node stops. The node stops when the receiver and all handles are dropped.
+    /// The channel closes when the node stops. If the receiver and all handles are dropped, the node stops at its next
+    /// event. To stop it at once, keep a clone for [`Node::close`].
     pub fn into_channel(self, capacity: usize) -> Result<Receiver<Event>, Error> {
         let (sender, receiver) = sync_channel(capacity);
         let forward = move || {

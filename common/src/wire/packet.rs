@@ -19,9 +19,9 @@ pub enum DatagramKind {
     /// Frames in a session.
     Sealed = 1,
     /// A question to a node for its key.
-    Seek = 2,
+    CookieRequest = 2,
     /// The answer, with a cookie for the first message.
-    Here = 3,
+    CookieReply = 3,
     /// The first message of a handshake.
     Initiate = 4,
     /// The second message of a handshake.
@@ -30,8 +30,10 @@ pub enum DatagramKind {
 
 impl DatagramKind {
     fn from_byte(byte: u8) -> Option<DatagramKind> {
-        use DatagramKind::{Here, Initiate, Plain, Respond, Sealed, Seek};
-        [Plain, Sealed, Seek, Here, Initiate, Respond].into_iter().find(|&kind| kind as u8 == byte)
+        use DatagramKind::{CookieReply, CookieRequest, Initiate, Plain, Respond, Sealed};
+        [Plain, Sealed, CookieRequest, CookieReply, Initiate, Respond]
+            .into_iter()
+            .find(|&kind| kind as u8 == byte)
     }
 }
 

@@ -250,5 +250,5 @@ fn an_unknown_node_causes_at_most_three_times_its_own_traffic() {
     let member = Member { id: id(98), name: "y".parse().unwrap(), addresses: victims(2), proof: None };
     let came = forge(&mut net, 98, 1, None, &[Frame::Join(Box::new(JoinRequest { member }))]);
     let sent = sent_to_victims(&mut net);
-    assert!(sent <= 3 * came, "a wish to join: {came} bytes in, {sent} out");
+    assert!(sent <= 3 * came, "a request to join: {came} bytes in, {sent} out");
 }

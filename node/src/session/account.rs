@@ -11,9 +11,15 @@ use super::{AccountNotice, ErrorCode, Notice};
 /// The deletion of the user's account.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AccountDeletion {
-    /// The input line of a request that the tracker has not answered.
-    pending: Option<Option<u64>>,
-    /// Whether that request still waits for private messages.
+    /// A request that the tracker has not answered.
+    pending: Option<DeletionRequest>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct DeletionRequest {
+    /// The input line.
+    re: Option<u64>,
+    /// Whether it still waits for private messages.
     is_deferred: bool,
 }
 
@@ -27,25 +33,24 @@ impl AccountDeletion {
         } else if !is_confirmed {
             core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
         } else {
-            self.pending = Some(re);
-            self.is_deferred = true;
+            self.pending = Some(DeletionRequest { re, is_deferred: true });
         }
     }
 
     /// Whether a request waits to be sent.
     pub(super) fn is_deferred(&self) -> bool {
-        self.is_deferred && self.pending.is_some()
+        self.pending.is_some_and(|request| request.is_deferred)
     }
 
     /// Sends the request to the tracker.
     pub(super) fn send(&mut self, core: &mut Core, now: Instant) {
-        self.is_deferred = false;
+        self.pending = self.pending.map(|request| DeletionRequest { is_deferred: false, ..request });
         core.tracker.ask(now, TrackerQuestion::DeleteAccount);
     }
 
     /// Handles the tracker's answer. Returns whether the account is deleted, so that the session must end.
     pub(super) fn handle_answer(&mut self, core: &mut Core, result: &Result<Reply, QuestionFailure>) -> bool {
-        let Some(re) = self.pending.take() else { return false };
+        let Some(DeletionRequest { re, .. }) = self.pending.take() else { return false };
         let user = core.config.name;
         match result {
             Ok(_) => core.notice(re, Notice::Account(AccountNotice::Deleted { user })),
@@ -73,8 +78,8 @@ impl AccountDeletion {
     /// Answers a pending request with an error, because the session ends.
     pub(super) fn give_up(&mut self, core: &mut Core) {
         match self.pending.take() {
-            Some(re) if self.is_deferred && core.is_signed_in() => core.abandoned(re),
-            Some(re) => core.unanswered(re),
+            Some(DeletionRequest { re, is_deferred: true }) if core.is_signed_in() => core.abandoned(re),
+            Some(DeletionRequest { re, .. }) => core.unanswered(re),
             None => {}
         }
     }

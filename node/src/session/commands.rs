@@ -133,7 +133,7 @@ impl Session {
 
     /// Writes a private message. It is sent, queued or refused.
     pub(super) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
-        let to = self.core.known_users.called(to);
+        let to = self.core.known_users.current_name(to);
         match self.private.write(&mut self.core, re, to, text) {
             WriteOutcome::Done => {}
             WriteOutcome::LookForReceiver => self.look_for(now, to),
@@ -185,7 +185,7 @@ impl Session {
                 self.groups.explain_join(&mut self.core, re, group);
             }
             GroupFollowUp::Leave => {
-                self.keeper.withdraw_wish(core, now, group);
+                self.keeper.withdraw_subscription(core, now, group);
                 let outcome = self.groups.leave_on_request(core, now, re, group);
                 self.apply_outcome(now, group, outcome);
             }

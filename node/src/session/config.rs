@@ -42,7 +42,7 @@ pub struct SessionConfig {
     /// The injected faults in force from the start.
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
-    pub patient: bool,
+    pub input_can_wait: bool,
 }
 
 /// How a session's trackers were chosen.

@@ -62,8 +62,8 @@ impl Session {
             self.mailbox.end_round(&mut self.core, now, &numbers);
         }
         if self.mailbox.was_full() {
-            let wished = self.keeper.wished(&self.core);
-            self.mailbox.report_full(&mut self.core, &wished, |group| groups.is_member(group));
+            let subscribed = self.keeper.subscribed(&self.core);
+            self.mailbox.report_full(&mut self.core, &subscribed, |group| groups.is_member(group));
         }
         false
     }

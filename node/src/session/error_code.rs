@@ -41,7 +41,7 @@ pub enum ErrorCode {
     Unreachable,
     /// Another user is signed in with this name.
     NameTaken,
-    /// A tracker has another key than before.
+    /// A tracker has changed its key.
     KeyMismatch,
     /// Too many messages are waiting to be sent.
     Busy,

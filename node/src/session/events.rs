@@ -124,7 +124,7 @@ impl Session {
             self.keeper.handle_view(&mut self.core, now, group, &view, &[]);
             let has_letters = self.group_mail.handle_joined(group, self.core.secrets.id(group, view.order));
             self.groups.handle_joined(&mut self.core, now, group, view);
-            if has_letters || self.keeper.is_wished(&self.core, group) {
+            if has_letters || self.keeper.is_subscribed(&self.core, group) {
                 self.mailbox.rewind(&mut self.core, now);
             }
             self.retry_waiting(now);

@@ -9,7 +9,7 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use super::Text;
 use super::file_offer::FileOffer;
 use super::id_codec::{ID_LEN, put_id, read_id};
-use super::keep_wish::KeepWish;
+use super::subscription::Subscription;
 
 /// A text.
 const TEXT: u8 = 0;
@@ -17,8 +17,8 @@ const TEXT: u8 = 0;
 const REPLY: u8 = 1;
 /// The offer of a file.
 const FILE: u8 = 2;
-/// A member's wish to get the group's messages while away, or nothing to end it.
-const WISH: u8 = 3;
+/// A member's subscription to the group's messages while away, or nothing to end it.
+const SUBSCRIPTION: u8 = 3;
 
 const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
 
@@ -32,16 +32,19 @@ pub(crate) fn encode_offer(offer: &FileOffer) -> Bytes {
     with_kind(FILE, &offer.encode())
 }
 
-/// Encodes what this node's user wishes from now on.
-pub(crate) fn encode_wish(wish: Option<KeepWish>) -> Bytes {
-    with_kind(WISH, wish.map(|wish| wish.encode()).as_ref().map_or(&[], |bytes| &bytes[..]))
+/// Encodes the user's subscription, or its end.
+pub(crate) fn encode_subscription(subscription: Option<Subscription>) -> Bytes {
+    with_kind(
+        SUBSCRIPTION,
+        subscription.map(|subscription| subscription.encode()).as_ref().map_or(&[], |bytes| &bytes[..]),
+    )
 }
 
-/// Returns what the author wishes from now on, if the message says that.
-pub(crate) fn wish(payload: &[u8]) -> Option<Option<KeepWish>> {
+/// Returns the author's subscription or its end, if the message is one.
+pub(crate) fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
     match payload {
-        [WISH] => Some(None),
-        [WISH, wish @ ..] => KeepWish::decode(wish).map(Some),
+        [SUBSCRIPTION] => Some(None),
+        [SUBSCRIPTION, subscription @ ..] => Subscription::decode(subscription).map(Some),
         _ => None,
     }
 }
@@ -68,10 +71,10 @@ pub(crate) fn decode(payload: &Bytes) -> Text {
     match (payload.first(), reply_to()) {
         (Some(&(TEXT | FILE)), _) => Text::new(payload.slice(1..)),
         (Some(&REPLY), Some(id)) => Text::new(payload.slice(1 + ID_LEN..)).answering(id),
-        (Some(&WISH), _) if payload.len() == 1 => {
+        (Some(&SUBSCRIPTION), _) if payload.len() == 1 => {
             Text::new(Bytes::from_static(b"(no longer gets these messages while away)"))
         }
-        (Some(&WISH), _) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
+        (Some(&SUBSCRIPTION), _) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
         _ => Text::new(Bytes::from_static(b"(a message that needs a newer version of this program)")),
     }
 }
@@ -81,15 +84,15 @@ mod tests {
     use decury::identity::UserKey;
 
     use super::*;
-    use crate::session::keep_wish::Ticket;
+    use crate::session::subscription::Ticket;
 
     #[test]
-    fn a_wish_survives() {
-        let key = KeepWish { key: UserKey([1; 32]), ticket: Ticket([2; 32]) };
+    fn a_subscription_survives() {
+        let key = Subscription { key: UserKey([1; 32]), ticket: Ticket([2; 32]) };
         for expected in [None, Some(key)] {
-            assert_eq!(wish(&encode_wish(expected)), Some(expected));
+            assert_eq!(subscription(&encode_subscription(expected)), Some(expected));
         }
-        assert_eq!([wish(b"\x03short"), wish(&encode(b"text"))], [None, None]);
+        assert_eq!([subscription(b"\x03short"), subscription(&encode(b"text"))], [None, None]);
     }
 
     #[test]

@@ -175,8 +175,8 @@ impl Groups {
                 core.error(re, ErrorCode::BadCommand, text.to_owned());
             }
             GroupAction::Keep { is_on } => {
-                let wish = is_on.then(|| core.letters.wish(core.secrets.id(group, order)));
-                let action = GroupAction::Send(group_codec::encode_wish(wish));
+                let subscription = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
+                let action = GroupAction::Send(group_codec::encode_subscription(subscription));
                 return self.execute(core, now, GroupCommand { re, group, action });
             }
             GroupAction::Members => return GroupFollowUp::ListOwnMembers,

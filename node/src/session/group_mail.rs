@@ -11,18 +11,15 @@ use decury::endpoint::StoredMessage;
 use super::core::Core;
 use super::groups::Groups;
 use super::journal_record::Restored;
-use super::keep_wish::Ticket;
 use super::keeper::Keeper;
+use super::private_codec::GroupContent;
+use super::subscription::Ticket;
 use super::{AccountNotice, Notice};
 
 /// A letter with messages of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct GroupLetter {
-    pub(super) ticket: Ticket,
-    /// The last messages before those in the letter.
-    pub(super) before: Vec<MessageId>,
-    /// The encoded messages.
-    pub(super) messages: Vec<u8>,
+    pub(super) content: GroupContent,
     /// The numbers of its items in the mailbox.
     pub(super) numbers: Vec<u64>,
 }
@@ -84,7 +81,7 @@ impl GroupMail {
     ) -> bool {
         self.is_open |= !letters.is_empty();
         for letter in letters {
-            let GroupLetter { ticket, before, messages, numbers } = letter;
+            let GroupLetter { content: GroupContent { ticket, before, messages }, numbers } = letter;
             let place = match keeper.group_of(core, ticket) {
                 Some(group) => LetterPlace::Group(group),
                 None => self.place(core, ticket, groups),

@@ -215,7 +215,7 @@ impl Groups {
                 self.undelivered.insert(group, id);
                 core.emit_at_once(SessionEvent::Sent { re, group, id });
             }
-            Err(SendError::Busy) if core.config.patient => return Some(payload),
+            Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
             Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
             Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),
             Err(SendError::NotAMember) => core.not_a_member(re, group),

@@ -38,7 +38,7 @@ struct Lookup {
     /// The time of the next lookup, or `None` while one is under way.
     due: Option<Instant>,
     /// Whether the user knows that the name cannot be resolved.
-    is_told: bool,
+    is_reported: bool,
 }
 
 impl Lookups {
@@ -100,13 +100,13 @@ impl Lookups {
             Ok(found) => found.into_iter().map(canonical).collect::<Vec<_>>(),
             Err(why) => {
                 log::info!("cannot find {name}: {why}");
-                if !std::mem::replace(&mut lookup.is_told, true) {
+                if !std::mem::replace(&mut lookup.is_reported, true) {
                     core.notice(None, Notice::NotFound { name: name.to_owned(), why });
                 }
                 return None;
             }
         };
-        lookup.is_told = false;
+        lookup.is_reported = false;
         if lookup.found == found {
             return None;
         }

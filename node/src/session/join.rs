@@ -123,8 +123,8 @@ impl Groups {
         }
         let due = self.founded_at.get(&group).is_none_or(|at| *at <= now);
         let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers();
-        // A node that was misled once trusts the user's wish more than its peers. One that returns gives its friends time to
-        // appear, before it takes another group of the same name for its own.
+        // A node that was misled once trusts the user's choice more than its peers. One that returns gives the members time
+        // to appear, before it takes another group of the same name for its own.
         let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
         let takes_any = !intent.is_misled && (due || intent.former_order().is_none());
         let found = core.find_group(group, intent.former_order());
@@ -183,7 +183,7 @@ impl Groups {
                 return self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
             }
             (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Unavailable))
-                if intent.re.is_none() || !core.config.patient =>
+                if intent.re.is_none() || !core.config.input_can_wait =>
             {
                 self.states.insert(group, GroupState::Waiting(intent));
                 return GroupOutcome { may_retry: true, ..GroupOutcome::default() };

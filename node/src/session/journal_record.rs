@@ -18,7 +18,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 pub use super::chat::Chat;
 use super::file_report::FileReport;
 use super::host_name::HostName;
-use super::keep_wish::KeepWish;
+use super::subscription::Subscription;
 use super::text::Text;
 
 /// The most messages that the answer to one history request contains.
@@ -129,13 +129,13 @@ pub enum JournalRecord {
         text: Bytes,
     },
     /// A member of a group wants its messages while away, or no longer.
-    Wish {
+    Subscription {
         /// The group.
         group: GroupName,
         /// The member.
         user: UserName,
-        /// The details for other members. `None` ends the wish.
-        wish: Option<KeepWish>,
+        /// The details for other members. `None` ends the subscription.
+        subscription: Option<Subscription>,
     },
     /// A group's messages wait to be stored for a member who is away, or no longer.
     Backlog {
@@ -325,10 +325,10 @@ pub struct Restored {
     pub unshown: Vec<UnshownMessages>,
     /// The offered files, the oldest first.
     pub files: Vec<FileReport>,
-    /// The wishes of groups' members, this node's user included, to get the messages while away.
-    pub wishes: Vec<(GroupName, UserName, KeepWish)>,
+    /// The subscriptions of groups' members, this node's user included.
+    pub subscriptions: BTreeMap<(GroupName, UserName), Subscription>,
     /// For members who were away, the first message that their mailboxes may lack.
-    pub backlogs: Vec<(GroupName, UserName, MessageId)>,
+    pub backlogs: BTreeMap<(GroupName, UserName), MessageId>,
 }
 
 /// The messages of one conversation that the former run may not have shown.
@@ -408,8 +408,8 @@ impl Restored {
             last_private: Vec::new(),
             unshown: Vec::new(),
             files: Vec::new(),
-            wishes: Vec::new(),
-            backlogs: Vec::new(),
+            subscriptions: BTreeMap::new(),
+            backlogs: BTreeMap::new(),
         }
     }
 

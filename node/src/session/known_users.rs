@@ -35,7 +35,7 @@ impl KnownUsers {
     }
 
     /// Returns the present name of a user who had this one, with a mark, before a code was compared.
-    pub(super) fn called(&self, user: UserName) -> UserName {
+    pub(super) fn current_name(&self, user: UserName) -> UserName {
         let known = self.get(user.unmarked()).map(|known| known.user.marked(known.key.mark()));
         if known == Some(user) { user.unmarked() } else { user }
     }

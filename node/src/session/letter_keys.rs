@@ -4,7 +4,7 @@ use decury::base::id::{GroupId, UserName};
 use decury::identity::{UserKey, UserSecret};
 use decury::noise::{open_letter, seal_letter};
 
-use super::keep_wish::{KeepWish, Ticket};
+use super::subscription::{Subscription, Ticket};
 
 /// The keys for letters in both directions.
 #[derive(Clone, Debug)]
@@ -30,17 +30,17 @@ impl LetterKeys {
     }
 
     /// Returns what others need in order to store a group's messages for this node's user.
-    pub(super) fn wish(&self, group: GroupId) -> KeepWish {
+    pub(super) fn subscription(&self, group: GroupId) -> Subscription {
         let id = group.0.to_le_bytes();
         let mut ticket = self.0.derive("ticket", &id);
         ticket[..id.len()].copy_from_slice(&id);
-        KeepWish { key: self.user(), ticket: Ticket(ticket) }
+        Subscription { key: self.user(), ticket: Ticket(ticket) }
     }
 
     /// Returns the group of a ticket if this user has issued it, on whichever computer.
     pub(super) fn group_of(&self, ticket: Ticket) -> Option<GroupId> {
         let group = GroupId(u64::from_le_bytes(*ticket.0.first_chunk()?));
-        (self.wish(group).ticket == ticket).then_some(group)
+        (self.subscription(group).ticket == ticket).then_some(group)
     }
 }
 

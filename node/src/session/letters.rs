@@ -18,7 +18,7 @@ use super::{AccountNotice, ErrorCode, Notice, SessionEvent, Text, private_codec}
 
 impl PrivateMessages {
     /// Accepts all messages to a known user who is away. They wait on this node's disk.
-    pub(super) fn keep(&mut self, core: &mut Core, now: Instant, to: UserName) {
+    pub(super) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
         for message in self.queues.accept(to) {
             core.record_sent(message.re, to, message.id, message.text);
         }
@@ -30,12 +30,12 @@ impl PrivateMessages {
         core.note_key(to, key);
         if core.known_users.key(to).is_some_and(|known| known != key) {
             let text = format!(
-                "the user who has the name {to} at the tracker has another key than {to}; message not sent. Compare \
-                 codes with !verify {to}"
+                "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
+                 !verify {to}"
             );
             return self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &text);
         }
-        self.keep(core, now, to);
+        self.hold(core, now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));

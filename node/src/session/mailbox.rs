@@ -16,8 +16,8 @@ use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::core::Core;
 use super::group_mail::GroupLetter;
-use super::keep_wish::Ticket;
 use super::mail_pass::{MailPass, WholeLetter};
+use super::private_codec::GroupContent;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, JournalRecord, Notice, SessionEvent, Text, private_codec};
 
@@ -67,8 +67,8 @@ enum OpenedLetter {
     Early,
     /// It does not open.
     Damaged,
-    /// It has messages of the group with this ticket, and names those before them.
-    OfGroup { ticket: Ticket, before: Vec<MessageId>, messages: Vec<u8> },
+    /// It has messages of a group.
+    OfGroup(GroupContent),
 }
 
 impl MailboxReader {
@@ -171,8 +171,8 @@ impl MailboxReader {
             for letter in std::mem::take(&mut letters) {
                 match self.open(core, &letter) {
                     OpenedLetter::Done => done.extend(letter.numbers),
-                    OpenedLetter::OfGroup { ticket, before, messages } => {
-                        of_groups.push(GroupLetter { ticket, before, messages, numbers: letter.numbers });
+                    OpenedLetter::OfGroup(content) => {
+                        of_groups.push(GroupLetter { content, numbers: letter.numbers });
                     }
                     OpenedLetter::Early => letters.push(letter),
                     OpenedLetter::Damaged => damaged.push(letter),
@@ -201,14 +201,14 @@ impl MailboxReader {
     pub(super) fn report_full(
         &mut self,
         core: &mut Core,
-        wished: &[GroupName],
+        subscribed: &[GroupName],
         is_member: impl Fn(GroupName) -> bool,
     ) {
-        if !wished.iter().all(|group| is_member(*group)) {
+        if !subscribed.iter().all(|group| is_member(*group)) {
             return;
         }
         (self.was_full, self.bytes) = (false, 0);
-        for &group in wished {
+        for &group in subscribed {
             // Other members have sent what did not fit.
             if core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
                 core.notice(None, Notice::HistoryGap { group });
@@ -235,8 +235,8 @@ impl MailboxReader {
             return OpenedLetter::Early;
         }
         let payload = core.letters.open(from, key, to, sealed).unwrap_or_default();
-        if let Some((ticket, before, messages)) = private_codec::group_letter(&payload) {
-            return OpenedLetter::OfGroup { ticket, before, messages: messages.to_vec() };
+        if let Some(content) = private_codec::group_letter(&payload) {
+            return OpenedLetter::OfGroup(content);
         }
         let Some((id, text)) = private_codec::decode(id, payload.into()) else {
             log::warn!("dropped a letter from {from} that does not open");

@@ -52,7 +52,6 @@ mod invitation;
 mod join;
 mod journal;
 pub mod journal_record;
-mod keep_wish;
 mod keeper;
 mod known_users;
 mod letter_keys;
@@ -82,6 +81,7 @@ mod shared_errors;
 mod shown_events;
 mod sign_in;
 mod sleep;
+mod subscription;
 mod text;
 mod tracker_adoption;
 pub mod tracker_client;
@@ -111,12 +111,12 @@ pub use files::{FILES_MAX, FileReply, FileTask, FoundFile};
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
 pub use invitation::{BadInvitation, INVITATION_MAX, Invitation};
 pub use journal_record::{Chat, HistoryPart, JournalRecord, Restored, StoreReply, StoreTask};
-pub use keep_wish::{KeepWish, Ticket};
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;
 pub use obstacle::Obstacle;
 pub use phase::Ending;
 pub use sanitise::sanitise;
+pub use subscription::{Subscription, Ticket};
 pub use text::Text;
 
 use self::core::Core;
@@ -215,7 +215,7 @@ impl Session {
         let mut endpoint = Endpoint::new(endpoint, now);
         endpoint.expect_user(config.name, restored.user.key());
         let known_users = KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users));
-        restored.outbox.iter_mut().for_each(|message| message.to = known_users.called(message.to));
+        restored.outbox.iter_mut().for_each(|message| message.to = known_users.current_name(message.to));
         let (tracker, letters) = (TrackerClient::new(tracker, now), LetterKeys::new(restored.user.clone()));
         let mut session = Session {
             core: Core::new(now, config, endpoint, tracker, Journal::new(&restored), known_users, letters),
@@ -306,7 +306,7 @@ impl Session {
 
     /// Whether [`Session::submit`] may be called now. Any other call may change this.
     pub fn wants_input(&self) -> bool {
-        self.has_room() && (self.waiting.is_empty() || !self.core.config.patient)
+        self.has_room() && (self.waiting.is_empty() || !self.core.config.input_can_wait)
     }
 
     fn has_room(&self) -> bool {
@@ -316,12 +316,12 @@ impl Session {
 
     /// Whether lines wait for a tracker that does not answer.
     pub fn awaits_tracker(&self) -> bool {
-        !self.waiting.is_empty() && self.core.config.patient && self.core.lacks_tracker()
+        !self.waiting.is_empty() && self.core.config.input_can_wait && self.core.lacks_tracker()
     }
 
     /// Accepts further lines although earlier ones wait. If a line cannot wait, it gets an error.
     pub fn stop_waiting(&mut self) {
-        self.core.config.patient = false;
+        self.core.config.input_can_wait = false;
     }
 
     /// Returns the next event. The first one is [`SessionEvent::Ready`], if the session starts at all.

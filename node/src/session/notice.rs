@@ -132,7 +132,7 @@ pub enum Notice {
         from: Option<SocketAddr>,
     },
     /// No node in the local network has answered the announcements yet.
-    NobodyNear {
+    NoLocalPeers {
         /// The address to which an answer would go.
         from: Option<SocketAddr>,
     },
@@ -255,7 +255,7 @@ impl Notice {
             Notice::NotFound { .. } => "not_found",
             Notice::PeerMet { .. } => "peer_met",
             Notice::PeerSilent { .. } => "peer_silent",
-            Notice::NobodyNear { .. } => "nobody_near",
+            Notice::NoLocalPeers { .. } => "nobody_near",
             Notice::Stranger { .. } => "stranger",
             Notice::NameTaken { .. } => "name_taken",
             Notice::SignedInElsewhere => "signed_in_elsewhere",
@@ -314,7 +314,7 @@ impl Notice {
             | Notice::NotFound { .. }
             | Notice::PeerMet { .. }
             | Notice::PeerSilent { .. }
-            | Notice::NobodyNear { .. }
+            | Notice::NoLocalPeers { .. }
             | Notice::Stranger { .. }
             | Notice::NameTaken { .. }
             | Notice::SignedInElsewhere
@@ -354,8 +354,8 @@ impl Notice {
 
 fn progress(is_on: bool) -> &'static str {
     match is_on {
-        true => "json mode and the page now show how far messages come",
-        false => "how far messages come is no longer shown",
+        true => "json mode and the page now show the progress of messages",
+        false => "the progress of messages is no longer shown",
     }
 }
 
@@ -399,12 +399,12 @@ impl fmt::Display for Notice {
             | Notice::Stranger { .. } => self.fmt_network(f),
             Notice::PeerMet { user, address } => write!(f, "found {user} at {address}"),
             Notice::PeerSilent { address, from } => f.write_str(&silent(*address, *from)),
-            Notice::NobodyNear { from } => f.write_str(&nobody_near(*from)),
+            Notice::NoLocalPeers { from } => f.write_str(&no_local_peers(*from)),
             Notice::KeyChanged { .. } | Notice::VerifyCode { .. } | Notice::Verified { .. } => {
                 self.fmt_keys(f)
             }
             Notice::LeftUnheard { group } => {
-                write!(f, "left #{group} before the others confirmed your last messages; they may lack some")
+                write!(f, "left #{group} before the others confirmed your last messages; some may be lost")
             }
             Notice::NameConflict { group, user } => write!(
                 f,
@@ -469,8 +469,8 @@ impl Notice {
                 let known = user.unmarked();
                 write!(
                     f,
-                    "{user} has another key than the {known} you know: this may be someone else, or {known} has lost the \
-                     data directory. Compare codes with !verify {user}"
+                    "{user} has a different key from the {known} you know: this may be someone else, or {known} has \
+                     lost the data directory. Compare codes with !verify {user}"
                 )
             }
             Notice::VerifyCode { user, code } => write!(
@@ -557,7 +557,7 @@ fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
     )
 }
 
-fn nobody_near(from: Option<SocketAddr>) -> String {
+fn no_local_peers(from: Option<SocketAddr>) -> String {
     let from = origin(from);
     format!(
         "no peers found in the local network by multicast{from}; still trying. \

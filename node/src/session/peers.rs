@@ -100,7 +100,7 @@ impl Peers {
             }
         }
         if self.called_until.take_if(|at| *at <= now).is_some() && !core.endpoint.has_peers() {
-            core.notice(None, Notice::NobodyNear { from: core.config.addresses.first().copied() });
+            core.notice(None, Notice::NoLocalPeers { from: core.config.addresses.first().copied() });
         }
     }
 }

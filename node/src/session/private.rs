@@ -110,7 +110,7 @@ impl PrivateMessages {
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
                 return WriteOutcome::LookForReceiver;
             }
-        } else if core.config.patient {
+        } else if core.config.input_can_wait {
             return WriteOutcome::NoRoom(text);
         } else {
             core.error(re, ErrorCode::Busy, SendError::Busy.to_string());
@@ -149,12 +149,12 @@ impl PrivateMessages {
             self.queues.set_stage(to, QueueStage::Seeking { until });
             return false;
         }
-        if let Some(other) = core.namesake(to) {
+        if let Some(other) = core.other_with_name(to) {
             self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &other_key(to, other));
             return true;
         }
         if core.known_users.key(to).is_some() {
-            self.keep(core, now, to);
+            self.hold(core, now, to);
             return true;
         }
         match core.seen().contains(&to) {
@@ -216,7 +216,7 @@ impl PrivateMessages {
         }
         let other = match &result {
             Ok(Reply::Found(found)) => core.other_at(found.contact.incarnation),
-            _ => core.namesake(to),
+            _ => core.other_with_name(to),
         };
         if let Some(other) = other {
             self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &other_key(to, other));
@@ -232,7 +232,7 @@ impl PrivateMessages {
                 return true;
             }
             Err(_) if core.known_users.key(to).is_some() => {
-                self.keep(core, now, to);
+                self.hold(core, now, to);
                 return true;
             }
             Ok(Reply::Found(_)) => match why {
@@ -393,7 +393,7 @@ fn reached(core: &Core, now: Instant, name: UserName, reply: &Reply) -> Option<C
 
 fn other_key(to: UserName, other: UserName) -> String {
     format!(
-        "{other} has another key than the {to} you know; message not sent. Write to {other} if you mean that user, or \
+        "{other} has a different key from the {to} you know; message not sent. Write to {other} if you mean that user, or \
          compare codes with !verify {other}"
     )
 }

@@ -8,7 +8,7 @@ use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
 use super::id_codec::{ID_LEN, put_id, read_id};
-use super::keep_wish::Ticket;
+use super::subscription::Ticket;
 
 /// Payload without an id: the text follows, and the conversation's id counts. Only earlier versions send this.
 const WITHOUT_ID: u8 = 0;
@@ -75,14 +75,25 @@ pub(super) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], 
     payload.into()
 }
 
-/// Returns a letter's ticket, the messages before it, and its own ones, if they are a group's.
-pub fn group_letter(payload: &[u8]) -> Option<(Ticket, Vec<MessageId>, &[u8])> {
+/// The content of a letter with a group's messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GroupContent {
+    /// The receiver's ticket for the group.
+    pub ticket: Ticket,
+    /// The last messages before those in the letter.
+    pub before: Vec<MessageId>,
+    /// The encoded messages.
+    pub messages: Vec<u8>,
+}
+
+/// Decodes a letter if it has a group's messages.
+pub fn group_letter(payload: &[u8]) -> Option<GroupContent> {
     let [OF_GROUP, rest @ ..] = payload else { return None };
     let (&ticket, rest) = rest.split_first_chunk()?;
     let (&count, rest) = rest.split_first()?;
     let (before, messages) = rest.split_at_checked(usize::from(count) * ID_LEN)?;
     let before = before.chunks_exact(ID_LEN).filter_map(read_id);
-    Some((Ticket(ticket), before.collect(), messages))
+    Some(GroupContent { ticket: Ticket(ticket), before: before.collect(), messages: messages.to_vec() })
 }
 
 #[cfg(test)]

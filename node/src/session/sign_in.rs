@@ -51,7 +51,7 @@ impl SignInStatus {
     }
 }
 
-/// Reports that a tracker has another key than the known one.
+/// Reports that a tracker has a different key from the known one.
 pub(super) fn report_wrong_key<K: Display>(core: &mut Core, tracker: SocketAddr, expected: K, found: K) {
     let text = format!(
         "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \

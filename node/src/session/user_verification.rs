@@ -71,7 +71,7 @@ impl Core {
     }
 
     /// Returns another user in reach who has chosen the name of this one.
-    pub(super) fn namesake(&self, user: UserName) -> Option<UserName> {
+    pub(super) fn other_with_name(&self, user: UserName) -> Option<UserName> {
         let mut present = self.endpoint.users_in_reach().into_iter();
         present.find(|other| other.is_marked() && !user.is_marked() && other.unmarked() == user)
     }
@@ -84,7 +84,7 @@ impl Core {
         user: UserName,
         code: Option<&str>,
     ) -> Option<RenamedUser> {
-        let user = self.known_users.called(user);
+        let user = self.known_users.current_name(user);
         if user == self.config.name {
             let text = format!("you are {user}; !verify compares a code with another user");
             self.error(re, ErrorCode::NoSuchUser, text);

@@ -82,8 +82,8 @@ impl Memory {
             JournalRecord::Joined { group, order, key } => self.joined(group, order, key),
             JournalRecord::Left { group } => {
                 restored.groups.retain(|place| place.group != group);
-                restored.wishes.retain(|known| known.0 != group);
-                restored.backlogs.retain(|known| known.0 != group);
+                restored.subscriptions.retain(|(its, _), _| *its != group);
+                restored.backlogs.retain(|(its, _), _| *its != group);
             }
             JournalRecord::Current { group } => restored.current = group,
             JournalRecord::PeerSeen(peer) => {
@@ -122,13 +122,13 @@ impl Memory {
             }
             JournalRecord::Settled { id } => restored.outbox.retain(|message| message.id != id),
             JournalRecord::PrivateReceived { from, id, text } => return self.received(at, from, id, text),
-            JournalRecord::Wish { group, user, wish } => {
-                restored.wishes.retain(|known| (known.0, known.1) != (group, user));
-                restored.wishes.extend(wish.map(|wish| (group, user, wish)));
+            JournalRecord::Subscription { group, user, subscription } => {
+                restored.subscriptions.remove(&(group, user));
+                restored.subscriptions.extend(subscription.map(|subscription| ((group, user), subscription)));
             }
             JournalRecord::Backlog { group, user, first } => {
-                restored.backlogs.retain(|known| (known.0, known.1) != (group, user));
-                restored.backlogs.extend(first.map(|first| (group, user, first)));
+                restored.backlogs.remove(&(group, user));
+                restored.backlogs.extend(first.map(|first| ((group, user), first)));
             }
             JournalRecord::File(file) => {
                 restored.files.retain(|known| known.number != file.number);

@@ -28,7 +28,8 @@ pub(super) fn frames(bytes: &[u8]) {
 
 /// Decodes the content of a letter from a mailbox, and the messages of a group in it.
 pub(super) fn letter(bytes: &[u8]) {
-    let Some((.., bytes)) = private_codec::group_letter(bytes) else { return };
+    let Some(letter) = private_codec::group_letter(bytes) else { return };
+    let bytes = &letter.messages[..];
     if let Some(messages) = StoredMessage::decode_all(bytes) {
         let encoded: Vec<u8> = messages.iter().flat_map(StoredMessage::encode).collect();
         assert_eq!(StoredMessage::decode_all(&encoded), Some(messages));

@@ -50,7 +50,7 @@ impl TestedNode {
             limits: decury::PeerLimits::default(),
             seed: 1,
             faults: Vec::new(),
-            patient: true,
+            input_can_wait: true,
         };
         let mut restored = Restored::nothing(UserSecret::from_bytes(&[1; 32]));
         restored.groups.push(StoredGroup { group: name("lobby"), order: Order::default(), key: None });

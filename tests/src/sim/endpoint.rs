@@ -67,7 +67,7 @@ struct EndpointHost {
     quitting: bool,
 }
 
-/// The wish to be in a group, and its progress.
+/// The intent to be in a group, and its progress.
 #[derive(Clone, Debug)]
 struct SeatState {
     order: Order,

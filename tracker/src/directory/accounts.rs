@@ -1,7 +1,7 @@
 //! Accounts: a name belongs to the key that first signed in with it.
 //!
-//! They only change with the store's entries, so the directory never knows more than what is durable. Methods that
-//! return a [`StoreChange`] change nothing. Once it is stored, [`Directory::handle_stored`] applies it.
+//! They only change with the store's entries, so the directory never knows more than what is durable. The `plan_*`
+//! methods only return a [`StoreChange`]. Once it is stored, [`Directory::handle_stored`] applies it.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -87,7 +87,7 @@ impl Directory {
     /// Returns the change that must be stored before this sign-in, because it creates the user's account.
     ///
     /// Guests get none. If there are too many accounts, no new user gets one.
-    pub fn registration(&self, session: SessionId, at_us: u64, sign_in: &SignIn) -> Option<StoreChange> {
+    pub fn plan_registration(&self, session: SessionId, at_us: u64, sign_in: &SignIn) -> Option<StoreChange> {
         let Certificate { name, user: key, .. } = sign_in.certificate;
         let is_other_user = self.sessions.get(&session).is_some_and(|known| *known != name);
         let has_room = self.accounts.0.len() < NAMES_MAX || self.accounts.0.contains_key(&name);
@@ -97,7 +97,7 @@ impl Directory {
     }
 
     /// Returns the change that notes that a user is signed in, unless the last one was stored a moment ago.
-    pub fn sighting(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
+    pub fn plan_last_seen(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
         let account = self.accounts.get(name)?;
         let seen_every = u64::try_from(SEEN_EVERY.as_micros()).unwrap_or(u64::MAX);
         let is_due = at_us >= account.seen_us.saturating_add(seen_every);
@@ -105,7 +105,7 @@ impl Directory {
     }
 
     /// Returns the change that deletes the account of a signed-in user. The name stays reserved for its owner.
-    pub fn deletion(&self, session: SessionId, at_us: u64) -> Option<StoreChange> {
+    pub fn plan_deletion(&self, session: SessionId, at_us: u64) -> Option<StoreChange> {
         let name = *self.sessions.get(&session)?;
         let account = self.accounts.get(name)?;
         let deleted = Account { seen_us: at_us, is_deleted: true, ..*account };
@@ -113,7 +113,7 @@ impl Directory {
     }
 
     /// Returns the change that removes an account and its mailbox. The name is then free.
-    pub fn removal(&self, name: UserName) -> Option<StoreChange> {
+    pub fn plan_removal(&self, name: UserName) -> Option<StoreChange> {
         let is_known = self.accounts.0.contains_key(&name);
         is_known.then(|| self.with_mail(name, self.accounts.change(name, None)))
     }
@@ -121,7 +121,7 @@ impl Directory {
     /// Returns the changes that remove what deleted accounts leave behind.
     ///
     /// These are names whose reservation has ended, and letters that were on their way during a deletion.
-    pub fn sweep_changes(&self, at_us: u64) -> impl Iterator<Item = StoreChange> {
+    pub fn plan_sweep(&self, at_us: u64) -> impl Iterator<Item = StoreChange> {
         let expired = self.accounts.0.iter().filter(move |(_, account)| account.has_expired(at_us));
         let expired = expired.map(|(name, _)| self.accounts.change(*name, None));
         let ownerless = self.mailboxes.names().filter(|name| !self.has_account(*name));
@@ -131,7 +131,7 @@ impl Directory {
     }
 
     /// Returns the change that reads the account of an unknown user. Another tracker may just have created it.
-    pub fn account_look_up(&self, session: SessionId, name: UserName) -> Option<StoreChange> {
+    pub fn plan_look_up(&self, session: SessionId, name: UserName) -> Option<StoreChange> {
         let is_due =
             self.sessions.contains_key(&session) && self.find(name) == Err(TrackerRefusal::NoSuchUser);
         is_due.then(|| StoreChange { reads: vec![format!("{PREFIX}{name}")], ..StoreChange::default() })

@@ -113,7 +113,7 @@ impl Directory {
     /// Returns the change that puts a part of a letter into a user's mailbox; `None` if it is or was there.
     ///
     /// `budget` is the limit for all mailboxes together, in bytes.
-    pub fn posting(
+    pub fn plan_post(
         &mut self,
         session: SessionId,
         at_us: u64,
@@ -153,7 +153,7 @@ impl Directory {
     /// Returns the change that reads the next items in the client's mailbox, and changes nothing.
     ///
     /// [`Directory::mail`] makes the answer of its result.
-    pub fn reading(&self, session: SessionId, after: u64) -> Option<StoreChange> {
+    pub fn plan_read(&self, session: SessionId, after: u64) -> Option<StoreChange> {
         let reads =
             self.mail_after(session, after).map(|(name, number, _)| key(SEALED, name, number)).collect();
         let change = StoreChange { reads, ..StoreChange::default() };
@@ -198,7 +198,7 @@ impl Directory {
     /// Returns the change that removes items from the client's mailbox, and sends their senders receipts.
     ///
     /// A full store may accept it only without the receipts. A receipt costs no more than its letter, so the budget holds.
-    pub fn taking(
+    pub fn plan_take(
         &mut self,
         session: SessionId,
         at_us: u64,
@@ -229,7 +229,7 @@ impl Directory {
     }
 
     /// Returns the change that removes old, incomplete letters whose senders are gone. No node would take them.
-    pub fn tidying(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
+    pub fn plan_tidy(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
         let mailbox = self.mailboxes.of.get(&name)?;
         let abandoned = mailbox.items().iter().filter(|(number, head)| {
             let age = Duration::from_micros(at_us.saturating_sub(**number));

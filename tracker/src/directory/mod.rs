@@ -390,7 +390,7 @@ impl Directory {
             }
         }
         let newcomer = !self.groups.get(&group).is_some_and(|known| known.has(name));
-        if newcomer && let Err(refusal) = self.may_be_learnt(name, group) {
+        if newcomer && let Err(refusal) = self.check_reported_place(name, group) {
             return DirectoryOutcome { notices, ..DirectoryOutcome::of(Err(refusal)) };
         }
         notices.extend(self.missing(name, group, &members));
@@ -407,7 +407,7 @@ impl Directory {
     /// Whether there is room to remember a place that exists anyway.
     ///
     /// After a partition a group may have more than ten members.
-    fn may_be_learnt(&self, name: UserName, group: GroupName) -> Result<(), TrackerRefusal> {
+    fn check_reported_place(&self, name: UserName, group: GroupName) -> Result<(), TrackerRefusal> {
         match self.groups.get(&group) {
             Some(known) if known.is_full() => return Err(TrackerRefusal::GroupFull),
             None if self.groups.len() >= ALL_GROUPS_MAX => return Err(TrackerRefusal::TooManyGroups),
@@ -443,8 +443,8 @@ impl Directory {
     /// but has no place has left. If no user who has reported is connected, the last reports of all of them count.
     fn members(&self, group: &TrackedGroup) -> BTreeSet<UserName> {
         let connected = |name: &UserName| self.users.get(name).is_some_and(|user| user.connected);
-        let nobody = !group.views().any(|(name, view)| connected(&name) && !view.is_empty());
-        let heard = || group.views().filter(move |(name, _)| nobody || connected(name));
+        let has_no_report = !group.views().any(|(name, view)| connected(&name) && !view.is_empty());
+        let heard = || group.views().filter(move |(name, _)| has_no_report || connected(name));
         let reported = heard().flat_map(|(_, view)| view).map(|peer| peer.name);
         let reported = reported.filter(|name| group.has(*name) || !self.users.contains_key(name));
         heard().map(|(name, _)| name).chain(reported).collect()

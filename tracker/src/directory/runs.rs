@@ -82,8 +82,8 @@ mod tests {
         let mut numbers: Vec<u64> = Vec::new();
         loop {
             let answer = runs.page(numbers.last().copied());
-            let told = TrackerFrame::Answer { request: u32::MAX, result: Ok(answer.clone()) };
-            assert!(encode(&told).len() > 2, "the page does not fit into a frame");
+            let frame = TrackerFrame::Answer { request: u32::MAX, result: Ok(answer.clone()) };
+            assert!(encode(&frame).len() > 2, "the page does not fit into a frame");
             let TrackerAnswer::Runs { runs: page, more } = answer else { panic!() };
             numbers.extend(page.iter().map(|run| run.number));
             if !more {

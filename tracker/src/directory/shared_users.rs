@@ -87,7 +87,7 @@ impl Directory {
     /// Returns changes that tell other trackers about the users who are signed in here, each with the user's name.
     ///
     /// [`Directory::end_sharing`] must follow for each of them.
-    pub fn sharing(&mut self) -> Vec<(UserName, StoreChange)> {
+    pub fn plan_sharing(&mut self) -> Vec<(UserName, StoreChange)> {
         let due: Vec<UserName> = self.shared.changed.difference(&self.shared.open).copied().collect();
         let mut changes = Vec::new();
         for name in due {
@@ -100,7 +100,7 @@ impl Directory {
         changes
     }
 
-    /// Handles the end of a change of [`Directory::sharing`]. If it did not happen, it may be due again.
+    /// Handles the end of a change of [`Directory::plan_sharing`]. If it did not happen, it may be due again.
     pub fn end_sharing(&mut self, name: UserName, is_done: bool) {
         self.shared.open.remove(&name);
         if !is_done {
@@ -203,7 +203,7 @@ impl Directory {
     }
 
     /// Returns the change that tells another tracker that a node looks for a user there.
-    pub(crate) fn seeking(&self, user: UserName, contact: &TrackerContact) -> StoreChange {
+    pub(crate) fn plan_search(&self, user: UserName, contact: &TrackerContact) -> StoreChange {
         let value = postcard::to_stdvec(contact).unwrap_or_default();
         StoreChange { writes: vec![(format!("{LIVE}{SOUGHT}{user}"), Some(value))], ..StoreChange::default() }
     }

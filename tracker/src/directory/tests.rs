@@ -52,7 +52,7 @@ impl DirectoryWorld {
         let certificate = NodeKeys::new(&key, user(name), [0; 32]).certificate();
         let incarnation = Incarnation(node);
         let sign_in = SignIn { certificate, incarnation, is_guest: !self.keeps_keys, addresses, groups };
-        let registration = self.directory.registration(SessionId(session), self.at_us, &sign_in);
+        let registration = self.directory.plan_registration(SessionId(session), self.at_us, &sign_in);
         self.store(registration);
         self.apply(session, DirectoryChange::SignIn(Box::new(sign_in)))
     }
@@ -485,12 +485,12 @@ fn an_account_survives_a_restart_and_shows_when_its_owner_was_last_seen() {
     world.apply(1, DirectoryChange::SignOut);
     assert!(
         !{
-            let change = world.directory.sighting(user("ann"), 6);
+            let change = world.directory.plan_last_seen(user("ann"), 6);
             world.store(change)
         },
         "seen just now"
     );
-    let sighting = world.directory.sighting(user("ann"), 5_000_000);
+    let sighting = world.directory.plan_last_seen(user("ann"), 5_000_000);
     let entries = sighting.clone().unwrap().writes;
     assert!(world.store(sighting));
     let ann = UserEntry { name: user("ann"), seen_us: Some(5_000_000) };
@@ -513,12 +513,12 @@ fn a_deleted_name_is_reserved_for_its_owner_for_a_while_and_a_removed_one_is_fre
         let mut world = DirectoryWorld { keeps_keys: true, ..DirectoryWorld::default() };
         world.sign_in_of(7, 1, "ann", 1, &[]);
         let change = match is_removed {
-            true => world.directory.removal(user("ann")),
-            false => world.directory.deletion(SessionId(1), deleted_us),
+            true => world.directory.plan_removal(user("ann")),
+            false => world.directory.plan_deletion(SessionId(1), deleted_us),
         };
         assert!(world.store(change));
         world.apply(1, DirectoryChange::Delete);
-        assert_eq!((world.users().as_str(), world.directory.deletion(SessionId(1), 0)), ("", None));
+        assert_eq!((world.users().as_str(), world.directory.plan_deletion(SessionId(1), 0)), ("", None));
         world.at_us = deleted_us + other_at;
         assert_eq!(world.sign_in_of(8, 2, "ann", 2, &[]).result.is_ok(), is_free);
         assert_eq!(world.sign_in_of(7, 3, "ann", 3, &[]).result.is_ok(), !is_free, "the former owner");

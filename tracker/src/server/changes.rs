@@ -41,7 +41,7 @@ enum Purpose {
     /// The same, after the store has refused a change that also adds something.
     Removal { stream: StreamId, asked: Box<TrackerRequestFrame> },
     /// A user was seen. Nothing waits for this.
-    Sighting(UserName),
+    LastSeen(UserName),
     /// Entries are of no more use. Nothing waits for their removal.
     Tidying,
     /// Other trackers are to know what has changed about a user.
@@ -63,7 +63,7 @@ impl<S: DirectoryStore> Server<S> {
         let mut has_failed = false;
         loop {
             // After a failure, the next turn tries again.
-            let shared = if has_failed { Vec::new() } else { self.directory.sharing() };
+            let shared = if has_failed { Vec::new() } else { self.directory.plan_sharing() };
             for (name, change) in shared {
                 self.changes.add(Purpose::Sharing(name), change);
             }
@@ -89,7 +89,7 @@ impl<S: DirectoryStore> Server<S> {
         let has_mail = |name| is_reached && self.directory.waiting_mail(name).is_some();
         let readers = self.connections.iter().filter(|(_, client)| client.name.is_some_and(has_mail));
         for stream in readers.map(|(stream, _)| *stream).collect::<Vec<_>>() {
-            self.tell(stream, &TrackerFrame::Notice(TrackerNotice::MailWaiting { messages: 0 }));
+            self.send(stream, &TrackerFrame::Notice(TrackerNotice::MailWaiting { messages: 0 }));
         }
     }
 
@@ -104,7 +104,7 @@ impl<S: DirectoryStore> Server<S> {
         if let (Purpose::Request { stream, asked }, ChangeResult::Failed) = (&purpose, &result)
             && let TrackerRequest::TakeMail { numbers } = &asked.body
             && let Some(change) =
-                self.directory.taking(session(*stream), self.time_of_day(now), numbers, false)
+                self.directory.plan_take(session(*stream), self.time_of_day(now), numbers, false)
         {
             let (stream, asked) = (*stream, asked.clone());
             return self.changes.add(Purpose::Removal { stream, asked }, change);
@@ -113,12 +113,12 @@ impl<S: DirectoryStore> Server<S> {
             (Purpose::Request { stream, asked } | Purpose::Removal { stream, asked }, result) => {
                 self.handle_stored(now, stream, *asked, &result);
             }
-            (Purpose::Sighting(name), ChangeResult::Conflict(_)) => self.note_sighting(now, name),
+            (Purpose::LastSeen(name), ChangeResult::Conflict(_)) => self.note_last_seen(now, name),
             (Purpose::Sharing(name), result) => {
                 self.directory.end_sharing(name, matches!(result, ChangeResult::Done(_)));
             }
             (Purpose::Seeking(user), _) => _ = self.changes.sought.remove(&user),
-            (Purpose::Sighting(_) | Purpose::Tidying, _) => {}
+            (Purpose::LastSeen(_) | Purpose::Tidying, _) => {}
         }
     }
 
@@ -131,39 +131,39 @@ impl<S: DirectoryStore> Server<S> {
         }
         let waiting = TrackerNotice::MailWaiting { messages: 0 };
         for SessionId(receiver) in receivers {
-            self.tell(StreamId(receiver), &TrackerFrame::Notice(waiting.clone()));
+            self.send(StreamId(receiver), &TrackerFrame::Notice(waiting.clone()));
         }
     }
 
     /// Informs another tracker that a node looks for a user there.
     pub(super) fn seek_elsewhere(&mut self, user: UserName, contact: &TrackerContact) {
         if self.changes.open.len() < UNSTORED_MAX && self.changes.sought.insert(user) {
-            self.changes.add(Purpose::Seeking(user), self.directory.seeking(user, contact));
+            self.changes.add(Purpose::Seeking(user), self.directory.plan_search(user, contact));
         }
     }
 
     /// Stores that a user is signed in, or was until now.
-    pub(super) fn note_sighting(&mut self, now: Instant, name: UserName) {
+    pub(super) fn note_last_seen(&mut self, now: Instant, name: UserName) {
         if self.changes.open.len() < UNSTORED_MAX
-            && let Some(change) = self.directory.sighting(name, self.time_of_day(now))
+            && let Some(change) = self.directory.plan_last_seen(name, self.time_of_day(now))
         {
-            self.changes.add(Purpose::Sighting(name), change);
+            self.changes.add(Purpose::LastSeen(name), change);
         }
     }
 
     /// Tidies up at a sign-in: letters to this user that were never completed, and now and then deleted accounts.
     pub(super) fn tidy(&mut self, now: Instant, name: UserName) {
         let (at_us, room) = (self.time_of_day(now), UNSTORED_MAX.saturating_sub(self.changes.open.len()));
-        let mut changes = Vec::from_iter(self.directory.tidying(name, at_us));
+        let mut changes = Vec::from_iter(self.directory.plan_tidy(name, at_us));
         if now >= self.changes.sweep_at {
             self.changes.sweep_at = now + SWEEP_EVERY;
-            changes.extend(self.directory.sweep_changes(at_us).take(room));
+            changes.extend(self.directory.plan_sweep(at_us).take(room));
         }
         changes.into_iter().take(room).for_each(|change| self.changes.add(Purpose::Tidying, change));
     }
 
     /// Returns the change that stores a part of a client's letter; `None` if it is there already.
-    pub(super) fn posting(
+    pub(super) fn plan_post(
         &mut self,
         now: Instant,
         stream: StreamId,
@@ -171,7 +171,7 @@ impl<S: DirectoryStore> Server<S> {
         part: &LetterPart,
     ) -> Result<Option<StoreChange>, TrackerRefusal> {
         let (at_us, budget) = (self.time_of_day(now), self.config.limits.mail_bytes);
-        self.directory.posting(session(stream), at_us, to, part, budget)
+        self.directory.plan_post(session(stream), at_us, to, part, budget)
     }
 
     /// Lets a request wait for its change, if it needs one.
@@ -186,25 +186,25 @@ impl<S: DirectoryStore> Server<S> {
         let at_us = self.time_of_day(now);
         let change = match &asked.body {
             TrackerRequest::SignIn(sign_in) => {
-                let change = self.directory.registration(session(stream), at_us, sign_in);
+                let change = self.directory.plan_registration(session(stream), at_us, sign_in);
                 change.filter(|_| self.is_proven(stream, sign_in))
             }
-            TrackerRequest::DeleteAccount => self.directory.deletion(session(stream), at_us),
-            TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.removal(*user),
+            TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
+            TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
             TrackerRequest::Backup { path } if self.is_operator(stream) => {
                 let copy_to = std::str::from_utf8(path).ok().map(PathBuf::from);
                 copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
             }
-            TrackerRequest::Post { to, part } => self.posting(now, stream, *to, part).ok().flatten(),
+            TrackerRequest::Post { to, part } => self.plan_post(now, stream, *to, part).ok().flatten(),
             TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
-                self.directory.account_look_up(session(stream), *user)
+                self.directory.plan_look_up(session(stream), *user)
             }
-            TrackerRequest::Mail { after } => self.directory.reading(session(stream), *after),
+            TrackerRequest::Mail { after } => self.directory.plan_read(session(stream), *after),
             TrackerRequest::TakeMail { numbers } => {
-                self.directory.taking(session(stream), at_us, numbers, true)
+                self.directory.plan_take(session(stream), at_us, numbers, true)
             }
             TrackerRequest::DropMail { numbers } => {
-                self.directory.taking(session(stream), at_us, numbers, false)
+                self.directory.plan_take(session(stream), at_us, numbers, false)
             }
             _ => None,
         };

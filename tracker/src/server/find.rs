@@ -35,7 +35,7 @@ impl<S: DirectoryStore> Server<S> {
             if is_elsewhere {
                 self.seek_elsewhere(user, &contact);
             }
-            self.tell(sought, &TrackerFrame::Notice(TrackerNotice::Sought { contact }));
+            self.send(sought, &TrackerFrame::Notice(TrackerNotice::Sought { contact }));
         }
         Ok(TrackerAnswer::Found(FoundUser { contact, silent_ms: millis(silent), is_elsewhere, key }))
     }

@@ -193,9 +193,9 @@ impl<S: DirectoryStore> Server<S> {
         }
     }
 
-    fn tell(&mut self, stream: StreamId, told: &TrackerFrame) {
+    fn send(&mut self, stream: StreamId, frame: &TrackerFrame) {
         if let Some(connection) = self.connections.get_mut(&stream) {
-            let bytes = connection.frames.encode(told);
+            let bytes = connection.frames.encode(frame);
             self.actions.push_back(StreamAction::Write { stream, bytes });
         }
     }
@@ -205,10 +205,10 @@ impl<S: DirectoryStore> Server<S> {
             Ok(TrackerAnswer::Welcome(_)) => self.connections.get(&stream).and_then(|client| client.name),
             _ => None,
         };
-        self.tell(stream, &TrackerFrame::Answer { request, result });
+        self.send(stream, &TrackerFrame::Answer { request, result });
         if let Some(messages) = name.and_then(|name| self.directory.waiting_mail(name)) {
             let messages = u32::try_from(messages).unwrap_or(u32::MAX);
-            self.tell(stream, &TrackerFrame::Notice(TrackerNotice::MailWaiting { messages }));
+            self.send(stream, &TrackerFrame::Notice(TrackerNotice::MailWaiting { messages }));
         }
     }
 
@@ -237,7 +237,7 @@ impl<S: DirectoryStore> Server<S> {
     /// Handles the lost connection of a signed-in client, which may come back within its lease.
     fn disconnect(&mut self, now: Instant, stream: StreamId, connection: &ClientConnection) {
         let Some(name) = connection.name else { return };
-        self.note_sighting(now, name);
+        self.note_last_seen(now, name);
         if self.apply(now, stream, DirectoryChange::Disconnect).is_ok() {
             self.lost.push_back((now + self.config.lease, session(stream)));
         }
@@ -264,7 +264,7 @@ impl<S: DirectoryStore> Server<S> {
             {
                 client.is_sought = true;
             }
-            self.tell(StreamId(to), &TrackerFrame::Notice(notice));
+            self.send(StreamId(to), &TrackerFrame::Notice(notice));
         }
         if let Some(replaced) = replaced {
             self.replace(replaced);
@@ -312,7 +312,7 @@ impl<S: DirectoryStore> Server<S> {
             if let Some(result) = self.carry_out(now, stream, body) {
                 let is_signed_out = is_sign_out && result.is_ok();
                 if (looks_up || result == Err(TrackerRefusal::NoSuchUser)) && !self.is_store_reached {
-                    self.tell(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
+                    self.send(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
                 }
                 self.answer(stream, request, result);
                 if is_signed_out {
@@ -360,7 +360,7 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Leave { group } => self.apply(now, stream, DirectoryChange::Leave { group }),
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
             TrackerRequest::DeleteAccount => Err(TrackerRefusal::NoAccount),
-            TrackerRequest::Post { to, part } => match self.posting(now, stream, to, &part) {
+            TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
                 // The part would have gone to the store, had the quotas allowed it.
                 Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
                 known => known.map(|_| TrackerAnswer::Done),
@@ -407,7 +407,7 @@ impl<S: DirectoryStore> Server<S> {
         self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in)))
             .inspect_err(|refusal| log::info!("refused to sign in {name} from {peer}: {refusal}"))?;
         log::info!("{name} has signed in from {peer}");
-        self.note_sighting(now, name);
+        self.note_last_seen(now, name);
         self.admission.sign_in(stream, IpNetwork::of(observed));
         if let Some(connection) = self.connections.get_mut(&stream)
             && connection.name.replace(name).is_none()

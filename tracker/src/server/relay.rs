@@ -63,7 +63,7 @@ impl<S: DirectoryStore> Server<S> {
         if connection.is_some_and(|connection| connection.relayed.give(datagram.len())) {
             self.counted.relayed_bytes += datagram.len() as u64;
             let relayed = TrackerNotice::Relayed { from, datagram };
-            self.tell(receiver, &TrackerFrame::Notice(relayed));
+            self.send(receiver, &TrackerFrame::Notice(relayed));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The wishes in one group, and the messages that wait for its absent members.
+//! The subscriptions in one group, and the messages that wait for its absent members.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,16 +13,16 @@ use super::latest::LatestMessages;
 use super::report::{KeeperReport, MessageRange};
 use crate::session::core::Core;
 use crate::session::journal_record::JournalRecord;
-use crate::session::keep_wish::KeepWish;
+use crate::session::subscription::Subscription;
 
 /// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
 const RECENT_MAX: usize = 1_000;
 
-/// A group with wishes.
+/// A group with subscriptions.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeptGroup {
-    /// The wishes by user, this node's one included.
-    pub(super) wishes: BTreeMap<UserName, KeepWish>,
+    /// The subscriptions by user, this node's one included.
+    pub(super) subscriptions: BTreeMap<UserName, Subscription>,
     /// This member's rank.
     pub(super) rank: u32,
     /// The users in the current view.
@@ -32,7 +32,7 @@ pub(super) struct KeptGroup {
     pub(super) absent: BTreeMap<UserName, AbsentMember>,
     /// The first waiting message of each absent member, as the journal has it.
     saved: BTreeMap<UserName, MessageId>,
-    /// When to tell new members the wishes.
+    /// When to tell new members the subscriptions.
     pub(super) report_at: Option<Instant>,
 }
 
@@ -49,7 +49,7 @@ impl KeptGroup {
         self.saved.insert(user, first);
         let waiting = history.iter().skip_while(|message| message.id != first);
         let waiting: Vec<_> = waiting.map(|message| KeptMessage::of(message, now)).collect();
-        if self.wishes.contains_key(&user) && !waiting.is_empty() {
+        if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
             waiting.into_iter().for_each(|message| absent.push(message));
             self.absent.insert(user, absent);
@@ -91,8 +91,8 @@ impl KeptGroup {
             // The members that this one has waited for are gone.
             self.absent.values_mut().for_each(|absent| absent.wait_until(now));
         }
-        self.absent.retain(|user, _| self.wishes.contains_key(user) && !is_here(user));
-        let away = self.wishes.keys().filter(|user| **user != core.config.name && !is_here(user));
+        self.absent.retain(|user, _| self.subscriptions.contains_key(user) && !is_here(user));
+        let away = self.subscriptions.keys().filter(|user| **user != core.config.name && !is_here(user));
         for &user in away {
             self.absent.entry(user).or_insert_with(|| {
                 let missed = || self.recent.iter().filter(|_| !left.contains(&user));
@@ -119,9 +119,10 @@ impl KeptGroup {
         }
     }
 
-    /// Tells the other members this user's wish. The first member, and those who know what absent users have, also tell
-    /// theirs.
-    pub(super) fn report_wishes(&self, core: &mut Core, now: Instant, group: GroupName) {
+    /// Reports this user's subscription to the other members.
+    ///
+    /// The first member, and those who know what absent users have, also report the subscriptions of these users.
+    pub(super) fn report_subscriptions(&self, core: &mut Core, now: Instant, group: GroupName) {
         self.report(core, now, group, core.config.name, &[]);
         for (&user, absent) in &self.absent {
             if self.rank == 0 || !absent.stored.is_empty() {
@@ -130,7 +131,7 @@ impl KeptGroup {
         }
     }
 
-    /// Tells the other members a user's wish, and which messages are in the user's mailbox.
+    /// Tells the other members a user's subscription, and which messages are in the user's mailbox.
     pub(super) fn report(
         &self,
         core: &mut Core,
@@ -139,8 +140,12 @@ impl KeptGroup {
         user: UserName,
         stored: &[MessageRange],
     ) {
-        let (Some(&wish), Some(view)) = (self.wishes.get(&user), core.endpoint.view(group)) else { return };
-        let report = KeeperReport { group, user, wish, stored: stored.iter().copied().collect() }.encode();
+        let (Some(&subscription), Some(view)) = (self.subscriptions.get(&user), core.endpoint.view(group))
+        else {
+            return;
+        };
+        let report =
+            KeeperReport { group, user, subscription, stored: stored.iter().copied().collect() }.encode();
         for member in &view.members {
             let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
             core.endpoint.send_datagram(now, &to, report.clone());

@@ -1,9 +1,9 @@
-//! Stores a group's messages for members who are away and have wished it.
+//! Stores a group's messages for members who are away and have subscribed.
 //!
-//! A wish is a message in the group, and all members remember it. While the user is away, each member holds the messages
-//! that the user's mailbox may lack. The member with the lowest rank seals them at once and reports that to the others. If
-//! it does not, because it is gone or has no tracker, the next one does it a few seconds later. So some messages may be
-//! stored twice. The receiver merges them by their ids (`group_mail.rs`).
+//! A subscription is a message in the group, and all members remember it. While the user is away, each member holds the
+//! messages that the user's mailbox may lack. The member with the lowest rank seals them at once and reports that to the
+//! others. If it does not, because it is gone or has no tracker, the next one does it a few seconds later. So some
+//! messages may be stored twice. The receiver merges them by their ids (`group_mail.rs`).
 
 mod absent;
 mod kept_group;
@@ -21,8 +21,8 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::core::Core;
 use super::journal_record::Restored;
-use super::keep_wish::{KeepWish, Ticket};
 use super::posted_letters::PostedLetter;
+use super::subscription::{Subscription, Ticket};
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, ErrorCode, JournalRecord, Notice, SessionEvent, group_codec, private_codec};
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
@@ -30,8 +30,8 @@ use kept_group::KeptGroup;
 use latest::LatestMessages;
 use report::KeeperReport;
 
-/// Users in one group whose wishes are remembered.
-const WISHES_MAX: usize = 32;
+/// Users in one group whose subscriptions are remembered.
+const SUBSCRIPTIONS_MAX: usize = 32;
 /// Time for all members to be in a new view.
 const REPORT_AFTER: Duration = Duration::from_millis(500);
 /// Time for others to report which messages the user has of those that this member gets as history.
@@ -40,24 +40,24 @@ const HISTORY_AFTER: Duration = Duration::from_secs(1);
 /// This node's part in storing messages for absent members.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Keeper {
-    /// The groups with wishes.
+    /// The groups with subscriptions.
     groups: BTreeMap<GroupName, KeptGroup>,
     /// The last messages of each group.
     latest: BTreeMap<GroupName, LatestMessages>,
 }
 
 impl Keeper {
-    /// Restores the wishes and the messages that a former session knew.
+    /// Restores the subscriptions and the messages that a former session knew.
     pub(super) fn new(restored: &Restored, now: Instant) -> Keeper {
         let mut keeper = Keeper::default();
         for (&group, former) in &restored.former {
             let latest = keeper.latest.entry(group).or_default();
             former.messages.iter().for_each(|message| latest.note(message.id));
         }
-        for &(group, user, wish) in &restored.wishes {
-            keeper.groups.entry(group).or_default().wishes.insert(user, wish);
+        for (&(group, user), &subscription) in &restored.subscriptions {
+            keeper.groups.entry(group).or_default().subscriptions.insert(user, subscription);
         }
-        for &(group, user, first) in &restored.backlogs {
+        for (&(group, user), &first) in &restored.backlogs {
             let history = restored.former.get(&group).map_or(&[][..], |former| &former.messages);
             let latest = keeper.latest.entry(group).or_default();
             keeper.groups.entry(group).or_default().restore_backlog(now, user, first, history, latest);
@@ -68,18 +68,18 @@ impl Keeper {
     /// Returns the group for which this node's user has given this ticket.
     pub(super) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
         let is_mine =
-            |kept: &KeptGroup| kept.wishes.get(&core.config.name).is_some_and(|w| w.ticket == ticket);
+            |kept: &KeptGroup| kept.subscriptions.get(&core.config.name).is_some_and(|w| w.ticket == ticket);
         self.groups.iter().find(|(_, kept)| is_mine(kept)).map(|(group, _)| *group)
     }
 
     /// Whether this node's user wants a group's messages while away.
-    pub(super) fn is_wished(&self, core: &Core, group: GroupName) -> bool {
-        self.groups.get(&group).is_some_and(|kept| kept.wishes.contains_key(&core.config.name))
+    pub(super) fn is_subscribed(&self, core: &Core, group: GroupName) -> bool {
+        self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&core.config.name))
     }
 
     /// Returns the groups whose messages this node's user wants while away.
-    pub(super) fn wished(&self, core: &Core) -> Vec<GroupName> {
-        self.groups.keys().copied().filter(|group| self.is_wished(core, *group)).collect()
+    pub(super) fn subscribed(&self, core: &Core) -> Vec<GroupName> {
+        self.groups.keys().copied().filter(|group| self.is_subscribed(core, *group)).collect()
     }
 
     /// Returns how far a message has come for each member who is away.
@@ -105,7 +105,7 @@ impl Keeper {
     ) {
         if let Some(kept) = self.groups.get_mut(&group) {
             kept.update(core, now, view, left, self.latest.entry(group).or_default());
-            kept.report_at = (!kept.wishes.is_empty()).then_some(now + REPORT_AFTER);
+            kept.report_at = (!kept.subscriptions.is_empty()).then_some(now + REPORT_AFTER);
             kept.save_backlogs(core, group);
         }
     }
@@ -119,40 +119,45 @@ impl Keeper {
         message: &StoredMessage,
         caught_up: bool,
     ) {
-        if let Some(wish) = group_codec::wish(&message.payload).filter(|_| message.proven) {
-            self.note_wish(core, now, group, message.from, wish);
+        if let Some(subscription) = group_codec::subscription(&message.payload).filter(|_| message.proven) {
+            self.note_subscription(core, now, group, message.from, subscription);
         }
         self.latest.entry(group).or_default().note(message.id);
         if caught_up {
-            // A new member learns the wishes later.
+            // A new member learns the subscriptions later.
             self.groups.entry(group).or_default().push(core, now + HISTORY_AFTER, group, message);
         } else if let Some(kept) = self.groups.get_mut(&group)
-            && kept.wishes.keys().any(|user| *user != core.config.name)
+            && kept.subscriptions.keys().any(|user| *user != core.config.name)
         {
             kept.push(core, now, group, message);
         }
     }
 
-    fn note_wish(
+    fn note_subscription(
         &mut self,
         core: &mut Core,
         now: Instant,
         group: GroupName,
         user: UserName,
-        wish: Option<KeepWish>,
+        subscription: Option<Subscription>,
     ) {
         let kept = self.groups.entry(group).or_default();
-        let former = match wish {
-            Some(_) if kept.wishes.len() >= WISHES_MAX && !kept.wishes.contains_key(&user) => return,
-            Some(wish) => kept.wishes.insert(user, wish),
-            None => kept.wishes.remove(&user),
+        let former = match subscription {
+            Some(_)
+                if kept.subscriptions.len() >= SUBSCRIPTIONS_MAX
+                    && !kept.subscriptions.contains_key(&user) =>
+            {
+                return;
+            }
+            Some(subscription) => kept.subscriptions.insert(user, subscription),
+            None => kept.subscriptions.remove(&user),
         };
-        if former == wish {
+        if former == subscription {
             return;
         }
-        core.append(JournalRecord::Wish { group, user, wish });
+        core.append(JournalRecord::Subscription { group, user, subscription });
         if user == core.config.name && core.journal.returns_to(group) {
-            core.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: wish.is_some() }));
+            core.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: subscription.is_some() }));
         }
         if let Some(view) = core.endpoint.view(group) {
             kept.update(core, now, &view, &[], self.latest.entry(group).or_default());
@@ -168,14 +173,14 @@ impl Keeper {
         datagram: &ReceivedDatagram,
     ) -> bool {
         let Some(report) = KeeperReport::decode(&datagram.payload) else { return false };
-        let KeeperReport { group, user, wish, stored } = report;
+        let KeeperReport { group, user, subscription, stored } = report;
         let view = core.endpoint.view(group);
         let is_member =
             view.is_some_and(|view| view.members.iter().any(|m| m.id.incarnation == datagram.from));
         if is_member && user != core.config.name {
-            let is_known = self.groups.get(&group).is_some_and(|kept| kept.wishes.contains_key(&user));
+            let is_known = self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&user));
             if !is_known {
-                self.note_wish(core, now, group, user, Some(wish));
+                self.note_subscription(core, now, group, user, Some(subscription));
             }
             if let Some(kept) = self.groups.get_mut(&group)
                 && let Some(absent) = kept.absent.get_mut(&user)
@@ -208,14 +213,14 @@ impl Keeper {
         Some(Wakeup { at, reason: "session: store messages for absent members" })
     }
 
-    /// Reports wishes, and asks the tracker whether the users are away whose messages are due.
+    /// Reports subscriptions, and asks the tracker whether the users are away whose messages are due.
     pub(super) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
             return;
         }
         for (&group, kept) in &mut self.groups {
             if kept.report_at.take_if(|at| *at <= now).is_some() {
-                kept.report_wishes(core, now, group);
+                kept.report_subscriptions(core, now, group);
             }
             for (&user, absent) in &mut kept.absent {
                 if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= now) {
@@ -235,18 +240,22 @@ impl Keeper {
         result: &Result<Reply, QuestionFailure>,
     ) {
         for kept in self.groups.values_mut() {
-            let (Some(absent), Some(wish)) = (kept.absent.get_mut(&user), kept.wishes.get(&user)) else {
+            let (Some(absent), Some(subscription)) =
+                (kept.absent.get_mut(&user), kept.subscriptions.get(&user))
+            else {
                 continue;
             };
             if !matches!(absent.stage, KeeperStage::Asking) {
                 continue;
             }
             match result {
-                Ok(Reply::Away { key }) if *key == wish.key => post(core, now, user, wish, absent),
-                Ok(Reply::Found(found)) if found.key == Some(wish.key) => {
+                Ok(Reply::Away { key }) if *key == subscription.key => {
+                    post(core, now, user, subscription, absent)
+                }
+                Ok(Reply::Found(found)) if found.key == Some(subscription.key) => {
                     match absent.handle_signed_in(now, Duration::from_millis(found.silent_ms.into())) {
                         Some(until) => absent.stage = KeeperStage::Waiting { until },
-                        None => post(core, now, user, wish, absent),
+                        None => post(core, now, user, subscription, absent),
                     }
                 }
                 // The user has no mailbox, or another user has the name at this tracker.
@@ -268,7 +277,8 @@ impl Keeper {
         result: &Result<Reply, QuestionFailure>,
     ) -> bool {
         for (&group, kept) in &mut self.groups {
-            let (Some(absent), Some(wish)) = (kept.absent.get_mut(&to), kept.wishes.get(&to)) else {
+            let (Some(absent), Some(subscription)) = (kept.absent.get_mut(&to), kept.subscriptions.get(&to))
+            else {
                 continue;
             };
             let KeeperStage::Posting { letter, content } = &mut absent.stage else { continue };
@@ -281,7 +291,7 @@ impl Keeper {
                 Ok(_) => {
                     let content = std::mem::take(content);
                     absent.settle(&content);
-                    post(core, now, to, wish, absent);
+                    post(core, now, to, subscription, absent);
                     kept.report(core, now, group, to, &content);
                     kept.save_backlogs(core, group);
                 }
@@ -299,11 +309,11 @@ impl Keeper {
         false
     }
 
-    /// Withdraws the user's wish before the user leaves a group.
-    pub(super) fn withdraw_wish(&self, core: &mut Core, now: Instant, group: GroupName) {
-        if self.is_wished(core, group) {
+    /// Withdraws the user's subscription before the user leaves a group.
+    pub(super) fn withdraw_subscription(&self, core: &mut Core, now: Instant, group: GroupName) {
+        if self.is_subscribed(core, group) {
             // The others need not store anything for a user who has left for good.
-            if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_wish(None)) {
+            if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_subscription(None)) {
                 core.emit_at_once(SessionEvent::Sent { re: None, group, id });
             }
         }
@@ -311,11 +321,11 @@ impl Keeper {
 }
 
 /// Gives the tracker the next letter for a user who is away.
-fn post(core: &mut Core, now: Instant, to: UserName, wish: &KeepWish, absent: &mut AbsentMember) {
+fn post(core: &mut Core, now: Instant, to: UserName, subscription: &Subscription, absent: &mut AbsentMember) {
     absent.stage = KeeperStage::Waiting { until: now };
     let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
-    let payload = private_codec::encode_group_letter(wish.ticket, &absent.before, &bytes);
-    if let Some(letter) = PostedLetter::seal(core, to, wish.key, id, &[], &payload) {
+    let payload = private_codec::encode_group_letter(subscription.ticket, &absent.before, &bytes);
+    if let Some(letter) = PostedLetter::seal(core, to, subscription.key, id, &[], &payload) {
         letter.ask(core, now, to);
         absent.stage = KeeperStage::Posting { letter, content };
     }

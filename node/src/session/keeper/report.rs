@@ -5,7 +5,7 @@ use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
-use crate::session::keep_wish::KeepWish;
+use crate::session::subscription::Subscription;
 
 /// The first byte of a report. No datagram about a file begins with it.
 const REPORT: u8 = 0xff;
@@ -33,7 +33,7 @@ impl MessageRange {
 pub(crate) struct KeeperReport {
     pub(crate) group: GroupName,
     pub(crate) user: UserName,
-    pub(crate) wish: KeepWish,
+    pub(crate) subscription: Subscription,
     /// The user or the mailbox has these messages.
     pub(crate) stored: List<MessageRange, STORED_MAX>,
 }
@@ -57,7 +57,7 @@ mod tests {
     use decury::identity::UserKey;
 
     use super::*;
-    use crate::session::keep_wish::Ticket;
+    use crate::session::subscription::Ticket;
 
     #[test]
     fn the_largest_report_fits_a_datagram() {
@@ -67,7 +67,7 @@ mod tests {
         let report = KeeperReport {
             group: name.parse().unwrap(),
             user: name.parse().unwrap(),
-            wish: KeepWish { key: UserKey([255; 32]), ticket: Ticket([255; 32]) },
+            subscription: Subscription { key: UserKey([255; 32]), ticket: Ticket([255; 32]) },
             stored: std::iter::repeat_n(range, STORED_MAX).collect(),
         };
         let bytes = report.encode();

@@ -86,15 +86,15 @@ fn a_reply_names_its_message_and_a_name_stands_for_the_latest_one() {
 
 #[test]
 fn lines_after_a_join_wait_for_it() {
-    for patient in [true, false] {
+    for input_can_wait in [true, false] {
         let mut world = SessionWorld::with(&["bob"]);
         world.join(0, "!j lobby");
-        let ann = world.add("ann", patient);
+        let ann = world.add("ann", input_can_wait);
         world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
         world.type_line(ann, "!j lobby");
         let text = world.type_line(ann, "hello");
-        assert_eq!(world.nodes[ann].session.wants_input(), !patient);
-        if !patient {
+        assert_eq!(world.nodes[ann].session.wants_input(), !input_can_wait);
+        if !input_can_wait {
             for _ in 1..64 {
                 world.type_line(ann, "more");
             }
@@ -102,7 +102,8 @@ fn lines_after_a_join_wait_for_it() {
         }
         world.wait(ann, |event| matches!(event, SessionEvent::Sent { re, .. } if *re == Some(text)));
         world.pass(SECOND);
-        let expected = ["hello"].into_iter().chain(std::iter::repeat_n("more", if patient { 0 } else { 63 }));
+        let expected =
+            ["hello"].into_iter().chain(std::iter::repeat_n("more", if input_can_wait { 0 } else { 63 }));
         assert!(world.nodes[0].texts().into_iter().eq(expected));
     }
 }
@@ -204,10 +205,10 @@ fn a_group_whose_members_all_crashed_can_be_joined_again() {
 
 #[test]
 fn piped_input_waits_while_the_window_is_full_and_typed_input_fails() {
-    for patient in [true, false] {
+    for input_can_wait in [true, false] {
         let mut world = SessionWorld::with(&["bob"]);
         world.join(0, "!j lobby");
-        let ann = world.add("ann", patient);
+        let ann = world.add("ann", input_can_wait);
         world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
         world.join(ann, "!j lobby");
         world.pass(SECOND);
@@ -226,7 +227,7 @@ fn piped_input_waits_while_the_window_is_full_and_typed_input_fails() {
             world.nodes[ann].events.iter().filter(|event| code(event) == Some(ErrorCode::Busy)).count();
         assert_eq!(world.nodes[0].texts().len(), sent);
         assert_eq!(sent + busy, typed);
-        assert_eq!(busy > 0, !patient, "{typed} typed");
+        assert_eq!(busy > 0, !input_can_wait, "{typed} typed");
         assert!(world.nodes[ann].session.wants_input());
     }
 }

@@ -78,7 +78,7 @@ fn the_end_of_a_run_forgets_no_group() {
 }
 
 #[test]
-fn a_wish_to_join_that_is_typed_during_the_return_gets_its_answer() {
+fn a_request_to_join_that_is_typed_during_the_return_gets_its_answer() {
     let mut world = SessionWorld::with(&["ann"]);
     world.join(0, "!j one");
     world.kill(0);

@@ -18,7 +18,7 @@ use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, gr
 use crate::store::memory::Memory;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
-fn with_wish(names: &[&str], order: &str) -> SessionWorld {
+fn with_subscription(names: &[&str], order: &str) -> SessionWorld {
     let mut world = with_accounts(names);
     for node in 0..names.len() {
         world.join(node, &format!("!j lobby {order}"));
@@ -75,7 +75,7 @@ fn check(world: &SessionWorld, node: usize, expected: &[&str]) {
 #[test]
 fn a_member_who_is_away_gets_everything_once_although_all_others_are_gone() {
     for order in ["fifo", "causal", "total", "safe"] {
-        let mut world = with_wish(&["ann", "bob", "cid"], order);
+        let mut world = with_subscription(&["ann", "bob", "cid"], order);
         quit(&mut world, 2);
         let long = "x".repeat(60_000);
         say(&mut world, 0, &["one", &long]);
@@ -97,7 +97,7 @@ fn a_member_who_is_away_gets_everything_once_although_all_others_are_gone() {
 
 #[test]
 fn messages_that_come_both_ways_appear_once() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     say(&mut world, 0, &["one", "two"]);
     let bob = returns(&mut world, 1);
@@ -110,7 +110,7 @@ fn messages_that_come_both_ways_appear_once() {
 
 #[test]
 fn the_next_member_goes_on_when_the_first_one_crashes() {
-    let mut world = with_wish(&["ann", "bob", "cid"], "causal");
+    let mut world = with_subscription(&["ann", "bob", "cid"], "causal");
     quit(&mut world, 2);
     say(&mut world, 0, &["one"]);
     say(&mut world, 1, &["two"]);
@@ -127,7 +127,7 @@ fn the_next_member_goes_on_when_the_first_one_crashes() {
 
 #[test]
 fn a_member_who_crashes_misses_nothing() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     world.kill(1);
     say(&mut world, 0, &["one", "two"]);
     world.pass(20 * SECOND);
@@ -139,7 +139,7 @@ fn a_member_who_crashes_misses_nothing() {
 
 #[test]
 fn a_member_also_stores_what_it_gets_as_history() {
-    let mut world = with_wish(&["dan", "ann", "bob"], "causal");
+    let mut world = with_subscription(&["dan", "ann", "bob"], "causal");
     quit(&mut world, 2);
     quit(&mut world, 1);
     bar(&mut world, 0);
@@ -169,12 +169,12 @@ fn write_letter(world: &mut SessionWorld, from: usize, ticket: Ticket, messages:
 }
 
 fn ticket_of_bob(world: &SessionWorld) -> Ticket {
-    world.nodes[1].session.core.letters.wish(GroupId::of(group("lobby"), Order::Causal)).ticket
+    world.nodes[1].session.core.letters.subscription(GroupId::of(group("lobby"), Order::Causal)).ticket
 }
 
 #[test]
 fn messages_that_letters_lack_come_when_a_member_who_has_them_is_back() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     bar(&mut world, 0);
     world.pass(20 * SECOND);
@@ -198,7 +198,7 @@ fn messages_that_letters_lack_come_when_a_member_who_has_them_is_back() {
 #[test]
 fn a_restarted_member_stores_what_it_could_not_without_a_tracker() {
     for end in [quit, SessionWorld::kill] {
-        let mut world = with_wish(&["ann", "bob"], "causal");
+        let mut world = with_subscription(&["ann", "bob"], "causal");
         quit(&mut world, 1);
         say(&mut world, 0, &["one"]);
         bar(&mut world, 0);
@@ -208,7 +208,7 @@ fn a_restarted_member_stores_what_it_could_not_without_a_tracker() {
         let ann = returns(&mut world, 0);
         say(&mut world, ann, &["four"]);
         quit(&mut world, ann);
-        assert_eq!(world.nodes[ann].memory.restored().backlogs, []);
+        assert_eq!(world.nodes[ann].memory.restored().backlogs, [].into());
         let bob = returns(&mut world, 1);
         check(&world, bob, &["one", "two", "three", "four"]);
     }
@@ -216,7 +216,7 @@ fn a_restarted_member_stores_what_it_could_not_without_a_tracker() {
 
 #[test]
 fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     bar(&mut world, 0);
     world.pass(20 * SECOND);
@@ -237,8 +237,8 @@ fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
 }
 
 #[test]
-fn new_members_learn_the_wish_and_restarted_ones_remember_it() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+fn new_members_learn_the_subscription_and_restarted_ones_remember_it() {
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     let joins = |world: &mut SessionWorld, name| {
         let node = world.add(name, true);
         world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
@@ -262,7 +262,7 @@ fn new_members_learn_the_wish_and_restarted_ones_remember_it() {
 
 #[test]
 fn a_full_mailbox_leaves_a_gap_until_the_others_are_back() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     let texts: Vec<String> = (0..MAILBOX_MESSAGES + 5).map(|number| number.to_string()).collect();
     texts.iter().for_each(|text| say(&mut world, 0, &[text]));
@@ -276,7 +276,7 @@ fn a_full_mailbox_leaves_a_gap_until_the_others_are_back() {
 
 #[test]
 fn a_mailbox_full_of_private_messages_leaves_a_gap_too() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     for number in 0..MAILBOX_MESSAGES {
         world.type_line(0, &format!("!p bob {number}"));
@@ -293,7 +293,7 @@ fn a_mailbox_full_of_private_messages_leaves_a_gap_too() {
 #[test]
 fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
     for knows_ticket in [false, true] {
-        let mut world = with_wish(&["ann", "bob"], "causal");
+        let mut world = with_subscription(&["ann", "bob"], "causal");
         let ticket = if knows_ticket { ticket_of_bob(&world) } else { Ticket([7; 32]) };
         quit(&mut world, 1);
         let eve = world.add("eve", true);
@@ -311,7 +311,7 @@ fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
 
 #[test]
 fn a_member_whose_machine_sleeps_misses_nothing() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     world.nodes[1].asleep = true;
     world.nodes[1].events.clear();
     world.pass(3 * SECOND);
@@ -324,7 +324,7 @@ fn a_member_whose_machine_sleeps_misses_nothing() {
 
 #[test]
 fn letters_wait_until_a_new_computer_joins_their_group() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     say(&mut world, 0, &["one", "two"]);
     quit(&mut world, 0);
@@ -339,7 +339,7 @@ fn letters_wait_until_a_new_computer_joins_their_group() {
 
 #[test]
 fn letters_of_a_group_that_the_user_has_left_do_not_fill_the_mailbox() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     world.answer(1, "!e lobby");
     let said = world.nodes[0].memory.restored().former[&group("lobby")].messages.clone();
     let ticket = ticket_of_bob(&world);
@@ -351,7 +351,7 @@ fn letters_of_a_group_that_the_user_has_left_do_not_fill_the_mailbox() {
 /// once.
 fn wander(seed: u64) {
     let names = ["ann", "bob", "cid"];
-    let (mut world, mut rng) = (with_wish(&names, "causal"), Rng::from_seed(seed));
+    let (mut world, mut rng) = (with_subscription(&names, "causal"), Rng::from_seed(seed));
     (0..2).for_each(|node| keep(&mut world, node, true));
     let mut nodes = [(0, true), (1, true), (2, true)];
     let mut runs = [vec![0], vec![1], vec![2]];
@@ -396,7 +396,7 @@ fn wander(seed: u64) {
             SessionEvent::Message { text, again: false, .. } => Some(text.safe().into_owned()),
             _ => None,
         });
-        // The wishes have the same text.
+        // The subscriptions have the same text.
         texts.filter(|text| !text.starts_with('(')).collect::<Vec<String>>()
     });
     // A line that is typed right before a crash may reach no one.
@@ -415,7 +415,7 @@ fn everything_comes_once_however_members_come_and_go() {
 }
 
 #[test]
-fn a_node_without_a_tracker_cannot_wish_it() {
+fn a_node_without_a_tracker_cannot_subscribe() {
     let mut world = SessionWorld::deserted();
     (world.has_accounts, world.trackers) = (true, Vec::new());
     let ann = world.add("ann", true);
@@ -426,8 +426,8 @@ fn a_node_without_a_tracker_cannot_wish_it() {
 }
 
 #[test]
-fn nothing_is_stored_without_a_wish() {
-    let mut world = with_wish(&["ann", "bob"], "causal");
+fn nothing_is_stored_without_a_subscription() {
+    let mut world = with_subscription(&["ann", "bob"], "causal");
     keep(&mut world, 1, false);
     quit(&mut world, 1);
     say(&mut world, 0, &["one"]);
@@ -438,7 +438,7 @@ fn nothing_is_stored_without_a_wish() {
 
 #[test]
 fn progress_says_when_a_message_is_stored_for_a_member_who_is_away() {
-    let mut world = with_wish(&["ann", "bob", "cid"], "causal");
+    let mut world = with_subscription(&["ann", "bob", "cid"], "causal");
     quit(&mut world, 2);
     // Ann stores it, and Bob learns that from her report.
     say(&mut world, 1, &["!progress on", "hello"]);
@@ -447,14 +447,15 @@ fn progress_says_when_a_message_is_stored_for_a_member_who_is_away() {
 }
 
 #[test]
-fn only_a_member_can_report_a_wish() {
+fn only_a_member_can_report_a_subscription() {
     let mut world = with_accounts(&["ann", "bob", "eve"]);
     (0..2).for_each(|node| world.join(node, "!j lobby"));
     world.pass(SECOND);
     let (eve, group) = (&world.nodes[2].session.core, group("lobby"));
-    let wish = eve.letters.wish(GroupId::of(group, Order::Causal));
-    let payload = KeeperReport { group, user: eve.config.name, wish, stored: Default::default() }.encode();
-    for (sender, wishes) in [(2, 0), (1, 1)] {
+    let subscription = eve.letters.subscription(GroupId::of(group, Order::Causal));
+    let payload =
+        KeeperReport { group, user: eve.config.name, subscription, stored: Default::default() }.encode();
+    for (sender, subscriptions) in [(2, 0), (1, 1)] {
         let from = world.nodes[sender].session.core.endpoint.incarnation();
         let ann = &mut world.nodes[0].session;
         ann.keeper.handle_datagram(
@@ -463,6 +464,6 @@ fn only_a_member_can_report_a_wish() {
             &ReceivedDatagram { from, payload: payload.clone() },
         );
         world.pass(SECOND);
-        assert_eq!(world.nodes[0].memory.restored().wishes.len(), wishes);
+        assert_eq!(world.nodes[0].memory.restored().subscriptions.len(), subscriptions);
     }
 }

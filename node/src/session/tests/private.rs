@@ -241,9 +241,9 @@ fn a_restarted_user_gets_a_new_conversation() {
 
 #[test]
 fn a_full_queue_makes_piped_input_wait_and_typed_input_fail() {
-    for patient in [true, false] {
+    for input_can_wait in [true, false] {
         let mut world = SessionWorld::with(&["bob"]);
-        let ann = world.add("ann", patient);
+        let ann = world.add("ann", input_can_wait);
         world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
         world.type_line(ann, "!p bob 0");
         world.wait(ann, is_receipt);
@@ -255,12 +255,12 @@ fn a_full_queue_makes_piped_input_wait_and_typed_input_fail() {
             world.pass(SECOND / 1_000_000);
             typed += 1;
         }
-        assert_eq!(typed <= most + 2, patient, "{typed} lines were taken");
+        assert_eq!(typed <= most + 2, input_can_wait, "{typed} lines were taken");
         world.nodes[0].asleep = false;
         world.pass(2 * SECOND);
         let sent = count(&world, ann, is_sent);
         let busy = count(&world, ann, |event| code(event) == Some(ErrorCode::Busy));
-        assert_eq!((sent + busy, busy > 0), (typed, !patient));
+        assert_eq!((sent + busy, busy > 0), (typed, !input_can_wait));
         assert_eq!(count(&world, ann, is_receipt), sent);
         let expected: Vec<String> = (0..sent).map(|round| format!("ann: {round}")).collect();
         assert_eq!(received(&world, 0), expected);

@@ -179,22 +179,22 @@ impl SessionWorld {
         world
     }
 
-    pub(super) fn add(&mut self, name: &str, patient: bool) -> usize {
-        self.add_in_lab(name, patient, &[])
+    pub(super) fn add(&mut self, name: &str, input_can_wait: bool) -> usize {
+        self.add_in_lab(name, input_can_wait, &[])
     }
 
     /// Adds a node with injected faults from the start.
-    pub(super) fn add_in_lab(&mut self, name: &str, patient: bool, faults: &[&str]) -> usize {
+    pub(super) fn add_in_lab(&mut self, name: &str, input_can_wait: bool, faults: &[&str]) -> usize {
         let memory = Memory::new(
             name.parse().unwrap(),
             UserSecret::from_bytes(&[(self.nodes.len() as u8).wrapping_add(100); 32]),
         );
-        self.add_with(name, patient, faults, memory)
+        self.add_with(name, input_can_wait, faults, memory)
     }
 
-    fn add_with(&mut self, name: &str, patient: bool, faults: &[&str], memory: Memory) -> usize {
+    fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], memory: Memory) -> usize {
         let node = self.nodes.len();
-        let mut config = self.config(node, name, patient, faults);
+        let mut config = self.config(node, name, input_can_wait, faults);
         if self.is_sealed {
             let keys = NodeKeys::new(&memory.restored().user, config.name, [node as u8; 32]);
             config.protection = Protection::Sealed(Box::new(keys));
@@ -217,7 +217,7 @@ impl SessionWorld {
         node
     }
 
-    fn config(&self, node: usize, name: &str, patient: bool, faults: &[&str]) -> SessionConfig {
+    fn config(&self, node: usize, name: &str, input_can_wait: bool, faults: &[&str]) -> SessionConfig {
         SessionConfig {
             name: name.parse().unwrap(),
             protection: Protection::Plain(Incarnation(node as u64 + 1)),
@@ -233,7 +233,7 @@ impl SessionWorld {
             limits: decury::PeerLimits::default(),
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
-            patient,
+            input_can_wait,
         }
     }
 

@@ -203,7 +203,7 @@ pub enum ConnectionTrouble {
     #[error("{0}")]
     Closing(#[from] Closing),
     /// The tracker does not have the expected key.
-    #[error("it has another key than expected")]
+    #[error("it has an unexpected key")]
     WrongKey,
 }
 
@@ -240,7 +240,7 @@ pub enum TrackerClientEvent {
         /// The reason.
         why: ConnectionTrouble,
     },
-    /// The tracker has another key than this node expects, so the node does not sign in there.
+    /// The tracker has an unexpected key, so the node does not sign in there.
     ///
     /// This event occurs once for each address. The attempts continue.
     WrongKey {

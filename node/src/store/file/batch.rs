@@ -150,13 +150,13 @@ impl<'a> Batch<'a> {
                 self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, self.at])?;
                 self.add_message(Chat::User(*from), &StoredMessage::direct(*id, *from, text.clone()), false)
             }
-            JournalRecord::Wish { group, user, wish: Some(wish) } => {
-                let sql = "INSERT OR REPLACE INTO wishes VALUES (?, ?, ?)";
-                let row = params![group.as_str(), user.as_str(), wish.encode()];
+            JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
+                let sql = "INSERT OR REPLACE INTO subscriptions VALUES (?, ?, ?)";
+                let row = params![group.as_str(), user.as_str(), subscription.encode()];
                 self.transaction.execute(sql, row).map(drop)
             }
-            JournalRecord::Wish { group, user, wish: None } => {
-                let sql = "DELETE FROM wishes WHERE talk = ? AND user = ?";
+            JournalRecord::Subscription { group, user, subscription: None } => {
+                let sql = "DELETE FROM subscriptions WHERE talk = ? AND user = ?";
                 self.transaction.execute(sql, params![group.as_str(), user.as_str()]).map(drop)
             }
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
@@ -169,7 +169,7 @@ impl<'a> Batch<'a> {
     fn left(&self, group: GroupName) -> Result<(), Error> {
         let statements = [
             "UPDATE talks SET joined = 0 WHERE kind = 0 AND name = ?",
-            "DELETE FROM wishes WHERE talk = ?",
+            "DELETE FROM subscriptions WHERE talk = ?",
             "DELETE FROM backlogs WHERE talk = ?",
         ];
         statements.iter().try_for_each(|sql| self.transaction.execute(sql, [group.as_str()]).map(drop))

@@ -17,7 +17,7 @@ use rusqlite::{Connection, Error, Row, params};
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
 use super::offered_files;
-use super::row::{COUNT_BITS, author_proof, chat, keep_wish, message_id, parsed};
+use super::row::{COUNT_BITS, author_proof, chat, message_id, parsed, subscription};
 use crate::session::journal_record::{
     Chat, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply, StoreTask, StoredGroup,
     UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
@@ -155,11 +155,15 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         unshown: unshown(db, me)?,
         files: offered_files::all(db)?,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
-            Ok((parsed(row, 3)?, parsed(row, 4)?, message_id(row)?))
-        })?,
-        wishes: list(db, "SELECT talk, user, wish FROM wishes", |row| {
-            Ok((parsed(row, 0)?, parsed(row, 1)?, keep_wish(row, 2)?))
-        })?,
+            Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
+        })?
+        .into_iter()
+        .collect(),
+        subscriptions: list(db, "SELECT talk, user, subscription FROM subscriptions", |row| {
+            Ok(((parsed(row, 0)?, parsed(row, 1)?), subscription(row, 2)?))
+        })?
+        .into_iter()
+        .collect(),
     })
 }
 

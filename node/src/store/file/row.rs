@@ -8,7 +8,7 @@ use rusqlite::types::{FromSql, Type};
 use rusqlite::{Error, Row};
 
 use crate::session::journal_record::{Chat, HistoryEntry};
-use crate::session::{KeepWish, Text, group_codec};
+use crate::session::{Subscription, Text, group_codec};
 
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;
@@ -40,10 +40,10 @@ pub(super) fn author_proof(row: &Row<'_>, column: usize) -> Result<Option<Arc<Au
     Ok(Some(Arc::new(proof)))
 }
 
-/// Reads a member's wish to get a group's messages while away.
-pub(super) fn keep_wish(row: &Row<'_>, column: usize) -> Result<KeepWish, Error> {
-    let wish = KeepWish::decode(&get::<Vec<u8>>(row, column)?);
-    wish.ok_or_else(|| Error::InvalidColumnType(column, "wish".to_owned(), Type::Blob))
+/// Reads a member's subscription to a group's messages while away.
+pub(super) fn subscription(row: &Row<'_>, column: usize) -> Result<Subscription, Error> {
+    let subscription = Subscription::decode(&get::<Vec<u8>>(row, column)?);
+    subscription.ok_or_else(|| Error::InvalidColumnType(column, "subscription".to_owned(), Type::Blob))
 }
 
 /// Reads a conversation from the columns of its kind and its name.

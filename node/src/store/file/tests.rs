@@ -22,7 +22,7 @@ use crate::session::journal_record::{
     PeerAddress, Restored, SENDERS_MAX, SearchQuery, StoreReply, StoreTask, StoredGroup, UNSHOWN_MAX,
     UnconfirmedMessage, UnshownMessages,
 };
-use crate::session::{FileHash, FileOffer, FileReport, FileState, KeepWish, Ticket, group_codec};
+use crate::session::{FileHash, FileOffer, FileReport, FileState, Subscription, Ticket, group_codec};
 use crate::store::memory::Memory;
 use crate::user_files::ScratchDir;
 
@@ -253,19 +253,27 @@ fn the_last_backlog_of_each_absent_member_lasts_as_long_as_the_group() {
     write(&mut scratch.open(PLENTY), records);
     let left = JournalRecord::Left { group: name("b") };
     write(&mut scratch.open(PLENTY), [backlog("a", "ann", None), backlog("a", "bob", Some(second)), left]);
-    assert_eq!(scratch.open(PLENTY).restored().unwrap().backlogs, [(name("a"), name("bob"), second)]);
+    let restored = scratch.open(PLENTY).restored().unwrap();
+    assert_eq!(restored.backlogs, [((name("a"), name("bob")), second)].into());
 }
 
 #[test]
-fn wishes_to_get_messages_while_away_last_as_long_as_the_group() {
+fn subscriptions_last_as_long_as_the_group() {
     let scratch = StoreDir::new();
-    let key = KeepWish { key: secret(9).key(), ticket: Ticket([4; 32]) };
-    let wish = |group, user, wish| JournalRecord::Wish { group: name(group), user: name(user), wish };
+    let key = Subscription { key: secret(9).key(), ticket: Ticket([4; 32]) };
+    let record = |group, user, subscription| JournalRecord::Subscription {
+        group: name(group),
+        user: name(user),
+        subscription,
+    };
     let some = Some(key);
-    let records = [wish("a", "ann", some), wish("a", "bob", some), wish("b", "bob", some)];
+    let records = [record("a", "ann", some), record("a", "bob", some), record("b", "bob", some)];
     write(&mut scratch.open(PLENTY), records);
-    write(&mut scratch.open(PLENTY), [wish("a", "ann", None), JournalRecord::Left { group: name("b") }]);
-    assert_eq!(scratch.open(PLENTY).restored().unwrap().wishes, [(name("a"), name("bob"), key)]);
+    write(&mut scratch.open(PLENTY), [record("a", "ann", None), JournalRecord::Left { group: name("b") }]);
+    assert_eq!(
+        scratch.open(PLENTY).restored().unwrap().subscriptions,
+        [((name("a"), name("bob")), key)].into()
+    );
 }
 
 #[test]

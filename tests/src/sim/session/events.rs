@@ -9,7 +9,7 @@ use super::{SessionHost, TRY_AGAIN, TypedLine};
 use crate::sim::host_event::{Delivery, HostEvent, Noticed, ViewDifference};
 use crate::sim::program::HostContext;
 
-/// The messages in which a user wishes to get a group's messages while away, and no longer wishes it, as others see them.
+/// The messages in which a user subscribes to a group's messages while away, and ends that, as others see them.
 const KEEP_TEXT: &str = "(also gets these messages while away)";
 const END_KEEP_TEXT: &str = "(no longer gets these messages while away)";
 
@@ -83,7 +83,7 @@ impl SessionHost {
 
     /// Lets every fourth user ask for the group's messages while away.
     ///
-    /// The wish is a message, and after a forger the checks need a view without any to begin again.
+    /// The subscription is a message, and after a forger the checks need a view without any to begin again.
     fn maybe_keep(&mut self, group: GroupName, context: &mut HostContext<'_>) {
         if self.known.keeps_tracker && self.boot.seed.is_multiple_of(4) && !context.history.is_excused() {
             context.record(HostEvent::Keeps(group));

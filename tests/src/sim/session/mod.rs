@@ -93,7 +93,7 @@ struct SessionHost {
     lines: u64,
 }
 
-/// The user's wish for a group, and the group's known state.
+/// The user's intent for a group, and the group's known state.
 #[derive(Clone, Debug)]
 struct GroupIntent {
     order: Order,
@@ -307,7 +307,7 @@ impl SessionHost {
     }
 }
 
-/// Returns the wishes of a user whose program returns to its groups.
+/// Returns the intents of a user whose program returns to its groups.
 fn intents(disk: &Memory) -> BTreeMap<GroupName, GroupIntent> {
     let intent = |place: StoredGroup| {
         let StoredGroup { group, order, .. } = place;
@@ -332,7 +332,7 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         limits: decury::PeerLimits::default(),
         seed: boot.seed,
         faults: Vec::new(),
-        patient: true,
+        input_can_wait: true,
     };
     Session::new(config, disk.restored(), boot.now)
 }

@@ -279,7 +279,7 @@ fn a_part_that_is_repeated_before_it_is_stored_is_shown_and_taken_once() {
 fn a_removed_account_leaves_nothing_in_the_store() {
     let mut world = with_absent_bob();
     world.ask(1, post(1, 0, 1, 10)).unwrap();
-    let removal = world.server.directory().removal("bob".parse().unwrap()).unwrap();
+    let removal = world.server.directory().plan_removal("bob".parse().unwrap()).unwrap();
     let mut entries = world.server.store.entries();
     entries.retain(|(key, _)| key.ends_with("/bob"));
     assert!(entries.len() > 1, "the account and the letter");

@@ -89,7 +89,7 @@ impl EtcdClient {
     }
 
     /// Turns to the next member.
-    pub(super) fn turn(&mut self) {
+    pub(super) fn next_member(&mut self) {
         self.current = (self.current + 1) % self.options.endpoints.len().max(1);
         // A token may be known to one member only.
         self.token = None;
@@ -102,7 +102,7 @@ impl EtcdClient {
         question: &impl Serialize,
     ) -> Result<A, EtcdError> {
         let answer = self.post(path, question, Some(ANSWER_WITHIN)).and_then(|body| self.read(body));
-        answer.inspect_err(|_| self.turn())
+        answer.inspect_err(|_| self.next_member())
     }
 
     /// Sends a request whose answers come one by one, and passes them on until `handle` returns false or the stream ends.

@@ -63,7 +63,7 @@ impl Watcher {
                 log::debug!("watching again: {error}");
                 // After a quiet while the member is probably fine. If not, the next attempt fails at once.
                 if began.elapsed() < SILENCE_MAX {
-                    self.client.turn();
+                    self.client.next_member();
                 }
                 thread::sleep(AGAIN_AFTER);
             }

@@ -137,21 +137,21 @@ impl EtcdWorker {
     fn accept(&mut self, input: WorkerInput) -> bool {
         match input {
             WorkerInput::Changes(changes) => self.waiting.extend(changes),
-            WorkerInput::News(entries) => self.tell(StoreEvent::News(entries)),
-            WorkerInput::All(entries) => self.tell(StoreEvent::All(entries)),
+            WorkerInput::News(entries) => self.emit(StoreEvent::News(entries)),
+            WorkerInput::All(entries) => self.emit(StoreEvent::All(entries)),
             WorkerInput::End => return false,
         }
         true
     }
 
-    fn tell(&self, event: StoreEvent) {
+    fn emit(&self, event: StoreEvent) {
         // If the main loop has ended already, no one needs the events.
         _ = self.events.send(event);
     }
 
     /// Reports that this many changes have failed.
     fn fail(&self, count: usize) {
-        (0..count).for_each(|_| self.tell(StoreEvent::Result(ChangeResult::Failed)));
+        (0..count).for_each(|_| self.emit(StoreEvent::Result(ChangeResult::Failed)));
     }
 
     /// Notes whether the cluster accepts changes, after an attempt that started at `began`.
@@ -172,7 +172,7 @@ impl EtcdWorker {
             _ => return,
         }
         self.is_reached = error.is_none();
-        self.tell(StoreEvent::Reached(self.is_reached));
+        self.emit(StoreEvent::Reached(self.is_reached));
     }
 
     /// Begins a lease, and writes this tracker's number with it.
@@ -265,7 +265,7 @@ impl EtcdWorker {
                 log::error!("a tracker cannot copy the data of etcd; use `etcdctl snapshot save FILE`");
                 result = ChangeResult::Failed;
             }
-            self.tell(StoreEvent::Result(result));
+            self.emit(StoreEvent::Result(result));
         }
     }
 

@@ -103,11 +103,12 @@ CREATE TABLE files (
     modified INTEGER
 );
 
--- The members who want a group's messages while they are away. `wish` has the user's key and a ticket, 32 bytes each.
-CREATE TABLE wishes (
+-- The members who want a group's messages while they are away.
+-- `subscription` has the user's key and a ticket, 32 bytes each.
+CREATE TABLE subscriptions (
     talk TEXT NOT NULL,
     user TEXT NOT NULL,
-    wish BLOB NOT NULL,
+    subscription BLOB NOT NULL,
     PRIMARY KEY (talk, user)
 ) WITHOUT ROWID;
 

@@ -1,4 +1,4 @@
-//! A member's wish to get a group's messages while away.
+//! A member's subscription to a group's messages while away (`!keep`).
 
 use std::fmt;
 
@@ -19,15 +19,15 @@ impl fmt::Debug for Ticket {
 
 /// The details that other members need in order to store a group's messages for a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeepWish {
+pub struct Subscription {
     /// The key to seal the messages for.
     pub key: UserKey,
     /// The ticket that each letter shows.
     pub ticket: Ticket,
 }
 
-impl KeepWish {
-    /// Encodes the wish.
+impl Subscription {
+    /// Encodes the subscription.
     pub(crate) fn encode(&self) -> [u8; 64] {
         let mut bytes = [0; 64];
         let (key, ticket) = bytes.split_at_mut(32);
@@ -36,9 +36,9 @@ impl KeepWish {
         bytes
     }
 
-    /// Decodes a wish.
-    pub(crate) fn decode(bytes: &[u8]) -> Option<KeepWish> {
+    /// Decodes a subscription.
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Subscription> {
         let (&key, rest) = bytes.split_first_chunk()?;
-        Some(KeepWish { key: UserKey(key), ticket: Ticket(rest.try_into().ok()?) })
+        Some(Subscription { key: UserKey(key), ticket: Ticket(rest.try_into().ok()?) })
     }
 }
