@@ -225,6 +225,13 @@ pub enum Command {
         /// The error as a sentence for the user.
         text: String,
     },
+    /// The same for a line that may be meant to join a secret group. No group is current afterwards.
+    RefuseJoin {
+        /// The error's code.
+        code: ErrorCode,
+        /// The error as a sentence for the user.
+        text: String,
+    },
 }
 
 /// A change of the injected faults.

@@ -30,13 +30,22 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
-        let InputLine { re, command } = request;
-        let core = &mut self.core;
         let waiting = self.waiting.len();
+        if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
+            self.groups.clear_current(&mut self.core);
+            self.waiting.defer(&mut self.core, WaitingLine::AfterLeave(request));
+        } else {
+            self.route(now, request);
+        }
+        if let Some(group) = self.waiting.group_at(waiting) {
+            self.groups.explain_wait(&mut self.core, group);
+        }
+        self.drain_tracker(now);
+    }
+
+    fn route(&mut self, now: Instant, InputLine { re, command }: InputLine) {
+        let core = &mut self.core;
         match command {
-            _ if command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) => {
-                self.waiting.defer(core, WaitingLine::AfterLeave(InputLine { re, command }));
-            }
             Command::Join { group, order } => self.act_on(now, re, Some(group), GroupAction::Join(order)),
             Command::Switch { group } => self.act_on(now, re, Some(group), GroupAction::Switch),
             Command::CreateSecret { group, order } => {
@@ -92,12 +101,9 @@ impl Session {
             Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
             Command::Refuse { code, text } => core.error(re, code, text),
+            Command::RefuseJoin { code, text } => self.groups.refuse_join(core, re, code, text),
             Command::Quit => self.finish(now),
         }
-        if let Some(group) = self.waiting.group_at(waiting) {
-            self.groups.explain_wait(&mut self.core, group);
-        }
-        self.drain_tracker(now);
     }
 
     /// Executes a command that was typed elsewhere than the lines for the current group, which stays current.

@@ -249,7 +249,7 @@ impl Groups {
     }
 
     /// Rejects a join. No group is current afterwards: the next lines may be meant for a secret one.
-    fn refuse_join(&mut self, core: &mut Core, re: Option<u64>, code: ErrorCode, text: String) {
+    pub(super) fn refuse_join(&mut self, core: &mut Core, re: Option<u64>, code: ErrorCode, text: String) {
         core.error(re, code, text);
         self.clear_current(core);
     }

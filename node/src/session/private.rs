@@ -131,6 +131,10 @@ impl PrivateMessages {
         if core.config.trackers.is_empty() || to.is_marked() {
             return self.await_receiver(core, now, to);
         }
+        if self.queues.must_yield(to) {
+            self.queues.pause(now, to);
+            return false;
+        }
         self.queues.set_stage(to, QueueStage::Asking);
         core.tracker.ask(now, TrackerQuestion::Find { user: to });
         false

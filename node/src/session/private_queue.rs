@@ -20,6 +20,8 @@ use super::journal_record;
 
 /// The number of users with unsent messages, and so of pending requests to the tracker.
 const UNSENT_USERS_MAX: usize = 32;
+/// The number of simultaneous searches for absent users.
+const SEARCHES_MAX: usize = 32;
 /// The number of absent users with unconfirmed messages.
 const AWAY_USERS_MAX: usize = 64;
 /// The first pause between two searches for an absent user. Each further pause is twice as long.
@@ -174,6 +176,12 @@ impl PrivateQueues {
     pub(super) fn has_sent(&self, to: UserName) -> bool {
         let first = self.queues.get(&to).and_then(|queue| queue.messages.front());
         first.is_some_and(|message| message.status != KnownStatus::Nothing)
+    }
+
+    /// Whether a search for this user must wait, so that the user's commands still have room at the tracker.
+    pub(super) fn must_yield(&self, to: UserName) -> bool {
+        let is_busy = |queue: &&Queue| matches!(queue.stage, QueueStage::Asking | QueueStage::Posting);
+        self.queues.values().filter(is_busy).count() >= SEARCHES_MAX && !self.has_unsent(to)
     }
 
     /// Whether there is room for another message of `len` bytes.

@@ -171,7 +171,8 @@ impl LineEditor {
             if is_typed && let Some(hint) = meant(line) {
                 self.screen.add(&format!("{hint}\n"));
             }
-            let is_refused = is_typed && matches!(request.command, Command::Refuse { .. });
+            let is_refused =
+                is_typed && matches!(request.command, Command::Refuse { .. } | Command::RefuseJoin { .. });
             if !requests.send(request) || is_last {
                 return false;
             }

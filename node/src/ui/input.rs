@@ -12,16 +12,15 @@ use decury::base::limits::MESSAGE_MAX;
 use super::arguments::{self, CommandError, sanitised_lines, too_long};
 use super::command_table;
 use super::line_reader::InputText;
-use crate::session::{Command, ErrorCode};
+use crate::session::{Command, ErrorCode, Invitation};
 
 /// Parses a line of input. Returns `None` if the line is empty.
 pub fn parse(line: InputText<'_>) -> Option<Command> {
     understand(line, |line| match line.as_bytes() {
         [b'!', b'!', ..] | [b'/', b'/', ..] => send(&line[1..]),
         [b'/', ..] if command_table::is_path(&line[1..]) => send(line),
-        [sign @ (b'!' | b'/'), ..] => {
-            command_table::parse(char::from(*sign), &line[1..]).unwrap_or_else(refuse)
-        }
+        [sign @ (b'!' | b'/'), ..] => command_table::parse(char::from(*sign), &line[1..])
+            .unwrap_or_else(|error| refuse_command(line, error)),
         [b'>', b'>', ..] => addressed(&line[2..]).unwrap_or_else(refuse),
         _ => send(line),
     })
@@ -72,6 +71,15 @@ fn addressed(line: &str) -> Result<Command, CommandError> {
     }
 }
 
+/// Refuses a command. If it has an invitation or `--secret`, the next lines must not go to the current group.
+fn refuse_command(line: &str, (code, text): CommandError) -> Command {
+    let is_secret = |word: &str| word == "--secret" || Invitation::is_meant(word);
+    match line.split_whitespace().any(is_secret) {
+        true => Command::RefuseJoin { code, text },
+        false => Command::Refuse { code, text },
+    }
+}
+
 fn refuse((code, text): CommandError) -> Command {
     Command::Refuse { code, text }
 }
@@ -82,7 +90,7 @@ mod tests {
     use decury::order::Order;
 
     use super::*;
-    use crate::session::{Chat, FaultChange, HistoryPart, Invitation, MessageRef};
+    use crate::session::{Chat, FaultChange, HistoryPart, MessageRef};
 
     fn parsed(line: &str) -> Command {
         parse(InputText::Whole(line.as_bytes())).unwrap()
@@ -90,7 +98,7 @@ mod tests {
 
     fn refused(line: &[u8]) -> (ErrorCode, String) {
         match parse(InputText::Whole(line)) {
-            Some(Command::Refuse { code, text }) => (code, text),
+            Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text),
             other => panic!("not refused: {other:?}"),
         }
     }
@@ -106,6 +114,9 @@ mod tests {
         let accepted = Command::Accept { invitation: Box::new(invitation.clone()) };
         assert_eq!(parsed(&format!("!j {invitation}")), accepted);
         assert_eq!(parsed(&format!("/join {invitation}").to_uppercase()), accepted);
+        for line in [&format!("!j {invitation}x"), "!j no/name --secret"] {
+            assert!(matches!(parsed(line), Command::RefuseJoin { .. }), "{line}");
+        }
         let (code, text) = refused(&format!("!j {invitation}x").into_bytes());
         assert!(code == ErrorCode::BadCommand && text.contains("copy all of it"), "{text}");
         assert!(

@@ -141,7 +141,9 @@ fn size(read: &Read) -> usize {
     let Read::Request(InputLine { command, .. }) = read else { return 0 };
     let text = match command {
         Command::Send { text, .. } | Command::Private { text, .. } => text.len(),
-        Command::Help { text, .. } | Command::Refuse { text, .. } => text.len(),
+        Command::Help { text, .. } | Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => {
+            text.len()
+        }
         _ => 0,
     };
     size_of::<Read>() + text

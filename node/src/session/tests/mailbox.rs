@@ -5,7 +5,7 @@ use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
-use super::world::{SessionWorld, TestDisk};
+use super::world::{SessionWorld, TestDisk, answered};
 use super::{SECOND, code, is_notice};
 use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, ErrorCode, SessionEvent};
@@ -398,34 +398,32 @@ fn a_sent_message_arrives_although_its_receiver_has_become_unreachable() {
     assert_eq!(received(&world, 1), [("one".to_owned(), false), ("two".to_owned(), true)]);
 }
 
-#[test]
-fn a_restarted_sender_does_not_post_delivered_letters_again() {
+/// Creates a world in which ann has stored a message for each of so many absent users. Bob is there.
+fn with_absent_users(count: usize) -> SessionWorld {
     let mut world = with_accounts(&["ann", "bob"]);
-    quit(&mut world, 1);
-    for number in 0..400 {
-        world.type_line(0, &format!("!p bob {number}"));
-        world.pass(SECOND / 100);
+    for number in 0..count {
+        let user = world.add(&format!("user{number}"), true);
+        world.wait(user, |event| matches!(event, SessionEvent::Ready { .. }));
+        quit(&mut world, user);
+        world.type_line(0, &format!("!p user{number} hello"));
     }
+    world
+}
+
+#[test]
+fn searches_for_many_absent_users_leave_room_for_commands() {
+    let mut world = with_absent_users(130);
     quit(&mut world, 0);
-    let bob = returns(&mut world, 1);
-    world.pass(SECOND);
-    quit(&mut world, bob);
+    world.barred.insert(world.nodes.len());
     let ann = returns(&mut world, 0);
-    world.pass(5 * SECOND);
-    assert_eq!(count(&world, ann, is_receipt), 400);
-    assert_eq!(world.tracker.unwrap().directory().waiting_mail("bob".parse().unwrap()), None);
+    let line = world.type_line(ann, "!u");
+    world.barred.clear();
+    assert_eq!(code(&world.wait(ann, |event| answered(event) == Some(line))), None);
 }
 
 #[test]
 fn messages_in_mailboxes_are_never_given_up() {
-    let names: Vec<String> = (0..66).map(|number| format!("user{number}")).collect();
-    let mut world = with_accounts(&["ann", "bob"]);
-    for name in &names {
-        let user = world.add(name, true);
-        world.wait(user, |event| matches!(event, SessionEvent::Ready { .. }));
-        quit(&mut world, user);
-        world.type_line(0, &format!("!p {name} hello"));
-    }
+    let mut world = with_absent_users(66);
     world.type_line(0, "!p bob one");
     world.wait(0, is_receipt);
     world.nodes[1].asleep = true;

@@ -108,3 +108,20 @@ fn text_for_a_secret_group_never_goes_to_the_open_one_of_that_name() {
     world.pass(SECOND);
     assert_eq!([0, 2].map(|node| world.nodes[node].texts().len()), [1, 0]);
 }
+
+#[test]
+fn text_after_a_damaged_or_deferred_invitation_does_not_go_to_the_former_group() {
+    let mut world = SessionWorld::with(&["ann"]);
+    create(&mut world, 0, "lobby");
+    let invitation = Box::new(invite(&mut world, 0));
+    let bob = world.add("bob", false);
+    world.wait(bob, |event| matches!(event, SessionEvent::Ready { .. }));
+    world.join(bob, "!j lobby");
+    world.join(bob, "!j open");
+    world.submit(bob, Command::RefuseJoin { code: ErrorCode::BadCommand, text: String::new() });
+    assert_eq!(code(&world.answer(bob, "psst")), Some(ErrorCode::NoCurrentGroup));
+    world.answer(bob, "!w open");
+    world.type_line(bob, "!e lobby");
+    world.submit(bob, Command::Accept { invitation });
+    assert_eq!(code(&world.answer(bob, "psst")), Some(ErrorCode::NoCurrentGroup));
+}

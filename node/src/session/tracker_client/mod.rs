@@ -400,7 +400,7 @@ impl TrackerClient {
                     Ok(TrackerAnswer::Joined(joined)) => Some(joined.group),
                     _ => None,
                 };
-                match (self.pending.handle_answer(request, result), joined) {
+                match (self.pending.handle_answer(now, request, result), joined) {
                     (Some(event), _) => self.handle_reply(now, event),
                     (None, Some(group)) => self.withdraw_join(now, group),
                     (None, None) => {}

@@ -10,6 +10,7 @@ use decury_tracker::protocol::messages::{
 };
 
 use super::api::{QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion};
+use super::timeouts::OVERDUE_AFTER;
 
 /// Time after which an unanswered question fails.
 ///
@@ -85,13 +86,14 @@ impl PendingQuestions {
     /// Handles an answer. Returns `None` if it belongs to no question, or if more parts of a list follow.
     pub(super) fn handle_answer(
         &mut self,
+        now: Instant,
         number: u32,
         result: Result<TrackerAnswer, TrackerRefusal>,
     ) -> Option<TrackerClientEvent> {
         let at =
             self.queue.iter().position(|pending| pending.number == number && pending.unsent.is_none())?;
         let result = match result {
-            Ok(answer) => Ok(self.queue[at].add_page(answer)?),
+            Ok(answer) => Ok(self.queue[at].add_page(now, answer)?),
             Err(refusal) => Err(QuestionFailure::Refused(refusal)),
         };
         let pending = self.queue.remove(at)?;
@@ -118,9 +120,11 @@ impl PendingQuestions {
 impl PendingQuestion {
     /// Converts an answer into the reply. Returns `None` if a list has more parts, and prepares the request for the
     /// next one.
-    fn add_page(&mut self, answer: TrackerAnswer) -> Option<Reply> {
+    fn add_page(&mut self, now: Instant, answer: TrackerAnswer) -> Option<Reply> {
         self.pages += 1;
         let last_page = self.pages >= PAGES_MAX;
+        // On a slow line, a list that can be continued ends before its deadline would discard it.
+        let has_time = now + OVERDUE_AFTER < self.deadline;
         match answer {
             // A node never asks for the status or the list of runs.
             TrackerAnswer::Welcome(_)
@@ -133,7 +137,7 @@ impl PendingQuestion {
             TrackerAnswer::Mail { items, more } => {
                 self.mail.extend(items);
                 match self.mail.last() {
-                    Some(last) if more && self.pages < MAIL_PAGES_MAX => {
+                    Some(last) if more && has_time && self.pages < MAIL_PAGES_MAX => {
                         self.unsent = Some(TrackerRequest::Mail { after: last.number });
                         None
                     }
@@ -156,7 +160,7 @@ impl PendingQuestion {
             TrackerAnswer::Users { users, more } => {
                 self.users.extend(users);
                 match self.users.last() {
-                    Some(last) if more && !last_page => {
+                    Some(last) if more && has_time && !last_page => {
                         self.unsent = Some(TrackerRequest::Users { after: Some(last.name) });
                         None
                     }
@@ -164,5 +168,30 @@ impl PendingQuestion {
                 }
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::base::id::{Incarnation, MemberId, MessageId};
+    use decury_tracker::protocol::mail::MailContent;
+
+    use super::*;
+
+    #[test]
+    fn on_a_slow_line_the_first_pages_of_a_mailbox_are_an_answer() {
+        let (mut pending, mut now) = (PendingQuestions::default(), Instant::ZERO);
+        pending.add(now, 1, TrackerQuestion::Mail { after: 0 }).unwrap();
+        let id = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
+        let item = MailItem { number: 1, from: "ann".parse().unwrap(), content: MailContent::Receipt { id } };
+        while pending.take_unsent().is_some() {
+            now += Duration::from_secs(2);
+            assert_eq!(pending.expire(now, false), None);
+            let page = TrackerAnswer::Mail { items: [item.clone()].into_iter().collect(), more: true };
+            if let Some(TrackerClientEvent::Answer { result, .. }) = pending.handle_answer(now, 1, Ok(page)) {
+                return assert!(matches!(result, Ok(Reply::Mail { more: true, .. })));
+            }
+        }
+        panic!("no answer");
     }
 }

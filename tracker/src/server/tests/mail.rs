@@ -215,6 +215,17 @@ fn empty_letters_and_receipts_count_for_the_budget() {
 }
 
 #[test]
+fn a_letter_is_not_stored_again_while_its_receipt_waits() {
+    let mut world = with_absent_bob();
+    world.ask(1, post(1, 0, 1, 10)).unwrap();
+    world.returns(3, "bob", 2);
+    let mail = world.mail(3);
+    world.take(3, &mail);
+    assert_eq!(world.ask(1, post(1, 0, 1, 10)), Ok(TrackerAnswer::Done));
+    assert_eq!(world.mail(3), []);
+}
+
+#[test]
 fn receipts_beyond_the_limit_are_dropped() {
     let mut world = with_absent_bob();
     world.returns(3, "bob", 2);
