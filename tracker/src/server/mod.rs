@@ -429,8 +429,10 @@ impl<S: DirectoryStore> Server<S> {
         let Some(connection) = self.connections.get_mut(&stream) else { return };
         let due = connection.heard + self.config.lease;
         if due > now {
-            connection.check = due;
-            self.checks.insert((due, stream));
+            // Checks at whole seconds share a wakeup. Only a client that is still silent then needs one for itself.
+            let whole = Instant::from_micros(due.as_micros() / 1_000_000 * 1_000_000);
+            connection.check = if whole > now { whole } else { due };
+            self.checks.insert((connection.check, stream));
             return;
         }
         self.close(now, stream, Closing::Silent);

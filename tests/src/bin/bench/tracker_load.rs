@@ -75,13 +75,12 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
     let disk_syncs_per_s = disk_syncs(&scratch)?;
     let data = scratch.path().join("tracker").display().to_string();
     let connections = clients.max(CONNECTIONS).to_string();
-    // Heartbeats begin after the last sign-in, so the first lease must last until then.
-    let mut arguments = vec!["--lease", "300s", "--data", &data, "--connections", &connections];
+    let mut arguments = vec!["--data", &data, "--connections", &connections];
     arguments.extend(options.etcd.iter().flat_map(|url| ["--etcd", url]));
     let tracker = BenchTracker::start_with(programs, &arguments).map_err(io::Error::other)?;
 
     let began = Instant::now();
-    let mut idle: Vec<_> = (0..nodes).map(|n| sign_in(&tracker, n)).collect::<io::Result<_>>()?;
+    let mut idle = sign_in_all(&tracker, nodes)?;
     let sign_ins_per_s = nodes as f64 / began.elapsed().as_secs_f64();
     form_groups(&mut idle)?;
     let stop = AtomicBool::new(false);
@@ -126,6 +125,19 @@ fn keys(number: u64) -> io::Result<NodeKeys> {
     random[..8].copy_from_slice(&(number + 1).to_le_bytes());
     let name = format!("user{number}").parse().map_err(io::Error::other)?;
     Ok(NodeKeys::new(&UserSecret::from_bytes(&random), name, random))
+}
+
+/// Signs in this many nodes. The first ones send heartbeats meanwhile, so that the usual lease is enough.
+fn sign_in_all(tracker: &BenchTracker, nodes: u64) -> io::Result<Vec<BlockingClient>> {
+    let (mut clients, mut last_beat) = (Vec::new(), Instant::now());
+    for number in 0..nodes {
+        clients.push(sign_in(tracker, number)?);
+        if last_beat.elapsed() >= HEARTBEAT || number + 1 == nodes {
+            last_beat = Instant::now();
+            clients.iter_mut().try_for_each(|client| expect(client, TrackerRequest::Heartbeat).map(drop))?;
+        }
+    }
+    Ok(clients)
 }
 
 /// Lets each node report that it is in a group with its neighbours.
