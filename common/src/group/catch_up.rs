@@ -381,7 +381,7 @@ impl Group {
         };
         if may_answer {
             let history = &mut self.deliveries.history;
-            self.membership.send_history(from, || history.request(now, request));
+            self.membership.send_history(from, || history.answer(now, request));
         }
     }
 
@@ -414,7 +414,7 @@ mod tests {
     use crate::base::id::MessageId;
     use crate::base::list::List;
 
-    const TELLER: Incarnation = Incarnation(1);
+    const SOURCE: Incarnation = Incarnation(1);
     const MATE: Incarnation = Incarnation(2);
     const NOW: Instant = Instant::ZERO;
 
@@ -433,7 +433,7 @@ mod tests {
     /// Creates a member that knows the speaker's first message. It asks a source on the other side, and may ask
     /// one on its own.
     fn asking() -> CatchUp {
-        let (others, mates) = (vec![VecDeque::from([TELLER])], VecDeque::from([MATE]));
+        let (others, mates) = (vec![VecDeque::from([SOURCE])], VecDeque::from([MATE]));
         let (known, members) = (Known::new(), BTreeMap::new());
         let newcomers = VecDeque::new();
         let sources =
@@ -464,14 +464,14 @@ mod tests {
     fn only_requested_and_new_messages_are_accepted() {
         let mut catch_up = asking();
         catch_up.handle_history_chunk(NOW, MATE, chunk(1, 9, &[9], false));
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(7, 9, &[9], false));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(7, 9, &[9], false));
         catch_up.handle_history_chunk(
             NOW,
-            TELLER,
+            SOURCE,
             HistoryChunk { view: ViewId { number: 4, ..view() }, ..chunk(1, 9, &[9], false) },
         );
         assert_eq!(answers(&mut catch_up), None);
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 3, &[1, 2, 2, 3, 1], false));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 3, &[1, 2, 2, 3, 1], false));
         assert_eq!(answers(&mut catch_up), Some((vec![2, 3], false)));
     }
 
@@ -479,7 +479,7 @@ mod tests {
     fn messages_that_one_source_lacks_are_requested_from_others_or_reported_as_a_gap() {
         for (stored, gap) in [(&[2, 3][..], false), (&[], true)] {
             let mut catch_up = asking();
-            catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 4, &[4], false));
+            catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 4, &[4], false));
             assert_eq!(answers(&mut catch_up), None, "the next source is asked");
             assert_eq!(catch_up.digest, Known::from([(speaker(), 1)]), "for all missing messages");
             catch_up.is_asked = true;
@@ -491,7 +491,7 @@ mod tests {
     #[test]
     fn a_member_without_messages_of_its_earlier_stay_learns_of_a_gap_if_it_missed_more_than_newcomers_get() {
         for (known, gap) in [(None, false), (Some(1), true), (Some(7), false), (Some(9), false)] {
-            let (others, known) = (vec![VecDeque::from([TELLER])], known.map(|count| (speaker(), count)));
+            let (others, known) = (vec![VecDeque::from([SOURCE])], known.map(|count| (speaker(), count)));
             let (newcomers, mates, members) = Default::default();
             let sources = Sources {
                 view: view(),
@@ -505,21 +505,21 @@ mod tests {
             };
             let mut catch_up = CatchUp::new(NOW, sources, known.into_iter().collect(), false);
             catch_up.is_asked = true;
-            catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[8, 9], false));
+            catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[8, 9], false));
             assert_eq!(answers(&mut catch_up), Some((vec![8, 9], gap)));
         }
     }
 
     #[test]
     fn a_newcomer_gets_the_last_messages_of_one_source_only() {
-        let (others, none) = (vec![VecDeque::from([TELLER, MATE])], VecDeque::new());
+        let (others, none) = (vec![VecDeque::from([SOURCE, MATE])], VecDeque::new());
         let (known, members) = (Known::new(), BTreeMap::new());
         let (newcomers, mates) = (none.clone(), none);
         let sources =
             Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
         let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
         catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 5, &[3, 4], true));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[3, 4], true));
         catch_up.next_source(NOW);
         catch_up.is_asked = true;
         catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, 5, &[4, 5], false));
@@ -528,7 +528,7 @@ mod tests {
 
     #[test]
     fn messages_of_a_source_that_disappeared_do_not_count() {
-        let (others, known) = (vec![VecDeque::from([TELLER, MATE])], Known::new());
+        let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
         let (newcomers, mates, members) = Default::default();
         let sources =
             Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
@@ -536,7 +536,7 @@ mod tests {
         let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
         let counts: Vec<u64> = (1..=all).collect();
         catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, all, &counts[..half as usize], true));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, all, &counts[..half as usize], true));
         catch_up.next_source(NOW);
         for part in counts.chunks(half as usize) {
             catch_up.is_asked = true;
@@ -548,14 +548,14 @@ mod tests {
 
     #[test]
     fn a_member_that_returns_asks_for_all_it_has_missed_until_one_source_has_it() {
-        let (others, known) = (vec![VecDeque::from([TELLER, MATE])], Known::new());
+        let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
         let (newcomers, mates, members) = Default::default();
         let sources =
             Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
         let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 2)]), true);
         assert_eq!(catch_up.digest, Known::from([(speaker(), 2)]), "what it knows is not sent again");
         catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[7, 8, 9], false));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[7, 8, 9], false));
         assert_eq!(answers(&mut catch_up), None, "the first source came later, and lacks older messages");
         catch_up.is_asked = true;
         catch_up.handle_history_chunk(NOW, MATE, chunk(2, 9, &[3, 4, 5, 6, 7, 8, 9], false));
@@ -565,7 +565,7 @@ mod tests {
     #[test]
     fn an_unfinished_answer_counts_only_up_to_the_first_missing_message() {
         let mut catch_up = asking();
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[2, 5, 6], true));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[2, 5, 6], true));
         let mesh = Mesh::new(MATE, GONE_AFTER, 0);
         assert!(catch_up.advance(NOW, &mesh, &View { id: view(), members: Vec::new() }).is_none());
         assert_eq!(catch_up.messages, 1, "the dropped ones leave room for other sources");
@@ -575,10 +575,10 @@ mod tests {
     #[test]
     fn a_source_that_announces_more_but_sends_nothing_new_is_dropped() {
         let mut catch_up = asking();
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(1, 9, &[2], true));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[2], true));
         assert_eq!(answers(&mut catch_up), None);
         catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, TELLER, chunk(2, 9, &[2], true));
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(2, 9, &[2], true));
         assert_eq!(answers(&mut catch_up), Some((vec![2], true)));
     }
 }

@@ -266,7 +266,7 @@ impl History {
     }
 
     /// Returns the answer to a request.
-    pub(super) fn request(&mut self, now: Instant, request: &HistoryRequest) -> HistoryChunk {
+    pub(super) fn answer(&mut self, now: Instant, request: &HistoryRequest) -> HistoryChunk {
         let &HistoryRequest { view, part, scope, known: ref digest } = request;
         let mark = self.marks.iter_mut().find(|mark| mark.view == view);
         let place = mark.and_then(|mark| {
@@ -401,7 +401,7 @@ mod tests {
 
     fn ask(history: &mut History, scope: HistoryScope, known: u64) -> (Vec<u64>, bool) {
         let known = [(member(), known)].into_iter().collect();
-        let chunk = history.request(NOW, &HistoryRequest { view: view().id, part: 1, scope, known });
+        let chunk = history.answer(NOW, &HistoryRequest { view: view().id, part: 1, scope, known });
         (chunk.said.iter().map(|said| said.id.count).collect(), chunk.more)
     }
 
@@ -435,7 +435,7 @@ mod tests {
             history.mark_before(second(n), &numbered(n));
             let request =
                 HistoryRequest { view: numbered(0).id, part: 1, scope: HistoryScope::Side, known: known() };
-            assert_eq!(history.request(second(n), &request).said.len(), 2, "after {n} further changes");
+            assert_eq!(history.answer(second(n), &request).said.len(), 2, "after {n} further changes");
         }
     }
 

@@ -103,7 +103,7 @@ pub struct Group {
     /// Since when history from outside the group has waited for the current view.
     outside_waits_since: Option<Instant>,
     /// Counters of the views before the current one.
-    chunk: Counters,
+    former_counters: Counters,
     notices: GroupNotices,
     watchdog: Watchdog,
     now: Instant,
@@ -136,7 +136,7 @@ impl Group {
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
             outside_waits_since: None,
-            chunk: Counters::default(),
+            former_counters: Counters::default(),
             notices: GroupNotices::new(settings.suspect_after),
             watchdog: Watchdog::new(settings.suspect_after),
             now,
@@ -478,7 +478,7 @@ impl Group {
     /// Returns the counters over all views.
     pub fn counters(&self) -> Counters {
         let now = self.live.as_ref().map(|live| live.multicast.counters()).unwrap_or_default();
-        self.chunk.plus(now)
+        self.former_counters.plus(now)
     }
 
     fn with_membership<T>(
@@ -523,7 +523,7 @@ impl Group {
             ended.extend(live.known());
             former = Some(live.view);
             membership::note_delivered(&mut self.before, &ended, |_| true);
-            self.chunk = self.chunk.plus(live.multicast.counters());
+            self.former_counters = self.former_counters.plus(live.multicast.counters());
         }
         if installed.out {
             self.stage = Departure::Out(now);
