@@ -324,7 +324,17 @@ impl Newcomers {
 }
 
 /// Whether the messages in both lists have the same order in both.
+///
+/// A source that has read its mailbox may have got a message after later ones of the same sender. The newcomer must
+/// get that one in its sender's order, so its place in the log does not count.
 fn is_in_order(told: &[MessageId], log: &[MessageId]) -> bool {
+    let mut highest: BTreeMap<MemberId, u64> = BTreeMap::new();
+    let is_in_time = |id: &&MessageId| {
+        let highest = highest.entry(id.sender).or_default();
+        *highest = id.count.max(*highest);
+        *highest == id.count
+    };
+    let log: Vec<MessageId> = log.iter().filter(is_in_time).copied().collect();
     let (of_told, of_log): (BTreeSet<_>, BTreeSet<_>) = (told.iter().collect(), log.iter().collect());
     told.iter().filter(|id| of_log.contains(id)).eq(log.iter().filter(|id| of_told.contains(id)))
 }
@@ -361,6 +371,15 @@ mod tests {
         (1..=3).for_each(|count| tell(&mut story, 2, count));
         story.end();
         story.holds();
+    }
+
+    #[test]
+    fn only_messages_that_the_source_got_late_may_change_their_place() {
+        let [a1, a2, b1] =
+            [(0, 1), (0, 2), (1, 1)].map(|(host, count)| MessageId { sender: member(host), count });
+        assert!(is_in_order(&[a1, a2, b1], &[a2, b1, a1]));
+        assert!(!is_in_order(&[b1, a1, a2], &[a2, b1, a1]));
+        assert!(!is_in_order(&[a1, a2, b1], &[a1, b1, a2]));
     }
 
     #[test]
