@@ -6,22 +6,27 @@ use x25519_dalek::{PublicKey, StaticSecret};
 
 /// An X25519 key pair. Its copies are erased from memory when they are dropped.
 #[derive(Clone)]
-pub struct KeyPair(StaticSecret);
+pub struct KeyPair {
+    secret: StaticSecret,
+    /// Computing it from the secret takes longer than a tracker needs for a request.
+    public: [u8; 32],
+}
 
 impl KeyPair {
     /// Restores a pair from the bytes that [`KeyPair::to_bytes`] returned, or creates one from 32 random bytes.
     pub fn from_bytes(bytes: [u8; 32]) -> KeyPair {
-        KeyPair(StaticSecret::from(bytes))
+        let secret = StaticSecret::from(bytes);
+        KeyPair { public: PublicKey::from(&secret).to_bytes(), secret }
     }
 
     /// Returns the secret, for storage.
     pub fn to_bytes(&self) -> [u8; 32] {
-        self.0.to_bytes()
+        self.secret.to_bytes()
     }
 
     /// Returns the public key.
     pub fn public(&self) -> [u8; 32] {
-        PublicKey::from(&self.0).to_bytes()
+        self.public
     }
 }
 
