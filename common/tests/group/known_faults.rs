@@ -139,7 +139,7 @@ fn the_place_of_one_that_crashed_is_kept_for_a_while_and_then_free() {
     net.run_until(ms(5000), |net| net.members(11).len() == 10);
 }
 
-/// Several trackers can each admit a node to the last place (decision 23).
+/// Trackers that cannot reach etcd can each admit a node to the last place (decision 23).
 #[test]
 fn only_one_of_three_nodes_that_join_at_once_gets_the_last_place() {
     let mut net = together(Order::Causal, 9);

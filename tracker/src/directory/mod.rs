@@ -18,6 +18,7 @@ mod key_names;
 mod mailbox;
 mod mailboxes;
 mod runs;
+mod shared_groups;
 mod shared_users;
 
 pub use command::{DirectoryChange, DirectoryCommand, DirectoryOutcome, SessionId};
@@ -46,6 +47,7 @@ use group::TrackedGroup;
 use mailbox::MailSize;
 use mailboxes::Mailboxes;
 use runs::ReportedRuns;
+use shared_groups::SharedGroups;
 use shared_users::SharedUsers;
 
 /// A user and the running node behind the name.
@@ -94,6 +96,7 @@ pub struct Directory {
     /// The reported runs.
     runs: ReportedRuns,
     shared: SharedUsers,
+    shared_groups: SharedGroups,
 }
 
 impl Directory {
@@ -344,17 +347,21 @@ impl Directory {
     fn may_join(&self, name: UserName, group: GroupName) -> Result<(), TrackerRefusal> {
         match self.groups.get(&group) {
             Some(known) if known.has(name) => return Ok(()),
-            Some(known) => {
-                let members = self.certain_members(known);
-                if members.len() >= MEMBERS_MAX && !members.contains(&name) {
-                    return Err(TrackerRefusal::GroupFull);
-                }
-            }
             None if self.groups.len() >= ALL_GROUPS_MAX => return Err(TrackerRefusal::TooManyGroups),
-            None => {}
+            _ => {}
+        }
+        let taken = self.taken_places(group);
+        if taken.len() >= MEMBERS_MAX && !taken.contains(&name) {
+            return Err(TrackerRefusal::GroupFull);
         }
         let full = self.users.get(&name).is_some_and(|user| user.groups.len() >= GROUPS_MAX);
         if full { Err(TrackerRefusal::TooManyGroups) } else { Ok(()) }
+    }
+
+    /// Returns the users who count when another one wants to join a group.
+    fn taken_places(&self, group: GroupName) -> BTreeSet<UserName> {
+        let members = self.groups.get(&group).into_iter().flat_map(|known| self.certain_members(known));
+        members.chain(self.shared_groups.joining(group)).collect()
     }
 
     fn leave(&mut self, name: UserName, group: GroupName) -> DirectoryOutcome {
@@ -450,7 +457,7 @@ impl Directory {
         heard().map(|(name, _)| name).chain(reported).collect()
     }
 
-    /// Returns the members that count when a user wants to join: connected ones, and those whom all reports name.
+    /// Returns the members that certainly have a place: connected ones, and those whom all reports name.
     ///
     /// So one client that invents members does not close a group. The group itself refuses an eleventh member anyway.
     fn certain_members(&self, group: &TrackedGroup) -> BTreeSet<UserName> {
@@ -545,6 +552,7 @@ impl Directory {
     fn remove_group(&mut self, group: GroupName) {
         let Some(known) = self.groups.remove(&group) else { return };
         self.forget_creator(&known);
+        self.shared_groups.note_change(group);
         for name in known.names() {
             self.shared.note_change(name);
             if let Some(user) = self.users.get_mut(&name) {

@@ -51,8 +51,8 @@ pub(super) struct SharedUsers {
     entries: BTreeMap<UserName, (u64, Vec<u8>)>,
     /// Users whose entries may have to change.
     changed: BTreeSet<UserName>,
-    /// Users whose entries are being changed.
-    open: BTreeSet<UserName>,
+    /// Users whose entries are being changed, each with the number of these changes.
+    open: BTreeMap<UserName, usize>,
     /// Number of sessions at other trackers so far.
     sessions: u64,
 }
@@ -63,6 +63,11 @@ impl SharedUsers {
         if self.me.is_some() {
             self.changed.insert(name);
         }
+    }
+
+    /// Returns a user's entry, as far as this tracker knows it.
+    pub(super) fn entry(&self, name: UserName) -> KeyValue {
+        (format!("{LIVE}{USER}{name}"), self.entries.get(&name).map(|(_, value)| value.clone()))
     }
 
     /// Returns the time that counts for a sign-in now.
@@ -88,12 +93,13 @@ impl Directory {
     ///
     /// [`Directory::end_sharing`] must follow for each of them.
     pub fn plan_sharing(&mut self) -> Vec<(UserName, StoreChange)> {
-        let due: Vec<UserName> = self.shared.changed.difference(&self.shared.open).copied().collect();
+        let due = self.shared.changed.iter().filter(|name| !self.shared.open.contains_key(name));
+        let due: Vec<UserName> = due.copied().collect();
         let mut changes = Vec::new();
         for name in due {
             self.shared.changed.remove(&name);
             if let Some(change) = self.shared_change(name) {
-                self.shared.open.insert(name);
+                self.shared.open.insert(name, 1);
                 changes.push((name, change));
             }
         }
@@ -102,15 +108,28 @@ impl Directory {
 
     /// Handles the end of a change of [`Directory::plan_sharing`]. If it did not happen, it may be due again.
     pub fn end_sharing(&mut self, name: UserName, is_done: bool) {
-        self.shared.open.remove(&name);
+        if let Some(count @ 2..) = self.shared.open.remove(&name) {
+            self.shared.open.insert(name, count - 1);
+        }
         if !is_done {
             self.shared.note_change(name);
         }
     }
 
+    /// Returns the change that adds a place to a user's entry, before the user has it here.
+    ///
+    /// [`Directory::end_sharing`] must follow. Until then, no other change takes the place out of the entry.
+    pub(super) fn plan_place(&mut self, name: UserName, place: GroupReport) -> Option<StoreChange> {
+        let mut user = self.shared_user(self.shared.me?, name, self.users.get(&name)?);
+        user.groups.try_push(place).ok()?;
+        *self.shared.open.entry(name).or_default() += 1;
+        let (key, former) = self.shared.entry(name);
+        Some(StoreChange::of(key, former, Some(postcard::to_stdvec(&user).unwrap_or_default())))
+    }
+
     fn shared_change(&self, name: UserName) -> Option<StoreChange> {
         let me = self.shared.me?;
-        let former = self.shared.entries.get(&name).map(|(_, value)| value.clone());
+        let (key, former) = self.shared.entry(name);
         let user = self.users.get(&name).filter(|user| user.connected && !user.session.is_elsewhere());
         let value = match user {
             Some(user) => Some(postcard::to_stdvec(&self.shared_user(me, name, user)).unwrap_or_default()),
@@ -118,7 +137,7 @@ impl Directory {
             None if former.as_deref().and_then(decode)?.tracker != me => return None,
             None => None,
         };
-        (former != value).then(|| StoreChange::of(format!("{LIVE}{USER}{name}"), former, value))
+        (former != value).then(|| StoreChange::of(key, former, value))
     }
 
     fn shared_user(&self, tracker: TrackerNumber, name: UserName, user: &SignedInUser) -> SharedUser {
@@ -235,6 +254,7 @@ impl Directory {
         let there: BTreeSet<&String> = all.iter().map(|(key, _)| key).collect();
         let users = self.shared.entries.keys().map(|name| format!("{LIVE}{USER}{name}"));
         let known = users.chain(self.accounts.keys()).chain(self.mailboxes.keys());
+        let known = known.chain(self.shared_groups.keys());
         let gone: Vec<KeyValue> = known.filter(|key| !there.contains(key)).map(|key| (key, None)).collect();
         gone.into_iter().chain(all).collect()
     }

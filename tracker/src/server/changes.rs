@@ -63,9 +63,8 @@ impl<S: DirectoryStore> Server<S> {
         let mut has_failed = false;
         loop {
             // After a failure, the next turn tries again.
-            let shared = if has_failed { Vec::new() } else { self.directory.plan_sharing() };
-            for (name, change) in shared {
-                self.changes.add(Purpose::Sharing(name), change);
+            if !has_failed {
+                self.share();
             }
             if !self.changes.new.is_empty() {
                 self.store.submit(std::mem::take(&mut self.changes.new));
@@ -80,6 +79,16 @@ impl<S: DirectoryStore> Server<S> {
                 Some(StoreEvent::All(entries)) => self.handle_entries(self.directory.replacement(entries)),
                 Some(StoreEvent::Reached(is_reached)) => self.handle_reached(is_reached),
             }
+        }
+    }
+
+    /// Adds the changes that other trackers are to know.
+    fn share(&mut self) {
+        for (name, change) in self.directory.plan_sharing() {
+            self.changes.add(Purpose::Sharing(name), change);
+        }
+        for change in self.directory.plan_list_removals() {
+            self.changes.add(Purpose::Tidying, change);
         }
     }
 
@@ -199,6 +208,9 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
                 self.directory.plan_look_up(session(stream), *user)
             }
+            TrackerRequest::Join { group, order } if self.is_store_reached => {
+                self.directory.plan_join(session(stream), *group, *order)
+            }
             TrackerRequest::Mail { after } => self.directory.plan_read(session(stream), *after),
             TrackerRequest::TakeMail { numbers } => {
                 self.directory.plan_take(session(stream), at_us, numbers, true)
@@ -251,6 +263,9 @@ impl<S: DirectoryStore> Server<S> {
         asked: TrackerRequestFrame,
         result: &ChangeResult,
     ) {
+        if let TrackerRequest::Join { group, .. } = asked.body {
+            self.directory.end_join(session(stream), group);
+        }
         let connection = self.connections.get_mut(&stream);
         let Some(unhandled) = connection.and_then(|connection| connection.unhandled.take()) else { return };
         let request = asked.request;
@@ -269,6 +284,11 @@ impl<S: DirectoryStore> Server<S> {
             // If the account is not stored, the user is a guest.
             (_, TrackerRequest::SignIn(sign_in)) => {
                 let result = self.sign_in(now, stream, SignIn::clone(sign_in));
+                self.answer(stream, request, result);
+            }
+            // People can meet without the store. The group itself then refuses an eleventh member.
+            (_, &TrackerRequest::Join { group, order }) => {
+                let result = self.enter_group(now, stream, group, DirectoryChange::Join { group, order });
                 self.answer(stream, request, result);
             }
             (_, TrackerRequest::Find { user }) => {

@@ -1,14 +1,15 @@
 //! Several trackers on one simulated store, which delays, loses answers and leases, and cannot always be reached.
 //!
 //! Random clients sign in, move to other trackers, join and leave groups, post and take letters, and delete their
-//! accounts. Trackers crash and start. Afterwards all trackers must agree on who is where. `letters` checks the mailboxes.
+//! accounts. Trackers crash and start. Afterwards all trackers must agree on who is where. `letters` checks the mailboxes,
+//! and `places` that no group gets more than ten members.
 
 mod letters;
+mod places;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use decury::base::limits::MEMBERS_MAX;
 use decury::base::member::NamedNode;
 
 use super::accounts::keeping;
@@ -249,12 +250,18 @@ impl ClusterWorld {
         None
     }
 
-    fn sign_in(&mut self, user: u64, at: usize) {
+    /// Opens a connection to a tracker, and returns its number.
+    fn connect(&mut self, at: usize) -> u64 {
         self.connections += 2;
         let stream = self.connections;
         let peer = SocketAddr::from(([192, 0, 2, 1], 40_000));
         self.trackers[at].handle_opened(self.now, StreamId(stream), peer);
         self.trackers[at].handle_bytes(self.now, StreamId(stream), &[stream::VERSION]);
+        stream
+    }
+
+    fn sign_in(&mut self, user: u64, at: usize) {
+        let stream = self.connect(at);
         let welcome = self.ask(at, stream, keeping(&name(user), user));
         if !matches!(welcome, Some(Ok(TrackerAnswer::Welcome(_)))) {
             return;
@@ -377,38 +384,23 @@ impl ClusterWorld {
     }
 }
 
-#[test]
-fn trackers_on_one_store_agree_and_lose_no_letter() {
-    for seed in 0..300 {
-        let run = move || {
-            let mut world = ClusterWorld::new(seed);
-            (0..150).for_each(|_| world.act());
-            world.check();
-        };
-        if let Err(panic) = std::panic::catch_unwind(run) {
+/// Runs a test with each seed, and names the one that fails.
+fn with_seeds(runs: u64, test: fn(u64)) {
+    for seed in 0..runs {
+        if let Err(panic) = std::panic::catch_unwind(|| test(seed)) {
             eprintln!("seed {seed} fails");
             std::panic::resume_unwind(panic);
         }
     }
 }
 
-/// The group itself refuses a member that the trackers admit in excess (decision 23).
 #[test]
-fn trackers_admit_ten_members_and_more_only_before_they_know_of_each_others_joins() {
-    for (seed, is_at_once) in (0..10).zip([false, true].into_iter().cycle()) {
+fn trackers_on_one_store_agree_and_lose_no_letter() {
+    with_seeds(300, |seed| {
         let mut world = ClusterWorld::new(seed);
-        let users = 1..=2 * MEMBERS_MAX as u64;
-        users.clone().for_each(|user| world.sign_in(user, user as usize % TRACKERS));
-        let admitted = users.filter(|user| {
-            if !is_at_once || *user <= MEMBERS_MAX as u64 {
-                world.work(true);
-            }
-            let join = TrackerRequest::Join { group: group("lobby"), order: None };
-            world.ask_as(*user, join) != Some(Err(TrackerRefusal::GroupFull))
-        });
-        let last_places = if is_at_once { TRACKERS } else { 1 };
-        assert_eq!(admitted.count(), MEMBERS_MAX - 1 + last_places, "seed {seed}");
-    }
+        (0..150).for_each(|_| world.act());
+        world.check();
+    });
 }
 
 #[test]
