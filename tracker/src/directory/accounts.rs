@@ -12,7 +12,6 @@ use decury::identity::{Certificate, UserKey};
 use serde::{Deserialize, Serialize};
 
 use super::mailboxes::MAIL;
-use super::shared_groups::PLACE_LIST;
 use super::{Directory, DirectoryOutcome, SessionId};
 use crate::limits::{NAMES_MAX, RESERVED_FOR, SEEN_EVERY};
 use crate::protocol::messages::{SignIn, TrackerRefusal};
@@ -162,8 +161,6 @@ impl Directory {
                 self.accounts.handle_stored(name, value.as_deref())
             } else if let Some(place) = key.strip_prefix(MAIL) {
                 self.mailboxes.handle_stored(place, value.as_deref())
-            } else if let Some(group) = key.strip_prefix(PLACE_LIST) {
-                self.shared_groups.handle_stored(group, value.as_deref())
             } else if let Some(shared) = key.strip_prefix(LIVE) {
                 let outcome = self.handle_shared(shared, value.as_deref());
                 outcome.map(|outcome| outcomes.push(outcome)).is_some()

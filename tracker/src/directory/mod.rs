@@ -18,7 +18,7 @@ mod key_names;
 mod mailbox;
 mod mailboxes;
 mod runs;
-mod shared_groups;
+mod seats;
 mod shared_users;
 
 pub use command::{DirectoryChange, DirectoryCommand, DirectoryOutcome, SessionId};
@@ -47,7 +47,7 @@ use group::TrackedGroup;
 use mailbox::MailSize;
 use mailboxes::Mailboxes;
 use runs::ReportedRuns;
-use shared_groups::SharedGroups;
+use seats::Seats;
 use shared_users::SharedUsers;
 
 /// A user and the running node behind the name.
@@ -96,7 +96,7 @@ pub struct Directory {
     /// The reported runs.
     runs: ReportedRuns,
     shared: SharedUsers,
-    shared_groups: SharedGroups,
+    seats: Seats,
 }
 
 impl Directory {
@@ -351,7 +351,7 @@ impl Directory {
             _ => {}
         }
         let taken = self.taken_places(group);
-        if taken.len() >= MEMBERS_MAX && !taken.contains(&name) {
+        if (taken.len() >= MEMBERS_MAX && !taken.contains(&name)) || !self.has_seat_for(name, group) {
             return Err(TrackerRefusal::GroupFull);
         }
         let full = self.users.get(&name).is_some_and(|user| user.groups.len() >= GROUPS_MAX);
@@ -361,7 +361,7 @@ impl Directory {
     /// Returns the users who count when another one wants to join a group.
     fn taken_places(&self, group: GroupName) -> BTreeSet<UserName> {
         let members = self.groups.get(&group).into_iter().flat_map(|known| self.certain_members(known));
-        members.chain(self.shared_groups.joining(group)).collect()
+        members.chain(self.seated(group)).collect()
     }
 
     fn leave(&mut self, name: UserName, group: GroupName) -> DirectoryOutcome {
@@ -552,7 +552,6 @@ impl Directory {
     fn remove_group(&mut self, group: GroupName) {
         let Some(known) = self.groups.remove(&group) else { return };
         self.forget_creator(&known);
-        self.shared_groups.note_change(group);
         for name in known.names() {
             self.shared.note_change(name);
             if let Some(user) = self.users.get_mut(&name) {

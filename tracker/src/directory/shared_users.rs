@@ -16,6 +16,7 @@ use decury::base::list::List;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
+use super::seats::SEAT;
 use super::{Directory, DirectoryOutcome, NodeOfUser, SessionId, SignedInUser};
 use crate::protocol::messages::{GroupReport, TrackerContact, TrackerNotice};
 use crate::store::{KeyValue, LIVE, StoreChange, TrackerNumber};
@@ -51,23 +52,23 @@ pub(super) struct SharedUsers {
     entries: BTreeMap<UserName, (u64, Vec<u8>)>,
     /// Users whose entries may have to change.
     changed: BTreeSet<UserName>,
-    /// Users whose entries are being changed, each with the number of these changes.
-    open: BTreeMap<UserName, usize>,
+    /// Users whose entries are being changed.
+    open: BTreeSet<UserName>,
     /// Number of sessions at other trackers so far.
     sessions: u64,
 }
 
 impl SharedUsers {
+    /// Returns this tracker's number, if it shares its store.
+    pub(super) fn me(&self) -> Option<TrackerNumber> {
+        self.me
+    }
+
     /// Notes that something about a user has changed.
     pub(super) fn note_change(&mut self, name: UserName) {
         if self.me.is_some() {
             self.changed.insert(name);
         }
-    }
-
-    /// Returns a user's entry, as far as this tracker knows it.
-    pub(super) fn entry(&self, name: UserName) -> KeyValue {
-        (format!("{LIVE}{USER}{name}"), self.entries.get(&name).map(|(_, value)| value.clone()))
     }
 
     /// Returns the time that counts for a sign-in now.
@@ -93,13 +94,12 @@ impl Directory {
     ///
     /// [`Directory::end_sharing`] must follow for each of them.
     pub fn plan_sharing(&mut self) -> Vec<(UserName, StoreChange)> {
-        let due = self.shared.changed.iter().filter(|name| !self.shared.open.contains_key(name));
-        let due: Vec<UserName> = due.copied().collect();
+        let due: Vec<UserName> = self.shared.changed.difference(&self.shared.open).copied().collect();
         let mut changes = Vec::new();
         for name in due {
             self.shared.changed.remove(&name);
             if let Some(change) = self.shared_change(name) {
-                self.shared.open.insert(name, 1);
+                self.shared.open.insert(name);
                 changes.push((name, change));
             }
         }
@@ -108,28 +108,21 @@ impl Directory {
 
     /// Handles the end of a change of [`Directory::plan_sharing`]. If it did not happen, it may be due again.
     pub fn end_sharing(&mut self, name: UserName, is_done: bool) {
-        if let Some(count @ 2..) = self.shared.open.remove(&name) {
-            self.shared.open.insert(name, count - 1);
-        }
+        self.shared.open.remove(&name);
         if !is_done {
             self.shared.note_change(name);
         }
     }
 
-    /// Returns the change that adds a place to a user's entry, before the user has it here.
-    ///
-    /// [`Directory::end_sharing`] must follow. Until then, no other change takes the place out of the entry.
-    pub(super) fn plan_place(&mut self, name: UserName, place: GroupReport) -> Option<StoreChange> {
-        let mut user = self.shared_user(self.shared.me?, name, self.users.get(&name)?);
-        user.groups.try_push(place).ok()?;
-        *self.shared.open.entry(name).or_default() += 1;
-        let (key, former) = self.shared.entry(name);
-        Some(StoreChange::of(key, former, Some(postcard::to_stdvec(&user).unwrap_or_default())))
+    fn shared_change(&self, name: UserName) -> Option<StoreChange> {
+        let mut change = self.entry_change(name).unwrap_or_default();
+        self.free_seats(name, &mut change);
+        (!change.writes.is_empty()).then_some(change)
     }
 
-    fn shared_change(&self, name: UserName) -> Option<StoreChange> {
+    fn entry_change(&self, name: UserName) -> Option<StoreChange> {
         let me = self.shared.me?;
-        let (key, former) = self.shared.entry(name);
+        let former = self.shared.entries.get(&name).map(|(_, value)| value.clone());
         let user = self.users.get(&name).filter(|user| user.connected && !user.session.is_elsewhere());
         let value = match user {
             Some(user) => Some(postcard::to_stdvec(&self.shared_user(me, name, user)).unwrap_or_default()),
@@ -137,7 +130,7 @@ impl Directory {
             None if former.as_deref().and_then(decode)?.tracker != me => return None,
             None => None,
         };
-        (former != value).then(|| StoreChange::of(key, former, value))
+        (former != value).then(|| StoreChange::of(format!("{LIVE}{USER}{name}"), former, value))
     }
 
     fn shared_user(&self, tracker: TrackerNumber, name: UserName, user: &SignedInUser) -> SharedUser {
@@ -162,12 +155,15 @@ impl Directory {
         if let Some(name) = rest.strip_prefix(SOUGHT) {
             return self.handle_sought(name.parse().ok()?, value);
         }
+        if let Some(seat) = rest.strip_prefix(SEAT) {
+            return self.handle_seat(seat, value).map(|()| DirectoryOutcome::default());
+        }
         let name = rest.strip_prefix(USER)?.parse().ok()?;
         let is_here = self.users.get(&name).is_some_and(|user| !user.session.is_elsewhere());
+        // If this tracker's lease has ended, the entry must come again. If the user has moved, seats become free.
+        self.shared.note_change(name);
         let Some(value) = value else {
             self.shared.entries.remove(&name);
-            // This tracker's lease has ended, so the entry must come again.
-            self.shared.note_change(name);
             return Some(if is_here { DirectoryOutcome::default() } else { self.sign_out(name) });
         };
         let user = decode(value)?;
@@ -177,7 +173,6 @@ impl Directory {
         // Another tracker may have taken a guest in before it knew the account.
         let is_owner = self.accounts.owner(name, user.since_us).is_none_or(|owner| owner == user.key);
         if Some(user.tracker) == self.shared.me || (is_here && is_newer_here) || !is_owner {
-            self.shared.note_change(name);
             return Some(DirectoryOutcome::default());
         }
         Some(self.apply_shared(name, user))
@@ -253,8 +248,7 @@ impl Directory {
     pub(crate) fn replacement(&self, all: Vec<KeyValue>) -> Vec<KeyValue> {
         let there: BTreeSet<&String> = all.iter().map(|(key, _)| key).collect();
         let users = self.shared.entries.keys().map(|name| format!("{LIVE}{USER}{name}"));
-        let known = users.chain(self.accounts.keys()).chain(self.mailboxes.keys());
-        let known = known.chain(self.shared_groups.keys());
+        let known = users.chain(self.accounts.keys()).chain(self.mailboxes.keys()).chain(self.seats.keys());
         let gone: Vec<KeyValue> = known.filter(|key| !there.contains(key)).map(|key| (key, None)).collect();
         gone.into_iter().chain(all).collect()
     }

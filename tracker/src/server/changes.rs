@@ -63,8 +63,9 @@ impl<S: DirectoryStore> Server<S> {
         let mut has_failed = false;
         loop {
             // After a failure, the next turn tries again.
-            if !has_failed {
-                self.share();
+            let shared = if has_failed { Vec::new() } else { self.directory.plan_sharing() };
+            for (name, change) in shared {
+                self.changes.add(Purpose::Sharing(name), change);
             }
             if !self.changes.new.is_empty() {
                 self.store.submit(std::mem::take(&mut self.changes.new));
@@ -79,16 +80,6 @@ impl<S: DirectoryStore> Server<S> {
                 Some(StoreEvent::All(entries)) => self.handle_entries(self.directory.replacement(entries)),
                 Some(StoreEvent::Reached(is_reached)) => self.handle_reached(is_reached),
             }
-        }
-    }
-
-    /// Adds the changes that other trackers are to know.
-    fn share(&mut self) {
-        for (name, change) in self.directory.plan_sharing() {
-            self.changes.add(Purpose::Sharing(name), change);
-        }
-        for change in self.directory.plan_list_removals() {
-            self.changes.add(Purpose::Tidying, change);
         }
     }
 
@@ -208,8 +199,8 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
                 self.directory.plan_look_up(session(stream), *user)
             }
-            TrackerRequest::Join { group, order } if self.is_store_reached => {
-                self.directory.plan_join(session(stream), *group, *order)
+            TrackerRequest::Join { group, .. } if self.is_store_reached => {
+                self.directory.plan_join(session(stream), *group)
             }
             TrackerRequest::Mail { after } => self.directory.plan_read(session(stream), *after),
             TrackerRequest::TakeMail { numbers } => {
@@ -263,8 +254,8 @@ impl<S: DirectoryStore> Server<S> {
         asked: TrackerRequestFrame,
         result: &ChangeResult,
     ) {
-        if let TrackerRequest::Join { group, .. } = asked.body {
-            self.directory.end_join(session(stream), group);
+        if matches!(asked.body, TrackerRequest::Join { .. }) {
+            self.directory.end_join(session(stream));
         }
         let connection = self.connections.get_mut(&stream);
         let Some(unhandled) = connection.and_then(|connection| connection.unhandled.take()) else { return };
@@ -286,7 +277,7 @@ impl<S: DirectoryStore> Server<S> {
                 let result = self.sign_in(now, stream, SignIn::clone(sign_in));
                 self.answer(stream, request, result);
             }
-            // People can meet without the store. The group itself then refuses an eleventh member.
+            // Without the store there is no seat. The group itself then refuses an eleventh member.
             (_, &TrackerRequest::Join { group, order }) => {
                 let result = self.enter_group(now, stream, group, DirectoryChange::Join { group, order });
                 self.answer(stream, request, result);

@@ -180,15 +180,47 @@ fn users_join_although_the_store_fails() {
 }
 
 #[test]
-fn a_join_whose_result_is_late_stays_on_the_list() {
+fn trackers_count_members_without_seats_too() {
+    with_seeds(20, |seed| {
+        let mut rush = Rush::new(seed);
+        rush.settle();
+        for user in CROWD + 1..CROWD + MEMBERS_MAX as u64 {
+            rush.world.sign_in(user, 0);
+            rush.world.report(user, group("lobby"));
+        }
+        rush.settle();
+        assert_eq!(rush.storm(), 1);
+    });
+}
+
+#[test]
+fn a_seat_is_free_at_its_tracker_as_soon_as_its_user_has_left() {
     let mut rush = Rush::new(0);
+    (1..=MEMBERS_MAX as u64).for_each(|user| rush.join(user));
     rush.settle();
-    // Both users are at this tracker. Nothing reaches the store, so all results stay out.
-    for user in [3, 6] {
-        rush.join(user);
-        rush.serve(0);
+    // Both users are at the same tracker.
+    rush.leave(3);
+    rush.join(12);
+    rush.settle();
+    assert_eq!(rush.granted(), MEMBERS_MAX);
+}
+
+#[test]
+fn a_late_join_does_not_take_the_seat_of_a_user_who_has_returned() {
+    let mut rush = Rush::new(0);
+    rush.join(1);
+    rush.settle();
+    for at in [0, 1] {
+        rush.world.now += Duration::from_secs(1);
+        rush.sign_in(1, at);
+        rush.join(1);
+        rush.serve(at);
     }
-    let second = rush.world.trackers[0].store().sent.back().unwrap();
-    let (_, list) = second.writes.iter().find(|(key, _)| key == "group/lobby").unwrap();
-    assert_eq!(postcard::from_bytes(list.as_ref().unwrap()), Ok(vec![name(3), name(6)]));
+    while rush.granted() == 0 {
+        rush.world.trackers[1].store_mut().handle();
+        rush.serve(1);
+    }
+    rush.settle();
+    let entries = rush.world.cluster.borrow().entries.entries();
+    assert_eq!(entries.iter().filter(|(key, _)| key.ends_with("/lobby")).count(), 1);
 }
