@@ -186,6 +186,12 @@ pub(crate) fn forget_own_peak() {
     _ = fs::write("/proc/self/clear_refs", "5");
 }
 
+/// Returns the time for which the cores of this virtual machine have waited for their host, all together.
+pub(crate) fn stolen() -> Duration {
+    let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
+    TICK * stat.split_whitespace().nth(8).and_then(|ticks| ticks.parse().ok()).unwrap_or(0)
+}
+
 fn cpu(process: &str) -> Duration {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
     // The name before these fields may contain anything, so they are counted from its closing bracket on.

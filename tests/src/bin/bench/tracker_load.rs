@@ -27,7 +27,7 @@ use socket2::{Domain, Socket, Type};
 
 use super::figures::BenchLatency;
 use super::options::TrackerBench;
-use super::process::{BenchDir, BenchTracker, Programs};
+use super::process::{BenchDir, BenchTracker, Programs, stolen};
 
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -51,6 +51,8 @@ struct TrackerFigures {
     /// Time from a request to join a group to its answer.
     join_us: Option<BenchLatency>,
     durable_changes_per_s: f64,
+    /// Share of one core that the host of a virtual machine has withheld during these changes.
+    stolen_core_percent: f64,
     /// Writes to the etcd cluster by as many clients without a tracker.
     bare_writes_per_s: Option<f64>,
     /// How often a program alone can write a block to this disk in sequence, with `fdatasync` after each.
@@ -95,7 +97,7 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
             joins(&tracker, nodes).and_then(|joins| Ok((joins, durable_changes(&tracker, options)?)));
         stop.store(true, Ordering::Relaxed);
         beating.join().map_err(|_| io::Error::other("the heartbeats have panicked"))??;
-        let (joins, durable_changes_per_s) = measured?;
+        let (joins, (durable_changes_per_s, stolen_core_percent)) = measured?;
         let bare_writes_per_s = options.etcd.as_ref().map(|url| bare_writes(url, options)).transpose()?;
         Ok(TrackerFigures {
             nodes,
@@ -104,6 +106,7 @@ fn load(programs: &Programs, options: &TrackerBench) -> io::Result<TrackerFigure
             peak_mib: tracker.process.peak_kib() / 1024,
             join_us: BenchLatency::of(&joins),
             durable_changes_per_s,
+            stolen_core_percent,
             bare_writes_per_s,
             disk_syncs_per_s,
         })
@@ -205,8 +208,10 @@ fn joins(tracker: &BenchTracker, nodes: u64) -> io::Result<Histogram<u64>> {
     Ok(times)
 }
 
-/// Lets many clients put letters into mailboxes, each after the answer to its last one. Returns the rate of all.
-fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result<f64> {
+/// Lets many clients put letters into mailboxes, each after the answer to its last one.
+///
+/// Returns the rate of all, and the percentage of a core that the machine's host has withheld meanwhile.
+fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result<(f64, f64)> {
     let first = options.nodes + 1;
     let writers = (first..first + WRITERS).map(|number| sign_in(tracker, number));
     let writers: Vec<_> = writers.collect::<io::Result<_>>()?;
@@ -214,6 +219,7 @@ fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result
         expect(&mut sign_in(tracker, number)?, TrackerRequest::SignOut)?;
     }
     let (began, within) = (Instant::now(), Duration::from_secs(options.seconds.min(3)));
+    let stolen_before = stolen();
     let stored: io::Result<Vec<u64>> = thread::scope(|threads| {
         let write = |(number, client): (u64, _)| {
             threads.spawn(move || letters(client, number, first + WRITERS, began + within))
@@ -222,7 +228,9 @@ fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result
         let panicked = |_| io::Error::other("a client has panicked");
         threads.into_iter().map(|thread| thread.join().map_err(panicked)?).collect()
     });
-    Ok(stored?.iter().sum::<u64>() as f64 / began.elapsed().as_secs_f64())
+    let seconds = began.elapsed().as_secs_f64();
+    let stolen = stolen().saturating_sub(stolen_before).as_secs_f64();
+    Ok((stored?.iter().sum::<u64>() as f64 / seconds, 100.0 * stolen / seconds))
 }
 
 /// Sends letters to the users from `to` on, in turn, until it is time. Returns their number.
@@ -290,6 +298,11 @@ impl fmt::Display for TrackerFigures {
             writeln!(f, "{p50:>10.0} us from a join to its answer (p50), {p99:.0} (p99), {max:.0} (max)")?;
         }
         writeln!(f, "{:>10.0} durable changes/s by {WRITERS} clients", self.durable_changes_per_s)?;
+        writeln!(
+            f,
+            "{:>10.0} % of a core withheld by this machine's host meanwhile",
+            self.stolen_core_percent
+        )?;
         if let Some(writes) = self.bare_writes_per_s {
             writeln!(f, "{writes:>10.0} writes/s to etcd by as many clients without a tracker")?;
         }
