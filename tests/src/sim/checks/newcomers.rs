@@ -38,6 +38,8 @@ pub(super) struct Newcomers {
     later: BTreeMap<MemberId, ViewId>,
     /// The views of each host in each group, over all its runs.
     views: BTreeMap<(HostId, GroupName), Vec<ViewInfo>>,
+    /// The views in which each host has reported a gap.
+    gaps: BTreeSet<(HostId, GroupName, ViewId)>,
     disks: Disks,
     calm: Calm,
     mail: MailReaders,
@@ -84,9 +86,7 @@ impl Check for Newcomers {
         self.mail.observe(record);
         self.calm.observe(record);
         self.disks.observe(record);
-        if let HostEvent::View { group, view, .. } = &record.event {
-            self.views.entry((record.host, *group)).or_default().push(view.clone());
-        }
+        self.note_view_or_gap(record);
         match &record.event {
             HostEvent::View { group, member, view, change: None } => {
                 let log = self.stored(*group, *member);
@@ -196,6 +196,20 @@ impl Newcomers {
         if stays.is_empty() { Some(false) } else { stays.iter().any(has_settled).then_some(true) }
     }
 
+    fn note_view_or_gap(&mut self, record: &HistoryRecord) {
+        let host = record.host;
+        match &record.event {
+            HostEvent::View { group, view, .. } => {
+                self.views.entry((host, *group)).or_default().push(view.clone())
+            }
+            HostEvent::Gap { group, .. } => {
+                let view = self.views.get(&(host, *group)).and_then(|views| views.last());
+                self.gaps.extend(view.map(|view| (host, *group, view.id)));
+            }
+            _ => {}
+        }
+    }
+
     fn then(&mut self, member: MemberId, then: Then, at: Instant) {
         if let Some(newcomer) = self.newcomers.get_mut(&member) {
             newcomer.then.get_or_insert((then, at));
@@ -226,7 +240,9 @@ impl Newcomers {
         let Some(logs) = logs else { return Ok(()) };
         let lacks = |log: &[MessageId]| -> Vec<MessageId> {
             let is_missing = |id: &MessageId| {
-                !told.contains(id) && !self.knew(member, *id) && !self.is_from_before(newcomer, *id)
+                !told.contains(id)
+                    && !self.knew(member, *id)
+                    && !self.is_from_before(newcomer.host, newcomer.group, view.id, *id)
             };
             log.iter().copied().filter(is_missing).collect()
         };
@@ -298,13 +314,22 @@ impl Newcomers {
 
     /// Whether the message was there when this host came into an earlier view. It got the message then, or a gap, or
     /// the message was too old for a newcomer.
-    fn is_from_before(&self, newcomer: &Newcomer, id: MessageId) -> bool {
-        let views = self.views.get(&(newcomer.host, newcomer.group)).into_iter().flatten();
-        let mut earlier = views.take_while(|view| view.id != newcomer.view.id);
-        earlier.any(|view| {
-            let logs = view.members.iter().filter_map(|member| self.before.get(&(view.id, member.id)));
-            logs.into_iter().any(|log| log.contains(&id))
+    ///
+    /// A gap also covers the messages that another member of that view has given up in this way.
+    fn is_from_before(&self, host: HostId, group: GroupName, until: ViewId, id: MessageId) -> bool {
+        let views = self.views.get(&(host, group)).into_iter().flatten();
+        views.take_while(|view| view.id != until).any(|view| {
+            let mut logs = view.members.iter().filter_map(|member| self.before.get(&(view.id, member.id)));
+            let hosts = view.members.iter().filter_map(|member| Some(self.newcomers.get(&member.id)?.host));
+            let mut others = hosts.filter(|other| *other != host && self.has_seen(*other, group, view.id));
+            logs.any(|log| log.contains(&id))
+                || (self.gaps.contains(&(host, group, view.id))
+                    && others.any(|other| self.is_from_before(other, group, view.id, id)))
         })
+    }
+
+    fn has_seen(&self, host: HostId, group: GroupName, view: ViewId) -> bool {
+        self.views.get(&(host, group)).is_some_and(|views| views.iter().any(|seen| seen.id == view))
     }
 
     fn was_there_before(&self, member: MemberId) -> bool {
