@@ -47,10 +47,15 @@ impl Mesh {
         heartbeat: bool,
         room: usize,
     ) -> Vec<Links> {
-        let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.is_in_touch() && peer.takes_links())
-        else {
+        let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.takes_links()) else {
             return Vec::new();
         };
+        if !peer.is_in_touch() {
+            // A peer that is no longer wanted may have an old set of this node, and so take it for a relay.
+            let is_due = heartbeat && peer.met && !peer.wanted;
+            let own = self.links.sets().get(&self.me).filter(|own| Links::frame_max(own.peers.len()) <= room);
+            return own.filter(|_| is_due).cloned().into_iter().collect();
+        }
         if heartbeat {
             peer.flood.heartbeat(&self.links, node);
         }

@@ -581,3 +581,16 @@ fn an_unwanted_peer_is_answered_the_way_that_its_datagrams_come() {
         assert_eq!(mesh.next_hop(B), Some(address(B)));
     }
 }
+
+#[test]
+fn a_node_that_has_left_and_still_answers_is_no_relay() {
+    for (left, other) in [(3, 4), (4, 3)] {
+        let mut net = MeshNet::new(4, ms(2000), &[]);
+        net.run(ms(1000));
+        net.nodes.get_mut(&Incarnation(left)).unwrap().retain(net.now, |_| false);
+        net.run(ms(3000));
+        net.cut.insert((1, 2));
+        net.run(ms(5000));
+        assert_eq!((net.suspicions(), net.via(1, 2)), (0, Some(other)));
+    }
+}
