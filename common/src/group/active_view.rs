@@ -244,6 +244,11 @@ impl ActiveView {
         behind.into_iter().chain(lacks.map(|rank| self.names[rank])).collect()
     }
 
+    /// Returns the members that keep this one from sending its first message.
+    pub(super) fn not_ready(&self) -> impl Iterator<Item = UserName> + '_ {
+        self.multicast.not_ready().map(|rank| self.names[rank])
+    }
+
     /// Returns the id of a message that has not arrived, if its sender's count can be known.
     fn message(&self, of: Rank, index: u64, before: &Known) -> WaitsFor {
         let before = self.multicast.sent_before(of).or_else(|| before.get(&self.members[of]).copied());

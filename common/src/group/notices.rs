@@ -2,13 +2,15 @@
 //!
 //! They say who is not responding, who is back, that no other member is left, and whom the group waits for. Each
 //! notice is given once: one about an unresponsive member until that member is back, one about a wait until the wait
-//! is over, at the latest at the next view. A message may wait for a member's history, or as the first in the queue of
-//! `total` or `safe`. A view change waits for a member that has not done its part. While there is something to wait
-//! for, the group is checked a few times within the shortest wait that is reported.
+//! is over, at the latest at the next view. A message may wait for a member's history, for a member that has not begun
+//! the view, or as the first in the queue of `total` or `safe`. A view change waits for a member that has not done its
+//! part. While there is something to wait for, the group is checked a few times within the shortest wait that is
+//! reported.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::active_view::ActiveView;
 use super::{Event, Group};
 use crate::base::id::{GroupName, Incarnation, Rank, UserName};
 use crate::base::limits::MEMBERS_MAX;
@@ -145,8 +147,10 @@ impl GroupNotices {
 impl Group {
     /// Schedules a check if something waits.
     pub(super) fn watch(&mut self, now: Instant) {
-        let waits =
-            || self.live.as_ref().is_some_and(|live| live.multicast.is_frozen() || live.first().is_some());
+        let is_held_back = |live: &ActiveView| !self.outbox.is_empty() && live.not_ready().next().is_some();
+        let waits_in =
+            |live: &ActiveView| live.multicast.is_frozen() || live.first().is_some() || is_held_back(live);
+        let waits = || self.live.as_ref().is_some_and(waits_in);
         if self.notices.check_at.is_none() && (waits() || self.deliveries.late_source().is_some()) {
             self.notices.check_at = Some(now + self.notices.limit / CHECKS);
         }
@@ -166,6 +170,9 @@ impl Group {
         let (mut late, what) = match &self.live {
             Some(live) if live.multicast.is_frozen() => (self.membership.awaited(), None),
             Some(_) if source.is_some() => (Vec::new(), None),
+            Some(live) if live.first().is_none() && !self.outbox.is_empty() => {
+                (live.not_ready().collect(), None)
+            }
             Some(live) => {
                 let first = live.first().map(|first| self.notices.checked(first));
                 let late = first.map(|first| live.late(first)).unwrap_or_default();

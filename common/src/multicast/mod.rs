@@ -228,6 +228,11 @@ impl Multicast {
         others.filter(move |&rank| self.stability.contiguous(rank, sender) < upto)
     }
 
+    /// Returns the members that keep this one from sending its first message in this view.
+    pub(crate) fn not_ready(&self) -> impl Iterator<Item = Rank> + '_ {
+        self.stability.without_credit()
+    }
+
     /// Returns how far a sender's message has come at the others, by rank. This member and the sender are left out.
     ///
     /// Returns `None` unless the message is one of the sender's latest in this view, and delivered here.

@@ -106,6 +106,11 @@ impl StabilityMatrix {
         others.map(|member| self.entry(member, self.me).credit).min().unwrap_or(u64::MAX)
     }
 
+    /// Returns the other members that have not yet given this one room for anything.
+    pub(super) fn without_credit(&self) -> impl Iterator<Item = Rank> + '_ {
+        (0..self.members).filter(|&member| member != self.me && self.entry(member, self.me).credit == 0)
+    }
+
     /// Returns the fragment up to which a member is known to hold all of a sender's.
     pub(super) fn contiguous(&self, member: Rank, sender: Rank) -> u64 {
         self.entry(member, sender).contiguous
