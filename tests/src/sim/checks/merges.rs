@@ -305,8 +305,9 @@ impl MergeCheck {
         if later.iter().any(loses) || (later.is_empty() && seen.has_left) {
             return Ok(());
         }
-        // A later view may fill a gap in letters, or one that a leaver has left.
-        let has_shrunk = seen.views[n - 1].members.iter().any(|member| !members.contains(member));
+        // A later view may fill a gap in letters, or one that a leaver has left. That may be the coordinator, from another side.
+        let mut former = seen.views[n - 1].members.iter().chain([&view.coordinator]);
+        let has_shrunk = former.any(|member| !members.contains(member));
         let next = later.first().filter(|_| has_shrunk || self.mail.are_in(group));
         let heard: BTreeSet<&MessageId> =
             seen.heard.iter().take(next.map_or(usize::MAX, |next| next.heard)).collect();
