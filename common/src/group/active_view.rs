@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::deliveries::Deliveries;
 use super::message_proofs::{MessageProof, MessageProofs};
-use super::notices::QueueHead;
 use super::outbox::Queued;
 use super::{Event, HeldMessage, Message, MissingNumber, Received, VectorClock, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, Rank, UserName, ViewId};
@@ -33,6 +32,15 @@ pub(super) struct ActiveView {
     counts: RankClock,
     group: GroupId,
     proofs: MessageProofs,
+}
+
+/// The first message in the queue, which waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct QueueHead {
+    pub(super) sender: Rank,
+    pub(super) index: u64,
+    /// Number of the sender's fragments that were here at the first check, this message included.
+    pub(super) upto: u64,
 }
 
 impl ActiveView {

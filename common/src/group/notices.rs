@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::active_view::ActiveView;
+use super::active_view::{ActiveView, QueueHead};
 use super::{Event, Group};
 use crate::base::id::{GroupName, Incarnation, Rank, UserName};
 use crate::base::limits::MEMBERS_MAX;
@@ -39,15 +39,6 @@ pub(super) struct GroupNotices {
     /// Members that the group waited for at the last check.
     waits: BTreeMap<UserName, Wait>,
     check_at: Option<Instant>,
-}
-
-/// The first message in the queue, which waits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct QueueHead {
-    pub(super) sender: Rank,
-    pub(super) index: u64,
-    /// Number of the sender's fragments that were here at the first check, this message included.
-    pub(super) upto: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
