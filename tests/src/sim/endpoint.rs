@@ -3,7 +3,7 @@
 //! The user finds groups in the directory, repeats what was refused or was too much at the time, and records what it
 //! sees.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::rc::Rc;
 use std::time::Duration;
@@ -29,7 +29,7 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 /// Interval at which a member renews its directory entry.
 const RENEW: Duration = Duration::from_secs(5);
 
-/// Largest number of waiting events besides a view's messages, including history. Plans have less.
+/// Largest number of waiting events that are not messages. Plans have less.
 const TOLD_MAX: usize = 1_000;
 
 /// Returns how many deliveries may wait. At some nodes they are so few that senders often have to wait.
@@ -62,8 +62,6 @@ struct EndpointHost {
     /// Number of deliveries that may wait.
     deliveries: usize,
     seats: BTreeMap<GroupName, SeatState>,
-    /// The groups of which the user has read no message since leaving them.
-    absences: BTreeSet<GroupName>,
     quitting: bool,
 }
 
@@ -107,7 +105,6 @@ impl EndpointHost {
             is_sealed: boot.is_sealed(),
             deliveries: deliveries(boot.seed),
             seats: BTreeMap::new(),
-            absences: BTreeSet::new(),
             quitting: false,
         }
     }
@@ -201,7 +198,6 @@ impl EndpointHost {
                 ids.into_iter().for_each(|id| context.record(HostEvent::Unconfirmed { id }));
             }
             Event::Left { group, clean } => {
-                self.absences.insert(group);
                 if let Some(member) = self.seats.remove(&group).and_then(|seat| seat.member) {
                     context.record(HostEvent::Left { group, member, clean });
                 }
@@ -219,7 +215,6 @@ impl EndpointHost {
 
     fn on_message(&mut self, message: Message, context: &mut HostContext<'_>) {
         let Message { group, view, from, id, position, uniform, placed, clock, payload, .. } = message;
-        self.absences.remove(&group);
         self.measure(id, message.sent_at, context);
         let Some(member) = self.member(group) else { return };
         let is_doubted = !message.proven && self.is_sealed;
@@ -257,6 +252,18 @@ impl EndpointHost {
         if let Some(latency) = sent_at.and_then(latency) {
             context.record(HostEvent::Measured { id, latency });
         }
+    }
+
+    /// Returns how many of a group's unread fragments are history. It reads a copy, because the user may be stalled.
+    fn unread_history(&self, group: GroupName) -> usize {
+        let mut copy = self.endpoint.clone();
+        let fragments = |event| match event {
+            Event::Message(message) if message.group == group && message.caught_up => {
+                message.payload.len().div_ceil(limits::FRAGMENT_MAX)
+            }
+            _ => 0,
+        };
+        std::iter::from_fn(|| copy.poll_event()).map(fragments).sum()
     }
 
     fn member(&self, group: GroupName) -> Option<MemberId> {
@@ -378,15 +385,13 @@ impl HostProgram for EndpointHost {
 
     fn gauges(&self, hosts: usize) -> Vec<Gauge> {
         let held = self.seats.keys().map(|group| self.endpoint.held(*group).len()).max().unwrap_or(0);
-        // This covers what may wait in one view of each sender, however many there have been, plus history and
-        // events.
+        // This covers what may wait in one view of each sender, however many there have been, plus events.
         let senders = hosts.min(limits::MEMBERS_MAX) * limits::UNDELIVERED_MAX;
         let unread_max = self.deliveries + senders + limits::FRAGMENTS_MAX + TOLD_MAX;
-        // A reader that stalls while it returns to a group also gets what it has missed, up to a member's full store.
-        let unread = self.seats.iter().map(|(group, seat)| {
-            let is_returning = seat.state == HostState::Joining || self.absences.contains(group);
-            let missed = if is_returning { 2 * limits::STORE_MESSAGES } else { 0 };
-            self.endpoint.unread(*group).saturating_sub(missed)
+        // After a merge or a return, a reader that stalls also gets what it has missed, up to a member's full store.
+        let unread = self.seats.keys().map(|&group| match self.endpoint.unread(group) {
+            unread if unread <= unread_max => unread,
+            unread => unread.saturating_sub(self.unread_history(group).min(2 * limits::STORE_MESSAGES)),
         });
         let unread = unread.max().unwrap_or(0);
         vec![
