@@ -37,23 +37,36 @@ fn shuts_out(known: &Links, other: &Links) -> bool {
 pub(super) struct LinkState {
     me: Incarnation,
     sets: Sets,
+    /// The number that this node skipped when it last dropped a peer from its set.
+    skipped: Option<u64>,
 }
 
 impl LinkState {
     pub(super) fn new(me: Incarnation) -> LinkState {
         let own = Links { origin: me, number: 0, peers: Default::default() };
-        LinkState { me, sets: BTreeMap::from([(me, own)]) }
+        LinkState { me, sets: BTreeMap::from([(me, own)]), skipped: None }
     }
 
     pub(super) fn sets(&self) -> &Sets {
         &self.sets
     }
 
+    /// Returns an empty set of this node, for former peers. It replaces each set that names one of them.
+    ///
+    /// It reveals none of the current peers. If it is passed on to them, the real set wins, because that is newer.
+    pub(super) fn withdrawal(&self) -> Option<Links> {
+        self.skipped.map(|number| Links { origin: self.me, number, peers: Default::default() })
+    }
+
     /// Updates this node's own set. Returns whether it has changed.
     pub(super) fn hear(&mut self, peers: impl Iterator<Item = Neighbour>) -> bool {
         let peers = peers.collect();
         let Some(own) = self.sets.get_mut(&self.me).filter(|own| own.peers != peers) else { return false };
-        own.peers = peers;
+        let former = std::mem::replace(&mut own.peers, peers);
+        if former.iter().any(|former| own.peers.iter().all(|peer| peer.node != former.node)) {
+            own.number = own.number.wrapping_add(1);
+            self.skipped = Some(own.number);
+        }
         own.number = own.number.wrapping_add(1);
         true
     }
@@ -196,6 +209,18 @@ mod tests {
 
     fn origins(sets: &[Links]) -> Vec<u64> {
         sets.iter().map(|links| links.origin.0).collect()
+    }
+
+    #[test]
+    fn a_withdrawal_names_no_peer_and_replaces_only_the_sets_before_it() {
+        let (mut state, mut other) = (LinkState::new(ME), LinkState::new(Incarnation(1)));
+        state.hear(set(0, 0, &[1, 2]).peers.into_iter());
+        assert_eq!(state.withdrawal(), None);
+        assert!(other.take(&state.sets()[&ME]));
+        state.hear(set(0, 0, &[2, 3]).peers.into_iter());
+        let withdrawal = state.withdrawal().unwrap();
+        assert!(withdrawal.peers.is_empty() && other.take(&withdrawal));
+        assert!(other.take(&state.sets()[&ME]) && !other.take(&withdrawal));
     }
 
     #[test]

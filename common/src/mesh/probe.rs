@@ -52,9 +52,8 @@ impl Mesh {
         };
         if !peer.is_in_touch() {
             // A peer that is no longer wanted may have an old set of this node, and so take it for a relay.
-            let is_due = heartbeat && peer.met && !peer.wanted;
-            let own = self.links.sets().get(&self.me).filter(|own| Links::frame_max(own.peers.len()) <= room);
-            return own.filter(|_| is_due).cloned().into_iter().collect();
+            let is_due = heartbeat && peer.met && !peer.wanted && Links::frame_max(0) <= room;
+            return self.links.withdrawal().filter(|_| is_due).into_iter().collect();
         }
         if heartbeat {
             peer.flood.heartbeat(&self.links, node);
