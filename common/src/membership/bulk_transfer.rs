@@ -18,11 +18,15 @@ use crate::wire::{Frame, Packer, Section};
 const HOLDS: Duration = Duration::from_secs(1);
 /// Longest wait between two repetitions, unless a single round trip takes longer.
 const REPEAT_LAST: Duration = Duration::from_millis(250);
+/// Smallest number of repetitions within the suspicion time. A peer that misses them all is left out of the view.
+const REPEATS_MIN: u32 = 8;
 
 /// All pieces of one group at one node.
 #[derive(Clone, Debug)]
 pub(super) struct BulkTransfer {
     number: u64,
+    /// [`REPEAT_LAST`], or less if the suspicion time is short.
+    repeat_last: Duration,
     outgoing: BTreeMap<(Incarnation, BulkKind), OutgoingBulk>,
     incoming: BTreeMap<(Incarnation, BulkKind), Incoming>,
     acks: BTreeSet<(Incarnation, BulkKind)>,
@@ -39,6 +43,7 @@ struct OutgoingBulk {
     /// When the first fragment of this round was sent.
     sent_at: Option<Instant>,
     repeats: u32,
+    repeat_last: Duration,
     repeat_at: Option<Instant>,
 }
 
@@ -56,9 +61,10 @@ impl BulkTransfer {
     /// Creates the bulk for a node's `join`-th membership.
     ///
     /// Its numbers exceed those of the node's earlier memberships, which others may still remember.
-    pub(super) fn new(join: u32) -> BulkTransfer {
+    pub(super) fn new(join: u32, suspect_after: Duration) -> BulkTransfer {
         BulkTransfer {
             number: u64::from(join) << 32,
+            repeat_last: REPEAT_LAST.min(suspect_after / REPEATS_MIN),
             outgoing: BTreeMap::new(),
             incoming: BTreeMap::new(),
             acks: BTreeSet::new(),
@@ -85,6 +91,7 @@ impl BulkTransfer {
             acknowledged: FragmentSet::default(),
             sent_at: None,
             repeats: 0,
+            repeat_last: self.repeat_last,
             repeat_at: None,
         };
         self.outgoing.insert((to, message.kind()), piece);
@@ -266,7 +273,7 @@ impl OutgoingBulk {
 
     /// Returns the time between the sending of a round and its repetition.
     fn wait(&self, timeout: Duration) -> Duration {
-        (timeout * (1 << self.repeats)).min(REPEAT_LAST.max(timeout))
+        (timeout * (1 << self.repeats)).min(self.repeat_last.max(timeout))
     }
 }
 
@@ -274,6 +281,7 @@ impl OutgoingBulk {
 mod tests {
     use super::*;
     use crate::base::id::{GroupId, MemberId, ViewId};
+    use crate::base::limits::SUSPECT_AFTER;
     use crate::base::list::List;
     use crate::base::rng::Rng;
     use crate::wire::membership::{Cut, Holder, Holding, PriorCut};
@@ -338,8 +346,23 @@ mod tests {
     }
 
     #[test]
+    fn repetitions_keep_up_with_a_short_suspicion_time() {
+        let suspect_after = Duration::from_millis(300);
+        let (mut bulk, mut now, mut rounds) = (BulkTransfer::new(0, suspect_after), Instant::ZERO, 0);
+        bulk.send(B, &large_cut(1));
+        while now.since(Instant::ZERO) < suspect_after {
+            let section = Section { group: GroupId(1), view: None };
+            let packer = || Packer::new(Header { from: A, to: Some(B), hops: 0 });
+            while bulk.write(now, B, Duration::from_millis(20), section, &mut packer()) {}
+            (now, rounds) = (bulk.poll_timeout().unwrap().at, rounds + 1);
+        }
+        assert!(rounds > REPEATS_MIN, "{rounds} rounds");
+    }
+
+    #[test]
     fn a_large_message_arrives_once_over_a_lossy_line() {
-        let (mut a, mut b, mut got) = (BulkTransfer::new(0), BulkTransfer::new(0), Vec::new());
+        let (mut a, mut b, mut got) =
+            (BulkTransfer::new(0, SUSPECT_AFTER), BulkTransfer::new(0, SUSPECT_AFTER), Vec::new());
         a.send(B, &large_cut(1));
         run(&mut a, &mut b, &mut got);
         assert_eq!(got, [large_cut(1)]);
@@ -349,7 +372,7 @@ mod tests {
     #[test]
     fn a_long_wait_ends_when_the_round_trip_turns_out_to_be_short() {
         let section = Section { group: GroupId(1), view: None };
-        let mut bulk = BulkTransfer::new(0);
+        let mut bulk = BulkTransfer::new(0, SUSPECT_AFTER);
         bulk.send(B, &large_cut(1));
         let mut written = |at: u64, timeout: u64| {
             let mut packer = Packer::new(Header { from: A, to: Some(B), hops: 0 });
@@ -364,7 +387,7 @@ mod tests {
     #[test]
     fn fragments_wait_without_a_deadline_while_there_is_no_route() {
         let section = Section { group: GroupId(1), view: None };
-        let mut bulk = BulkTransfer::new(0);
+        let mut bulk = BulkTransfer::new(0, SUSPECT_AFTER);
         bulk.send(B, &large_cut(1));
         let write = |bulk: &mut BulkTransfer, at| {
             let mut packer = Packer::new(Header { from: A, to: Some(B), hops: 0 });
@@ -384,7 +407,8 @@ mod tests {
     #[test]
     fn a_forged_number_holds_the_real_ones_back_for_a_second() {
         for fragments in [1, 2] {
-            let (mut a, mut b, mut got) = (BulkTransfer::new(0), BulkTransfer::new(0), Vec::new());
+            let (mut a, mut b, mut got) =
+                (BulkTransfer::new(0, SUSPECT_AFTER), BulkTransfer::new(0, SUSPECT_AFTER), Vec::new());
             let forged =
                 BulkFragment { kind: BulkKind::Cut, number: u64::MAX, fragment: 0, fragments, bytes: &[9] };
             assert_eq!(b.handle_bulk(Instant::ZERO, A, &forged), None);
@@ -396,7 +420,8 @@ mod tests {
 
     #[test]
     fn a_newer_message_replaces_one_that_is_still_under_way() {
-        let (mut a, mut b, mut got) = (BulkTransfer::new(0), BulkTransfer::new(0), Vec::new());
+        let (mut a, mut b, mut got) =
+            (BulkTransfer::new(0, SUSPECT_AFTER), BulkTransfer::new(0, SUSPECT_AFTER), Vec::new());
         a.send(B, &large_cut(1));
         a.send(B, &large_cut(2));
         run(&mut a, &mut b, &mut got);

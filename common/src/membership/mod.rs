@@ -222,7 +222,7 @@ impl Membership {
             attempt: None,
             key_holders: None,
             roster: Roster::default(),
-            bulk: BulkTransfer::new(me.id.join),
+            bulk: BulkTransfer::new(me.id.join, suspect_after),
             me,
             may_found: true,
             leaving: false,
