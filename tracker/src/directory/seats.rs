@@ -5,7 +5,8 @@
 //! store returns who has them, and the tracker decides again.
 //!
 //! A tracker frees a seat when its user leaves the group or the tracker. Like entries about users, seats end with their
-//! tracker. Members who only report a group take no seat, but count as well.
+//! tracker. Until then, the others free those of users who have moved and left the group. Members who only report a group
+//! take no seat, but count as well.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
 use serde::{Deserialize, Serialize};
 
-use super::{Directory, SessionId};
+use super::{Directory, SessionId, SignedInUser};
 use crate::store::{KeyValue, LIVE, StoreChange, TrackerNumber};
 
 /// The part of a key between [`LIVE`] and a seat's number. The group's name follows.
@@ -32,6 +33,8 @@ struct SeatHolder {
     name: UserName,
     /// The connection that has asked. It keeps a late change from taking the seat of a user who has left and returned.
     session: u64,
+    /// When the user signed in on that connection.
+    since_us: u64,
 }
 
 /// The seats that are taken, as far as this tracker knows.
@@ -89,14 +92,15 @@ impl Directory {
     /// [`Directory::end_join`] must follow it.
     pub fn plan_join(&mut self, session: SessionId, group: GroupName) -> Option<StoreChange> {
         let (tracker, name) = (self.shared.me()?, *self.sessions.get(&session)?);
-        if self.users.get(&name)?.groups.contains(&group) || self.may_join(name, group).is_err() {
+        let SignedInUser { ref groups, since_us, .. } = *self.users.get(&name)?;
+        if groups.contains(&group) || self.may_join(name, group).is_err() {
             return None;
         }
         let usable: Vec<Seat> = self.seats_for(name, group).collect();
         // The user may still have one from a former tracker, or from an attempt whose answer was lost.
         let seat = usable.iter().find(|seat| self.seat_user(**seat).is_some()).or(usable.first())?;
         let expected = usable.iter().map(|seat| seat.entry(self.seats.holders.get(seat))).collect();
-        let writes = vec![seat.entry(Some(&SeatHolder { tracker, name, session: session.0 }))];
+        let writes = vec![seat.entry(Some(&SeatHolder { tracker, name, session: session.0, since_us }))];
         self.seats.joining.insert(session, group);
         Some(StoreChange { expected, writes, ..StoreChange::default() })
     }
@@ -134,17 +138,24 @@ impl Directory {
         Seat::all(group).filter(move |seat| self.seat_user(*seat).is_none_or(|user| user == name))
     }
 
-    /// Returns the user who has a seat. There is none if this tracker has taken it and no longer needs it.
+    /// Returns the user who has a seat. There is none if it is certain that the user no longer needs it.
     fn seat_user(&self, seat: Seat) -> Option<UserName> {
-        let SeatHolder { tracker, name, .. } = *self.seats.holders.get(&seat)?;
-        let user = self.users.get(&name).filter(|user| user.connected && !user.session.is_elsewhere());
-        let is_needed = user.is_some_and(|user| {
+        let SeatHolder { tracker, name, since_us, .. } = *self.seats.holders.get(&seat)?;
+        let user = self.users.get(&name);
+        let is_in_group = |user: &SignedInUser| {
             user.groups.contains(&seat.group) || self.seats.joining.get(&user.session) == Some(&seat.group)
-        });
-        (is_needed || Some(tracker) != self.shared.me()).then_some(name)
+        };
+        let is_needed = match Some(tracker) == self.shared.me() {
+            true => {
+                user.is_some_and(|user| user.connected && !user.session.is_elsewhere() && is_in_group(user))
+            }
+            // News of the join may still be on its way, unless the user has signed in again since.
+            false => user.is_none_or(|user| user.since_us <= since_us || is_in_group(user)),
+        };
+        is_needed.then_some(name)
     }
 
-    /// Adds to a change that it frees the seats which this tracker no longer needs for a user.
+    /// Adds to a change that it frees the seats which a user no longer needs.
     pub(super) fn free_seats(&self, name: UserName, change: &mut StoreChange) {
         let held = self.seats.held.get(&name).into_iter().flatten();
         // A transaction has a limited size. Further seats follow in the next one.

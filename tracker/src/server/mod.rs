@@ -187,9 +187,15 @@ impl<S: DirectoryStore> Server<S> {
     }
 
     /// Ends all connections, because the tracker ends. Each user was seen until now.
+    ///
+    /// The users stay in their groups, so that other trackers keep their places while they move there.
     pub fn end_all(&mut self, now: Instant) {
         for stream in self.connections.keys().copied().collect::<Vec<_>>() {
-            self.close(now, stream, Closing::Ending);
+            let Some(mut connection) = self.forget(stream) else { continue };
+            self.end(stream, &mut connection.frames, Closing::Ending);
+            if let Some(name) = connection.name {
+                self.note_last_seen(now, name);
+            }
         }
     }
 

@@ -212,15 +212,11 @@ impl EtcdWorker {
         if ttl == Number(0) { self.begin() } else { Ok(()) }
     }
 
-    /// Ends the lease, so that the others learn at once that this tracker is gone.
+    /// Writes the last changes. The lease ends by itself, after this tracker's users have had time to move.
     fn end(mut self) {
         while !self.waiting.is_empty() && self.is_reached {
             let batch = take_batch(&mut self.waiting);
             self.write(&batch);
-        }
-        let lease = EtcdLease { id: self.lease, ttl: Number(0) };
-        if let Err(error) = self.client.ask::<serde_json::Value>("/v3/lease/revoke", &lease) {
-            log::debug!("the lease ends by itself: {error}");
         }
     }
 

@@ -195,10 +195,13 @@ impl ClusterWorld {
     /// Replaces a tracker, whose clients lose their connections.
     fn crash(&mut self, at: usize) {
         let me = self.trackers[at].store().me;
-        let mut cluster = self.cluster.borrow_mut();
-        cluster.news.remove(&me);
-        cluster.end_lease(me);
-        drop(cluster);
+        self.cluster.borrow_mut().end_lease(me);
+        self.restart(at);
+    }
+
+    /// Replaces a tracker whose lease goes on.
+    fn restart(&mut self, at: usize) {
+        self.cluster.borrow_mut().news.remove(&self.trackers[at].store().me);
         self.trackers[at] = self.tracker();
         self.users
             .values_mut()
@@ -413,6 +416,22 @@ fn a_new_account_is_found_at_a_tracker_that_has_no_news_of_it_yet() {
     let mut find = |user| world.ask_as(1, TrackerRequest::Find { user: name(user).parse().unwrap() });
     assert!(matches!(find(2), Some(Ok(TrackerAnswer::Away { .. }))));
     assert_eq!(find(3), Some(Err(TrackerRefusal::NoSuchUser)));
+}
+
+#[test]
+fn a_guest_gives_way_to_the_owner_of_its_name_who_came_first() {
+    let mut world = ClusterWorld::new(0);
+    let guests_tracker = world.trackers[0].store().me;
+    world.sign_in(1, 1);
+    let late = world.cluster.borrow_mut().news.insert(guests_tracker, VecDeque::new()).unwrap();
+    world.now += Duration::from_secs(1);
+    let guest = world.connect(0);
+    assert!(world.ask(0, guest, sign_in_of(&name(1), 9)).unwrap().is_ok());
+    world.cluster.borrow_mut().news.insert(guests_tracker, late);
+    world.work(true);
+    for tracker in &world.trackers {
+        assert_eq!(tracker.directory().find(name(1).parse().unwrap()).unwrap().1.incarnation, Incarnation(1));
+    }
 }
 
 #[test]

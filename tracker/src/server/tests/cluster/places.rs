@@ -123,7 +123,10 @@ impl Rush {
         let (user, at) = (1 + rng.below(CROWD), rng.below(TRACKERS as u64) as usize);
         match (rng.below(400), self.users[&user].place) {
             (0, _) => {
-                self.world.crash(at);
+                match rng.chance(1, 2) {
+                    true => self.world.crash(at),
+                    false => self.world.restart(at),
+                }
                 self.those(|user| user.tracker == at).into_iter().for_each(|user| self.sign_in(user, at));
             }
             (1, _) => self.end_lease(at),
@@ -223,4 +226,21 @@ fn a_late_join_does_not_take_the_seat_of_a_user_who_has_returned() {
     rush.settle();
     let entries = rush.world.cluster.borrow().entries.entries();
     assert_eq!(entries.iter().filter(|(key, _)| key.ends_with("/lobby")).count(), 1);
+}
+
+#[test]
+fn a_tracker_that_stops_leaves_its_users_their_places() {
+    let mut rush = Rush::new(0);
+    rush.settle();
+    for user in 1..=MEMBERS_MAX as u64 {
+        rush.world.now += Duration::from_secs(1);
+        rush.sign_in(user, 0);
+        rush.join(user);
+    }
+    rush.settle();
+    rush.world.trackers[0].end_all(rush.world.now);
+    rush.settle();
+    rush.join(11);
+    rush.settle();
+    assert_eq!(rush.users[&11].place, KnownPlace::Outside);
 }
