@@ -54,9 +54,13 @@ impl<'a> Machines<'a> {
 
     /// Stops everything on a machine, as a power cut does: its connections stay open, and nothing answers.
     pub(crate) fn freeze(&mut self, machine: usize) {
-        let (member, tracker) = self.running[machine].as_ref().unwrap();
-        signal(member.id(), "STOP");
-        tracker.signal("STOP");
+        self.freeze_member(machine);
+        self.running[machine].as_ref().unwrap().1.signal("STOP");
+    }
+
+    /// Stops only the member of etcd on a machine.
+    pub(crate) fn freeze_member(&mut self, machine: usize) {
+        signal(self.running[machine].as_ref().unwrap().0.id(), "STOP");
     }
 
     /// Returns the addresses of all trackers, beginning with that of a machine.

@@ -24,12 +24,13 @@ use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 10] = [
+const ALL: [(&str, fn()); 11] = [
     ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
     ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
     ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
+    ("a_tracker_gets_news_although_its_member_of_etcd_hangs", hanging_member),
     ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
     ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
     ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
@@ -67,6 +68,15 @@ fn ask_until(node: &mut RunningNode, is_so: impl Fn(&[Value]) -> bool) {
         // A tracker closes the connection of a node that asks too often.
         thread::sleep(Duration::from_millis(20));
     }
+}
+
+/// Waits until a node's tracker lists exactly these users.
+fn lists(node: &mut RunningNode, names: &[&str]) {
+    ask_until(node, |said| {
+        let last = said.iter().rfind(|event| event["event"] == "users");
+        let users = last.and_then(|answer| answer["users"].as_array());
+        users.is_some_and(|users| users.iter().map(|user| &user["name"]).eq(names))
+    });
 }
 
 /// Checks look-ups, joins and messages between all nodes.
@@ -242,6 +252,16 @@ fn messages_wait() {
     for node in [&ann, &bob] {
         node.until("that all are delivered", |said| (receipts(&said.lines, "delivered") == 10).then_some(()));
     }
+}
+
+fn hanging_member() {
+    let world = TestWorld::new();
+    let mut machines = Machines::start(&world);
+    let mut ann = world.node("ann", &["--tracker", &machines.at(0, 7400)]);
+    lists(&mut ann, &["ann"]);
+    machines.freeze_member(0);
+    let _bob = node(&world, &machines, "bob", 1);
+    lists(&mut ann, &["ann", "bob"]);
 }
 
 fn silent_death() {

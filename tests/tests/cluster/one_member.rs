@@ -4,8 +4,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::ask_until;
-use crate::harness::{RunningNode, TestWorld};
+use crate::harness::TestWorld;
+use crate::lists;
 use crate::machines::network;
 use crate::process::{Process, program};
 
@@ -60,15 +60,6 @@ fn ask_etcd(url: &str, path: &str, question: &Value) -> Value {
     let request = ureq::post(format!("{url}/v3/{path}")).config().proxy(None).build();
     let answer = request.send(question.to_string()).unwrap().into_body().read_to_vec().unwrap();
     serde_json::from_slice(&answer).unwrap()
-}
-
-/// Waits until a node's tracker lists exactly these users.
-fn lists(node: &mut RunningNode, names: &[&str]) {
-    ask_until(node, |said| {
-        let last = said.iter().rfind(|event| event["event"] == "users");
-        let users = last.and_then(|answer| answer["users"].as_array());
-        users.is_some_and(|users| users.iter().map(|user| &user["name"]).eq(names))
-    });
 }
 
 pub(crate) fn certificates_and_a_password() {

@@ -16,7 +16,7 @@ use super::messages::{Failure, LogIn, Token};
 /// Time for an answer, after which the next member is asked. An election takes about as long.
 const ANSWER_WITHIN: Duration = Duration::from_millis(1_000);
 /// Time after which a silent stream is opened again, in case its member's machine is gone.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(10);
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(3);
 /// Largest answer, in bytes. etcd's own limit for a page of entries is lower.
 const ANSWER_MAX: u64 = 16 << 20;
 
@@ -152,7 +152,9 @@ impl EtcdClient {
         if let Some(token) = &self.token {
             request = request.header("authorization", token);
         }
-        let request = request.config().timeout_global(within).timeout_per_read(Some(SILENCE_MAX)).build();
+        // Even a stream begins at once. A member that hangs still accepts connections, but sends nothing.
+        let request = request.config().timeout_global(within).timeout_recv_response(Some(ANSWER_WITHIN));
+        let request = request.timeout_per_read(Some(SILENCE_MAX)).build();
         let response = request.send(&bytes[..]).map_err(|error| self.unreachable(error))?;
         let (parts, mut body) = response.into_parts();
         if parts.status == http::StatusCode::OK {

@@ -36,7 +36,7 @@ struct Watcher {
 impl Watcher {
     fn run(mut self) {
         loop {
-            let began = Instant::now();
+            let mut answered_at = None;
             let (start, end) = watched();
             let range =
                 WatchedRange { key: start, range_end: end, start_revision: Number(self.revision.0 + 1) };
@@ -44,6 +44,7 @@ impl Watcher {
             let (mut is_wanted, mut is_lost) = (true, false);
             let watched = self.client.stream("/v3/watch", &Watch { create_request: range }, |streamed| {
                 let Streamed { result: WatchAnswer { header, events, canceled } } = streamed;
+                answered_at = Some(Instant::now());
                 // A cluster that was restored from a backup is at an earlier revision.
                 is_lost = canceled || header.revision < *revision;
                 // The answer's header can be far ahead of its events.
@@ -61,11 +62,11 @@ impl Watcher {
             }
             if let Err(error) = watched {
                 log::debug!("watching again: {error}");
-                // After a quiet while the member is probably fine. If not, the next attempt fails at once.
-                if began.elapsed() < SILENCE_MAX {
+                // After a quiet while the member is probably fine. If not, the next attempt gets no answer.
+                if answered_at.is_none_or(|at| at.elapsed() < SILENCE_MAX) {
                     self.client.next_member();
+                    thread::sleep(AGAIN_AFTER);
                 }
-                thread::sleep(AGAIN_AFTER);
             }
         }
     }
