@@ -18,6 +18,10 @@ use signal_hook::consts::signal::SIGXFSZ;
 use signal_hook_mio::v1_0::Signals;
 use thiserror::Error;
 
+/// The main loop allocates changes, and the store's thread frees them. The system's allocator is slow at that.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// The reason why the tracker ended by itself, or a query failed.
 #[derive(Debug, Error)]
 enum TrackerFailure {

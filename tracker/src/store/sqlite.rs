@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
-use std::{fs, io, slice};
+use std::{fs, io};
 
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, FileFormat, explain};
@@ -42,6 +42,10 @@ struct StoreWriter {
     events: Sender<StoreEvent>,
     waker: Waker,
     has_failed: bool,
+    /// Number of changes in the last commit.
+    last_len: usize,
+    /// Duration of the last commit.
+    last_commit: Duration,
 }
 
 impl SqliteStore {
@@ -64,6 +68,8 @@ impl SqliteStore {
             events: sender,
             waker,
             has_failed: false,
+            last_len: 0,
+            last_commit: Duration::ZERO,
         };
         let thread = thread::Builder::new().name("store".to_owned()).spawn(move || writer.run());
         let thread = Some(thread.map_err(unusable)?);
@@ -103,13 +109,8 @@ impl Drop for SqliteStore {
 impl StoreWriter {
     /// Works until there are no more changes.
     fn run(mut self) {
-        let (mut last_len, mut last_commit) = (0, Duration::ZERO);
         while let Ok(mut batch) = self.changes.recv() {
-            let began = Instant::now();
-            self.gather(&mut batch, last_len, began + last_commit / 4);
-            let began = Instant::now();
-            let results = self.write(&batch);
-            (last_len, last_commit) = (batch.len(), began.elapsed());
+            let results = self.write(&mut batch);
             // A full disk still answers reads.
             if results.is_err() || batch.iter().any(|change| !change.writes.is_empty()) {
                 self.report(results.as_ref().err());
@@ -130,38 +131,41 @@ impl StoreWriter {
         }
     }
 
-    /// Adds the changes that wait. If there are fewer than last time, waits for more until `until`.
-    ///
-    /// The clients of the last commit get their answers together, and so their next requests come at nearly the same
-    /// time. Without the short wait, the first of them would have a commit for itself, and all others the next one.
-    fn gather(&self, batch: &mut Vec<StoreChange>, last_len: usize, until: Instant) {
-        while batch.len() < CHANGES_PER_COMMIT {
-            let wait = if batch.len() < last_len {
-                until.saturating_duration_since(Instant::now())
-            } else {
-                Duration::ZERO
-            };
-            match self.changes.recv_timeout(wait) {
-                Ok(more) => batch.extend(more),
-                Err(_) => return,
+    /// Applies the changes in one transaction, and adds those that arrive meanwhile. All are durable on return.
+    fn write(&mut self, batch: &mut Vec<StoreChange>) -> Result<Vec<ChangeResult>, Error> {
+        let until = Instant::now() + self.last_commit / 4;
+        let transaction = self.connection.unchecked_transaction()?;
+        let (mut statements, mut results) = (EntryStatements::new(&transaction)?, Vec::new());
+        loop {
+            for change in &batch[results.len()..] {
+                results.push(statements.apply(change)?);
             }
+            let Some(more) = self.more_changes(batch.len(), until) else { break };
+            batch.extend(more);
         }
-    }
-
-    /// Applies the changes in one transaction. They are durable on return.
-    fn write(&mut self, changes: &[StoreChange]) -> Result<Vec<ChangeResult>, Error> {
-        let transaction = self.connection.transaction()?;
-        let mut statements = EntryStatements::new(&transaction)?;
-        let results = changes.iter().map(|change| statements.apply(change)).collect::<Result<_, _>>()?;
         drop(statements);
+        let began = Instant::now();
         transaction.commit()?;
+        (self.last_len, self.last_commit) = (batch.len(), began.elapsed());
         Ok(results)
     }
 
+    /// Returns further changes for a batch. If it has fewer than last time, waits for them until `until`.
+    ///
+    /// The clients of the last commit get their answers together, and so their next requests come at nearly the same
+    /// time. Without the short wait, the first of them would have a commit for itself, and all others the next one.
+    fn more_changes(&self, len: usize, until: Instant) -> Option<Vec<StoreChange>> {
+        match len {
+            CHANGES_PER_COMMIT.. => None,
+            _ if len >= self.last_len => self.changes.try_recv().ok(),
+            _ => self.changes.recv_timeout(until.saturating_duration_since(Instant::now())).ok(),
+        }
+    }
+
     /// Executes a change after the failure of its batch. If it only reads, it may still succeed.
-    fn read_only(&mut self, change: &StoreChange) -> ChangeResult {
-        let results = if change.writes.is_empty() { self.write(slice::from_ref(change)).ok() } else { None };
-        results.and_then(|mut results| results.pop()).unwrap_or(ChangeResult::Failed)
+    fn read_only(&self, change: &StoreChange) -> ChangeResult {
+        let read = || EntryStatements::new(&self.connection)?.apply(change);
+        if change.writes.is_empty() { read().unwrap_or(ChangeResult::Failed) } else { ChangeResult::Failed }
     }
 
     /// Copies the file as it is now. Only a complete copy replaces an earlier one.
