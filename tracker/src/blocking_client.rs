@@ -55,9 +55,14 @@ impl BlockingClient {
         }
     }
 
-    /// Sends a request, and waits for the answer. Notices before it are dropped.
+    /// Sends a request, and waits for the answer.
     pub fn ask(&mut self, body: TrackerRequest) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
         self.send(body)?;
+        self.answer()
+    }
+
+    /// Waits for the answer to a request that was sent. Notices before it are dropped.
+    pub fn answer(&mut self) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
         loop {
             match self.next_frame()? {
                 Some(TrackerFrame::Answer { result, .. }) => return Ok(result),

@@ -210,45 +210,40 @@ fn joins(tracker: &BenchTracker, nodes: u64) -> io::Result<Histogram<u64>> {
 
 /// Lets many clients put letters into mailboxes, each after the answer to its last one.
 ///
+/// One thread serves them in turn. With a thread for each, the clients would take half of this machine.
 /// Returns the rate of all, and the percentage of a core that the machine's host has withheld meanwhile.
 fn durable_changes(tracker: &BenchTracker, options: &TrackerBench) -> io::Result<(f64, f64)> {
     let first = options.nodes + 1;
     let writers = (first..first + WRITERS).map(|number| sign_in(tracker, number));
-    let writers: Vec<_> = writers.collect::<io::Result<_>>()?;
+    let mut writers: Vec<_> = writers.collect::<io::Result<_>>()?;
     for number in first + WRITERS..first + WRITERS + RECEIVERS {
         expect(&mut sign_in(tracker, number)?, TrackerRequest::SignOut)?;
     }
     let (began, within) = (Instant::now(), Duration::from_secs(options.seconds.min(3)));
     let stolen_before = stolen();
-    let stored: io::Result<Vec<u64>> = thread::scope(|threads| {
-        let write = |(number, client): (u64, _)| {
-            threads.spawn(move || letters(client, number, first + WRITERS, began + within))
-        };
-        let threads: Vec<_> = (first..).zip(writers).map(write).collect();
-        let panicked = |_| io::Error::other("a client has panicked");
-        threads.into_iter().map(|thread| thread.join().map_err(panicked)?).collect()
-    });
+    let mut rounds = 0;
+    while began.elapsed() < within {
+        for (number, client) in (first..).zip(&mut writers) {
+            if rounds > 0 {
+                client.answer()?.map_err(io::Error::other)?;
+            }
+            client.send(letter(number, rounds + 1, first + WRITERS + (number + rounds) % RECEIVERS)?)?;
+        }
+        rounds += 1;
+    }
+    for client in &mut writers {
+        client.answer()?.map_err(io::Error::other)?;
+    }
     let seconds = began.elapsed().as_secs_f64();
     let stolen = stolen().saturating_sub(stolen_before).as_secs_f64();
-    Ok((stored?.iter().sum::<u64>() as f64 / seconds, 100.0 * stolen / seconds))
+    Ok(((rounds * WRITERS) as f64 / seconds, 100.0 * stolen / seconds))
 }
 
-/// Sends letters to the users from `to` on, in turn, until it is time. Returns their number.
-fn letters(mut client: BlockingClient, number: u64, to: u64, until: Instant) -> io::Result<u64> {
-    let sender = MemberId { incarnation: Incarnation(number), join: 0 };
-    let mut count = 0;
-    while Instant::now() < until {
-        count += 1;
-        let part = LetterPart {
-            id: MessageId { sender, count },
-            part: 0,
-            parts: 1,
-            sealed: std::iter::repeat_n(7, LETTER).collect(),
-        };
-        let to = format!("user{}", to + (number + count) % RECEIVERS).parse().map_err(io::Error::other)?;
-        expect(&mut client, TrackerRequest::Post { to, part })?;
-    }
-    Ok(count)
+/// Returns the request that stores a node's letter with this count.
+fn letter(from: u64, count: u64, to: u64) -> io::Result<TrackerRequest> {
+    let id = MessageId { sender: MemberId { incarnation: Incarnation(from), join: 0 }, count };
+    let part = LetterPart { id, part: 0, parts: 1, sealed: std::iter::repeat_n(7, LETTER).collect() };
+    Ok(TrackerRequest::Post { to: format!("user{to}").parse().map_err(io::Error::other)?, part })
 }
 
 /// Lets as many clients write directly to the cluster, each after the answer to its last write. Returns the rate of all.
