@@ -315,15 +315,18 @@ impl Newcomers {
     /// Whether the message was there when this host came into an earlier view. It got the message then, or a gap, or
     /// the message was too old for a newcomer.
     ///
-    /// A gap also covers the messages that another member of that view has given up in this way.
+    /// A gap, or coming as a new member, also covers the messages that another member of that view has given up in this way.
     fn is_from_before(&self, host: HostId, group: GroupName, until: ViewId, id: MessageId) -> bool {
         let views = self.views.get(&(host, group)).into_iter().flatten();
         views.take_while(|view| view.id != until).any(|view| {
             let mut logs = view.members.iter().filter_map(|member| self.before.get(&(view.id, member.id)));
             let hosts = view.members.iter().filter_map(|member| Some(self.newcomers.get(&member.id)?.host));
             let mut others = hosts.filter(|other| *other != host && self.has_seen(*other, group, view.id));
+            let is_new = |new: &Newcomer| {
+                (new.host, new.group, new.view.id, new.is_continued) == (host, group, view.id, Some(false))
+            };
             logs.any(|log| log.contains(&id))
-                || (self.gaps.contains(&(host, group, view.id))
+                || ((self.gaps.contains(&(host, group, view.id)) || self.newcomers.values().any(is_new))
                     && others.any(|other| self.is_from_before(other, group, view.id, id)))
         })
     }
