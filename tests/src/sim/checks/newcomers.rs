@@ -315,20 +315,34 @@ impl Newcomers {
     /// Whether the message was there when this host came into an earlier view. It got the message then, or a gap, or
     /// the message was too old for a newcomer.
     ///
-    /// A gap, or coming as a new member, also covers the messages that another member of that view has given up in this way.
+    /// After a gap, or as a new member, the host also goes without what another member of that view has given up.
     fn is_from_before(&self, host: HostId, group: GroupName, until: ViewId, id: MessageId) -> bool {
-        let views = self.views.get(&(host, group)).into_iter().flatten();
-        views.take_while(|view| view.id != until).any(|view| {
-            let mut logs = view.members.iter().filter_map(|member| self.before.get(&(view.id, member.id)));
-            let hosts = view.members.iter().filter_map(|member| Some(self.newcomers.get(&member.id)?.host));
-            let mut others = hosts.filter(|other| *other != host && self.has_seen(*other, group, view.id));
-            let is_new = |new: &Newcomer| {
-                (new.host, new.group, new.view.id, new.is_continued) == (host, group, view.id, Some(false))
-            };
-            logs.any(|log| log.contains(&id))
-                || ((self.gaps.contains(&(host, group, view.id)) || self.newcomers.values().any(is_new))
-                    && others.any(|other| self.is_from_before(other, group, view.id, id)))
-        })
+        let (mut open, mut visited) = (vec![(host, until)], BTreeSet::new());
+        while let Some((host, until)) = open.pop() {
+            let views = self.views.get(&(host, group)).into_iter().flatten();
+            let earlier = views.take_while(|view| view.id != until);
+            for view in earlier.filter(|view| visited.insert((host, view.id))) {
+                let mut logs =
+                    view.members.iter().filter_map(|member| self.before.get(&(view.id, member.id)));
+                if logs.any(|log| log.contains(&id)) {
+                    return true;
+                }
+                if self.may_lack_older(host, group, view.id) {
+                    let hosts =
+                        view.members.iter().filter_map(|member| Some(self.newcomers.get(&member.id)?.host));
+                    let others = hosts.filter(|other| self.has_seen(*other, group, view.id));
+                    open.extend(others.map(|other| (other, view.id)));
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a host has reported a gap in this view, or has come into it as a new member.
+    fn may_lack_older(&self, host: HostId, group: GroupName, view: ViewId) -> bool {
+        let mut new = self.newcomers.values().filter(|new| new.is_continued == Some(false));
+        self.gaps.contains(&(host, group, view))
+            || new.any(|new| (new.host, new.group, new.view.id) == (host, group, view))
     }
 
     fn has_seen(&self, host: HostId, group: GroupName, view: ViewId) -> bool {
