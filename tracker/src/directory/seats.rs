@@ -31,9 +31,7 @@ struct Seat {
 struct SeatHolder {
     tracker: TrackerNumber,
     name: UserName,
-    /// The connection that has asked. It keeps a late change from taking the seat of a user who has left and returned.
-    session: u64,
-    /// When the user signed in on that connection.
+    /// When the user signed in. It also keeps a late change from taking the seat of a user who has left and returned.
     since_us: u64,
 }
 
@@ -100,7 +98,7 @@ impl Directory {
         // The user may still have one from a former tracker, or from an attempt whose answer was lost.
         let seat = usable.iter().find(|seat| self.seat_user(**seat).is_some()).or(usable.first())?;
         let expected = usable.iter().map(|seat| seat.entry(self.seats.holders.get(seat))).collect();
-        let writes = vec![seat.entry(Some(&SeatHolder { tracker, name, session: session.0, since_us }))];
+        let writes = vec![seat.entry(Some(&SeatHolder { tracker, name, since_us }))];
         self.seats.joining.insert(session, group);
         Some(StoreChange { expected, writes, ..StoreChange::default() })
     }

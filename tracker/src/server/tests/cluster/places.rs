@@ -244,3 +244,15 @@ fn a_tracker_that_stops_leaves_its_users_their_places() {
     rush.settle();
     assert_eq!(rush.users[&11].place, KnownPlace::Outside);
 }
+
+#[test]
+fn a_user_who_signs_out_frees_its_seat() {
+    let mut rush = Rush::new(0);
+    (1..=MEMBERS_MAX as u64).for_each(|user| rush.join(user));
+    rush.settle();
+    rush.send(1, 1, TrackerRequest::SignOut, KnownPlace::Outside);
+    rush.settle();
+    rush.join(11);
+    rush.settle();
+    assert_eq!(rush.granted(), MEMBERS_MAX);
+}
