@@ -64,15 +64,14 @@ impl Accounts {
         self.0.get(&name).filter(|account| !account.has_expired(at_us)).map(|account| account.key)
     }
 
-    /// Handles an entry of the store. Returns false if it is invalid.
-    fn handle_stored(&mut self, name: &str, value: Option<&[u8]>) -> bool {
-        let account = value.map(postcard::from_bytes::<Account>).transpose();
-        let (Ok(name), Ok(account)) = (name.parse::<UserName>(), account) else { return false };
-        match account {
+    /// Handles an entry of the store. Returns its name, or `None` if it is invalid.
+    fn handle_stored(&mut self, name: &str, value: Option<&[u8]>) -> Option<UserName> {
+        let name = name.parse().ok()?;
+        match value.map(postcard::from_bytes::<Account>).transpose().ok()? {
             Some(account) => _ = self.0.insert(name, account),
             None => _ = self.0.remove(&name),
         }
-        true
+        Some(name)
     }
 
     /// Returns the change of an account to `new`.
@@ -153,12 +152,21 @@ impl Directory {
         self.accounts.get(name).is_some()
     }
 
-    /// Handles entries that the store has, or no longer has. Those about users at other trackers have an outcome.
+    /// Signs out a guest who has the name of another user's account. A tracker may admit one before it knows the account.
+    fn evict_guest(&mut self, name: UserName) -> Option<DirectoryOutcome> {
+        let owner = self.accounts.0.get(&name)?.key;
+        let guest = self.users.get(&name).filter(|user| user.key != owner)?.session;
+        Some(DirectoryOutcome { replaced: Some(guest), ..self.sign_out(name) })
+    }
+
+    /// Handles entries that the store has, or no longer has. Those that change who is signed in have an outcome.
     pub fn handle_stored(&mut self, entries: impl IntoIterator<Item = KeyValue>) -> Vec<DirectoryOutcome> {
         let mut outcomes = Vec::new();
         for (key, value) in entries {
             let is_valid = if let Some(name) = key.strip_prefix(PREFIX) {
-                self.accounts.handle_stored(name, value.as_deref())
+                let name = self.accounts.handle_stored(name, value.as_deref());
+                outcomes.extend(name.and_then(|name| self.evict_guest(name)));
+                name.is_some()
             } else if let Some(place) = key.strip_prefix(MAIL) {
                 self.mailboxes.handle_stored(place, value.as_deref())
             } else if let Some(shared) = key.strip_prefix(LIVE) {

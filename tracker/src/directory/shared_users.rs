@@ -168,13 +168,11 @@ impl Directory {
         };
         let user = decode(value)?;
         self.shared.entries.insert(name, (user.since_us, value.to_vec()));
-        // Either tracker may have taken a guest in before it knew the account. The owner always wins.
-        let owner = self.accounts.owner(name, user.since_us);
-        let may_have_name = |key| owner.is_none_or(|owner| owner == key);
-        let wins =
-            |here: &SignedInUser| here.connected && here.since_us > user.since_us && may_have_name(here.key);
-        let stays_here = is_here && self.users.get(&name).is_some_and(wins);
-        if Some(user.tracker) == self.shared.me || stays_here || !may_have_name(user.key) {
+        let is_newer_here =
+            self.users.get(&name).is_some_and(|here| here.connected && here.since_us > user.since_us);
+        // Another tracker may have taken a guest in before it knew the account.
+        let is_owner = self.accounts.owner(name, user.since_us).is_none_or(|owner| owner == user.key);
+        if Some(user.tracker) == self.shared.me || (is_here && is_newer_here) || !is_owner {
             return Some(DirectoryOutcome::default());
         }
         Some(self.apply_shared(name, user))

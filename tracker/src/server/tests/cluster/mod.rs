@@ -419,18 +419,29 @@ fn a_new_account_is_found_at_a_tracker_that_has_no_news_of_it_yet() {
 }
 
 #[test]
-fn a_guest_gives_way_to_the_owner_of_its_name_who_came_first() {
-    let mut world = ClusterWorld::new(0);
-    let guests_tracker = world.trackers[0].store().me;
-    world.sign_in(1, 1);
-    let late = world.cluster.borrow_mut().news.insert(guests_tracker, VecDeque::new()).unwrap();
-    world.now += Duration::from_secs(1);
-    let guest = world.connect(0);
-    assert!(world.ask(0, guest, sign_in_of(&name(1), 9)).unwrap().is_ok());
-    world.cluster.borrow_mut().news.insert(guests_tracker, late);
-    world.work(true);
-    for tracker in &world.trackers {
-        assert_eq!(tracker.directory().find(name(1).parse().unwrap()).unwrap().1.incarnation, Incarnation(1));
+fn a_guest_loses_a_name_when_its_tracker_learns_of_the_account() {
+    for is_owner_away in [false, true] {
+        let mut world = ClusterWorld::new(0);
+        let guests_tracker = world.trackers[0].store().me;
+        world.sign_in(1, 1);
+        if is_owner_away {
+            world.ask_as(1, TrackerRequest::SignOut);
+            while world.trackers[1].store_mut().handle() {}
+        }
+        let mut cluster = world.cluster.borrow_mut();
+        cluster.news.insert(guests_tracker, VecDeque::new());
+        let missed = cluster.entries.entries();
+        drop(cluster);
+        world.now += Duration::from_secs(1);
+        let guest = world.connect(0);
+        assert!(world.ask(0, guest, sign_in_of(&name(1), 9)).unwrap().is_ok());
+        let all = StoreEvent::All(missed);
+        world.cluster.borrow_mut().events.entry(guests_tracker).or_default().push_back(all);
+        world.work(true);
+        for tracker in &world.trackers {
+            let found = tracker.directory().find(name(1).parse().unwrap()).map(|(_, node)| node.incarnation);
+            assert_eq!(found, if is_owner_away { Err(TrackerRefusal::Away) } else { Ok(Incarnation(1)) });
+        }
     }
 }
 
