@@ -3,6 +3,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -66,12 +67,16 @@ pub enum EtcdError {
 }
 
 /// A client of one cluster.
-#[derive(Debug)]
+///
+/// Its clones change the member together. Only a write shows that a member lags, and the watch must then leave it too.
+#[derive(Clone, Debug)]
 pub(super) struct EtcdClient {
     agent: Agent,
     options: EtcdOptions,
     /// The member to ask, as a position among the endpoints.
     current: usize,
+    /// The member to ask next. It differs from `current` after a failure here or in a clone.
+    next: Arc<AtomicUsize>,
     token: Option<String>,
 }
 
@@ -85,13 +90,15 @@ impl EtcdClient {
             .tls_config(tls(&options)?)
             .build()
             .into();
-        Ok(EtcdClient { agent, options, current: 0, token: None })
+        Ok(EtcdClient { agent, options, current: 0, next: Arc::default(), token: None })
     }
 
     /// Turns to the next member.
     pub(super) fn next_member(&mut self) {
-        self.current = (self.current + 1) % self.options.endpoints.len().max(1);
-        // A token may be known to one member only.
+        let next = (self.current + 1) % self.options.endpoints.len().max(1);
+        // A clone may have left this member already.
+        _ = self.next.compare_exchange(self.current, next, Ordering::Relaxed, Ordering::Relaxed);
+        // The token may have expired.
         self.token = None;
     }
 
@@ -105,7 +112,9 @@ impl EtcdClient {
         answer.inspect_err(|_| self.next_member())
     }
 
-    /// Sends a request whose answers come one by one, and passes them on until `handle` returns false or the stream ends.
+    /// Sends a request whose answers come one by one, and passes them on.
+    ///
+    /// Returns when `handle` returns false, the stream ends, or a clone has left the member.
     pub(super) fn stream<A: DeserializeOwned>(
         &mut self,
         path: &str,
@@ -116,7 +125,7 @@ impl EtcdClient {
         for line in BufReader::new(body.into_reader()).lines() {
             let line = line.map_err(|error| self.unreachable(error))?;
             let answer = serde_json::from_str(&line).map_err(|error| self.unreachable(error))?;
-            if !handle(answer) {
+            if !handle(answer) || self.next.load(Ordering::Relaxed) != self.current {
                 break;
             }
         }
@@ -129,6 +138,11 @@ impl EtcdClient {
         question: &impl Serialize,
         within: Option<Duration>,
     ) -> Result<Body, EtcdError> {
+        let next = self.next.load(Ordering::Relaxed);
+        if next != self.current {
+            // A token may be known to one member only.
+            (self.current, self.token) = (next, None);
+        }
         if self.token.is_none()
             && let Some((name, password)) = self.options.user.as_ref().and_then(|user| user.split_once(':'))
         {
@@ -221,4 +235,25 @@ fn certificates(path: &PathBuf) -> Result<Vec<Certificate<'static>>, EtcdError> 
 
 fn read(path: &PathBuf) -> Result<Vec<u8>, EtcdError> {
     std::fs::read(path).map_err(|error| EtcdError::File(path.clone(), error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clones_leave_a_member_together_and_only_once() {
+        // No connection to port 0 succeeds.
+        let endpoints = (1..=3).map(|n| format!("http://127.0.0.{n}:0")).collect();
+        let mut writer = EtcdClient::new(EtcdOptions { endpoints, ..EtcdOptions::default() }).unwrap();
+        let mut watcher = writer.clone();
+        let asked = |client: &mut EtcdClient| match client.ask::<()>("/", &()) {
+            Err(EtcdError::Unreachable(member, _)) => member,
+            other => panic!("{other:?}"),
+        };
+        assert_eq!(asked(&mut writer), "http://127.0.0.1:0");
+        assert_eq!(asked(&mut writer), "http://127.0.0.2:0");
+        watcher.next_member();
+        assert_eq!(asked(&mut watcher), "http://127.0.0.3:0");
+    }
 }

@@ -24,9 +24,10 @@ use decury::identity::KeyPair;
 use decury::io::Waker;
 
 use super::{ChangeResult, DirectoryStore, KeyValue, StoreChange, StoreEvent, TrackerNumber};
+use client::EtcdClient;
 use worker::{EtcdWorker, WorkerInput};
 
-/// The store. Dropping it ends the tracker's lease.
+/// The store. Dropping it waits for the last changes.
 #[derive(Debug)]
 pub struct EtcdStore {
     me: TrackerNumber,
@@ -49,9 +50,10 @@ impl EtcdStore {
         waker: Waker,
     ) -> Result<(EtcdStore, Vec<KeyValue>), EtcdError> {
         let ((inputs, receiver), (sender, events)) = (channel(), channel());
+        let client = EtcdClient::new(options)?;
         let (worker, entries, revision) =
-            EtcdWorker::start(options.clone(), me, keys, receiver, sender, waker)?;
-        watcher::start(options, revision, inputs.clone())?;
+            EtcdWorker::start(client.clone(), me, keys, receiver, sender, waker)?;
+        watcher::start(client, revision, inputs.clone())?;
         let thread = thread::Builder::new().name("etcd".to_owned()).spawn(move || worker.run());
         let thread =
             thread.map_err(|error| EtcdError::Unreachable("the system".to_owned(), error.to_string()))?;

@@ -4,7 +4,7 @@ use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::client::{EtcdClient, EtcdError, EtcdOptions, SILENCE_MAX};
+use super::client::{EtcdClient, EtcdError, SILENCE_MAX};
 use super::messages::{Number, Streamed, Watch, WatchAnswer, WatchedChange, WatchedRange};
 use super::snapshot::{entries, watched};
 use super::transaction::name;
@@ -16,11 +16,10 @@ const AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Starts to watch after a revision, until no one takes the news any more.
 pub(super) fn start(
-    options: EtcdOptions,
+    client: EtcdClient,
     revision: Number,
     news: Sender<WorkerInput>,
 ) -> Result<(), EtcdError> {
-    let client = EtcdClient::new(options)?;
     let watcher = Watcher { client, revision, news };
     let thread = thread::Builder::new().name("etcd-watch".to_owned()).spawn(move || watcher.run());
     thread.map_err(|error| EtcdError::Unreachable("the system".to_owned(), error.to_string())).map(drop)

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use decury::identity::KeyPair;
 use decury::io::Waker;
 
-use super::client::{EtcdClient, EtcdError, EtcdOptions};
+use super::client::{EtcdClient, EtcdError};
 use super::messages::{
     Base64, Condition, EtcdLease, Number, Operation, Put, Streamed, Transaction, TransactionAnswer,
 };
@@ -57,14 +57,13 @@ pub(super) struct EtcdWorker {
 impl EtcdWorker {
     /// Connects to the cluster, and reads its entries as they are at the returned revision.
     pub(super) fn start(
-        options: EtcdOptions,
+        client: EtcdClient,
         me: TrackerNumber,
         keys: &mut KeyPair,
         inputs: Receiver<WorkerInput>,
         events: Sender<StoreEvent>,
         waker: Waker,
     ) -> Result<(EtcdWorker, Vec<KeyValue>, Number), EtcdError> {
-        let client = EtcdClient::new(options)?;
         let (waiting, now) = (VecDeque::new(), Instant::now());
         let mut worker = EtcdWorker {
             client,
