@@ -7,6 +7,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 
 use super::checks::{Checks, Violation};
+use super::forged_numbers::ForgedNumbers;
 use super::host_event::{Delivery, HistoryRecord, HostEvent};
 use super::host_id::HostId;
 use super::members::{SimMembers, Stay};
@@ -19,6 +20,7 @@ pub struct RunHistory {
     checks: Checks,
     /// Whether a forger is or was active, so that reports to users prove nothing.
     is_excused: bool,
+    forged: ForgedNumbers,
     /// The clocks of all hosts, and the programs that run there.
     programs: Vec<HistoryRecord>,
     violation: Option<Violation>,
@@ -62,6 +64,7 @@ impl RunHistory {
             self.violate(violation);
         }
         self.roster.note(&record);
+        self.forged.observe(&record);
         match record.event {
             HostEvent::Clock(_) | HostEvent::Started { .. } => self.programs.push(record.clone()),
             HostEvent::Killed => {
@@ -88,6 +91,9 @@ impl RunHistory {
     pub(crate) fn begin_anew(&mut self, at: Instant) {
         self.is_excused = false;
         self.checks = Checks::late();
+        if self.forged.has_lasted() {
+            self.checks.excuse_receipts();
+        }
         let former = std::mem::take(&mut self.roster);
         for HistoryRecord { host, event, .. } in std::mem::take(&mut self.programs) {
             self.record(at, host, event);

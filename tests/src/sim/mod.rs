@@ -23,6 +23,7 @@ mod adversary;
 pub mod checks;
 pub mod directory;
 pub mod endpoint;
+mod forged_numbers;
 pub mod forger;
 pub mod frames;
 pub mod history;

@@ -125,6 +125,11 @@ impl Checks {
         checks
     }
 
+    /// From now on, allows a receipt for a private message that its receiver took for a duplicate.
+    pub(crate) fn excuse_receipts(&mut self) {
+        self.private.are_receipts_excused = true;
+    }
+
     pub(crate) fn observe(&mut self, record: &HistoryRecord, before: &SimMembers) -> Result<(), Violation> {
         for check in self.all() {
             let promise = check.promise();

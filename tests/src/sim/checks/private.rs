@@ -22,6 +22,8 @@ use crate::sim::members::{SimMembers, Stay};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct PrivateCheck {
+    /// Whether a forged number may make duplicates of new messages.
+    pub(super) are_receipts_excused: bool,
     /// The running node of each host.
     running: BTreeMap<HostId, Incarnation>,
     /// The user and host of each run.
@@ -229,7 +231,7 @@ impl Check for PrivateCheck {
                 self.stored.insert(*id);
                 self.unshown.insert(*id, record.host);
             }
-            HostEvent::Receipt { id } if !self.stored.contains(id) => {
+            HostEvent::Receipt { id } if !self.stored.contains(id) && !self.are_receipts_excused => {
                 return Err(format!("there is a receipt for {id}, which is on no disk"));
             }
             HostEvent::Receipt { id } => {
