@@ -37,6 +37,13 @@ impl Endpoint {
         self.schedule.handle_command(now);
     }
 
+    /// Sets whether the program has lost its outside relay. Until that is back, no datagrams leave for it.
+    pub fn set_outside_relay_down(&mut self, now: Instant, is_down: bool) {
+        if self.mesh.set_outside_relay_down(now, is_down) {
+            self.schedule.handle_command(now);
+        }
+    }
+
     /// Returns how a user is reached, and the smoothed round-trip time if it has been measured.
     ///
     /// The user need not be in a group of this node.

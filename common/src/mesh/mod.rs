@@ -103,6 +103,7 @@ pub struct Mesh {
     me: Incarnation,
     peers: BTreeMap<Incarnation, Peer>,
     links: LinkState,
+    is_outside_down: bool,
     /// Datagrams that go directly to a peer's address.
     probes: VecDeque<Probe>,
     events: Vec<MeshEvent>,
@@ -125,6 +126,7 @@ impl Mesh {
             me,
             peers: BTreeMap::new(),
             links: LinkState::new(me),
+            is_outside_down: false,
             probes: VecDeque::new(),
             events: Vec::new(),
             forgotten: 0,
@@ -370,6 +372,20 @@ impl Mesh {
             peer.allow_outside(outside_address(node));
             peer.probe_soon(now);
         }
+    }
+
+    /// Sets whether the outside relay is down. Returns whether that is news.
+    ///
+    /// Meanwhile datagrams take the direct way, which may work in one direction.
+    pub fn set_outside_relay_down(&mut self, now: Instant, is_down: bool) -> bool {
+        if std::mem::replace(&mut self.is_outside_down, is_down) == is_down {
+            return false;
+        }
+        for peer in self.peers.values_mut().filter(|peer| peer.outside.is_some()) {
+            peer.is_outside_down = is_down;
+            peer.probe_soon(now);
+        }
+        true
     }
 
     /// Whether an outside relay is between this node and the peer now, in at least one direction.

@@ -41,6 +41,8 @@ pub(super) struct Peer {
     pub(super) outside: Option<SocketAddr>,
     /// Whether to use it while the direct link is not proven in both directions.
     pub(super) prefers_outside: bool,
+    /// Whether the program has lost its connection to that relay.
+    pub(super) is_outside_down: bool,
     /// The relay to use, if the route is not direct.
     pub(super) relay: Option<Incarnation>,
     /// The relay to use from `detour_at` on. If the peer has never been reached directly, its line may only be slow,
@@ -105,6 +107,7 @@ impl Peer {
             relayed_by: None,
             outside: None,
             prefers_outside: false,
+            is_outside_down: false,
             relay: None,
             detour: None,
             detour_at: now,
@@ -159,7 +162,8 @@ impl Peer {
     /// The peer's last set of links does not count alone: it may be from before the link died.
     pub(super) fn outside_way(&self) -> Option<SocketAddr> {
         let is_proven = self.hears_me && self.link.is_up();
-        self.outside.filter(|_| self.relay.is_none() && self.prefers_outside && !is_proven)
+        self.outside
+            .filter(|_| self.relay.is_none() && self.prefers_outside && !is_proven && !self.is_outside_down)
     }
 
     /// Whether sets of links go to it by its route. Relays among the peers pass them on themselves.
@@ -381,4 +385,25 @@ impl Peer {
 
 fn slot(number: u64) -> usize {
     (number % SENT_MAX as u64) as usize
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::address::outside_address;
+    use crate::base::limits::SUSPECT_AFTER;
+    use crate::mesh::Mesh;
+
+    #[test]
+    fn datagrams_go_directly_while_the_outside_relay_is_down() {
+        let (now, node, address) = (Instant::ZERO, Incarnation(2), SocketAddr::from(([192, 0, 2, 2], 7401)));
+        let mut mesh = Mesh::new(Incarnation(1), SUSPECT_AFTER, 0);
+        mesh.want(now, node, &[address]);
+        mesh.allow_outside_relay(now, node);
+        mesh.peers.get_mut(&node).unwrap().path = Some(address);
+        for (is_down, hop) in [(true, address), (false, outside_address(node))] {
+            assert!(mesh.set_outside_relay_down(now, is_down));
+            assert_eq!(mesh.next_hop(node), Some(hop));
+        }
+    }
 }

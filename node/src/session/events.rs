@@ -133,6 +133,7 @@ impl Session {
 
     /// Handles all events of the tracker client. Call this after anything that may have caused one.
     pub(super) fn drain_tracker(&mut self, now: Instant) {
+        self.core.endpoint.set_outside_relay_down(now, !self.core.tracker.can_relay());
         while let Some(event) = self.core.tracker.poll_event() {
             self.handle_tracker(now, event);
         }

@@ -13,6 +13,11 @@ use super::TrackerClient;
 use super::link::TrackerLink;
 
 impl TrackerClient {
+    /// Whether the tracker can pass on datagrams now.
+    pub fn can_relay(&self) -> bool {
+        matches!(&self.link, TrackerLink::Open(open) if open.terms.is_some())
+    }
+
     /// Sends a datagram to a node through the tracker, if signed in.
     ///
     /// It does not replace a heartbeat, since no answer shows that the tracker is still there.
