@@ -245,7 +245,7 @@ impl DeliveryOrder {
         }
     }
 
-    /// Cancels everything due for a member that cannot be reached yet.
+    /// Cancels the deadlines for a member without a path. Nothing is lost by that.
     pub fn discard(&mut self, to: Rank) {
         if let OrderRule::Total(total) = &mut self.rule {
             total.discard(to);

@@ -90,6 +90,9 @@ impl OverdueDecisions {
 struct Repeated {
     sent: u64,
     confirmed: u64,
+    /// The last message of the current pass over the stream. It is below `sent` while a repetition waits for room
+    /// or for a path.
+    passed: u64,
     repeat_at: Option<Instant>,
     wait: Duration,
 }
@@ -99,6 +102,7 @@ impl Repeated {
         if upto > self.confirmed {
             self.confirmed = upto;
             self.sent = self.sent.max(upto);
+            self.passed = self.passed.max(upto);
             self.wait = Duration::ZERO;
             self.repeat_at = self.repeat_at.filter(|_| self.sent > upto);
         }
@@ -109,15 +113,21 @@ impl Repeated {
     /// If that number lies beyond the end of the stream, nothing is due.
     fn next(&mut self, now: Instant) -> u64 {
         if self.repeat_at.is_some_and(|at| at <= now) {
-            self.repeat_at = None;
-            return self.confirmed + 1;
+            self.rewind();
         }
-        self.sent + 1
+        self.passed + 1
+    }
+
+    /// Makes all that is unconfirmed due for the next datagram, whenever that leaves.
+    fn rewind(&mut self) {
+        self.repeat_at = None;
+        self.passed = self.confirmed;
     }
 
     /// Records that everything up to `upto` has been written, and schedules its repetition.
     fn written(&mut self, now: Instant, upto: u64, timeout: Duration) {
         self.sent = self.sent.max(upto);
+        self.passed = upto;
         if self.repeat_at.is_none() && self.sent > self.confirmed {
             self.wait = (self.wait * 2).clamp(timeout.max(REPEAT.0), REPEAT.1.max(timeout));
             self.repeat_at = Some(now + self.wait);
@@ -272,12 +282,13 @@ impl Total {
         false
     }
 
-    /// Cancels everything due for a member that cannot be reached yet.
+    /// Cancels the deadlines for a member without a path. What it has not confirmed leaves when there is one.
     pub(in crate::order) fn discard(&mut self, to: Rank) {
         if let Some(peer) = self.announcer.peers.get_mut(to) {
             peer.decided_at = None;
             peer.overdue.clear();
-            (peer.decisions.repeat_at, peer.proposals.repeat_at) = (None, None);
+            peer.decisions.rewind();
+            peer.proposals.rewind();
         }
     }
 

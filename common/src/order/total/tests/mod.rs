@@ -1,5 +1,6 @@
 //! Members of one view, connected by hand: each test decides which frames arrive, and when.
 
+mod repetition;
 mod safe;
 
 use bytes::Bytes;
