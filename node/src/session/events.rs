@@ -244,7 +244,9 @@ impl Session {
                 }
             }
             TrackerQuestion::Mail { .. } => self.handle_mail(now, result),
-            TrackerQuestion::TakeMail { .. } | TrackerQuestion::DropMail { .. } => {}
+            TrackerQuestion::TakeMail { .. } | TrackerQuestion::DropMail { .. } => {
+                self.mailbox.note_answer(now, &result)
+            }
             TrackerQuestion::DeleteAccount => {
                 if self.deletion.handle_answer(&mut self.core, &result) {
                     self.finish(now);

@@ -35,6 +35,7 @@ impl Session {
             self.shown.timeout(),
             self.files.timeout(),
             self.progress.timeout(),
+            self.mailbox.timeout(),
             self.keeper.timeout(&self.core),
         ];
         own.into_iter().fold(None, Wakeup::earliest)
@@ -157,6 +158,7 @@ impl Machine for Session {
         self.shown.handle_timeout(&mut self.core, now);
         self.files.handle_timeout(&mut self.core, now);
         self.progress.handle_timeout(&mut self.core, &self.keeper, now);
+        self.mailbox.handle_timeout(&mut self.core, now);
         self.keeper_due(now);
         self.phase_due(now);
     }

@@ -6,9 +6,11 @@
 //! A letter that is damaged, or follows a missing one, is dropped without a receipt. So its sender sends it again.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
+use decury::machine::Wakeup;
 use decury_tracker::limits::{
     LETTER_PART_MAX, LETTER_PARTS_MAX, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
 };
@@ -21,6 +23,9 @@ use super::private_codec::GroupContent;
 use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use super::{AccountNotice, JournalRecord, Notice, SessionEvent, Text, private_codec};
 
+/// Time after which the mailbox is read again if a question about it has failed.
+const AGAIN_AFTER: Duration = Duration::from_secs(1);
+
 /// Reads the mailbox, and removes what is durable here.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MailboxReader {
@@ -28,6 +33,8 @@ pub(super) struct MailboxReader {
     pass: Option<MailPass>,
     /// Whether a new pass must follow. It starts at the first item, because trackers may store items out of order.
     is_pass_due: bool,
+    /// When a new pass becomes due because a question has failed.
+    again_at: Option<Instant>,
     /// Whether the tracker is being asked, or groups still handle what was there.
     is_in_round: bool,
     /// Number of letters that have waited for the sign-in, until the user learns it.
@@ -89,6 +96,26 @@ impl MailboxReader {
         self.handle_waiting(core, now, 0);
     }
 
+    /// Notes how a question about the mailbox has ended.
+    ///
+    /// After a refusal or a new sign-in the tracker says that letters wait. It does not know of a question that has
+    /// failed here, because too many others were pending.
+    pub(super) fn note_answer(&mut self, now: Instant, result: &Result<Reply, QuestionFailure>) {
+        if matches!(result, Err(QuestionFailure::Unavailable)) {
+            self.again_at = Some(now + AGAIN_AFTER);
+        }
+    }
+
+    pub(super) fn timeout(&self) -> Option<Wakeup> {
+        self.again_at.map(|at| Wakeup { at, reason: "session: read the mailbox again" })
+    }
+
+    pub(super) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.again_at.take_if(|at| *at <= now).is_some() && core.is_signed_in() {
+            self.handle_waiting(core, now, 0);
+        }
+    }
+
     /// Begins a round, unless there is one.
     fn read(&mut self, core: &mut Core, now: Instant) {
         if self.is_in_round || !self.removable.is_empty() {
@@ -112,6 +139,7 @@ impl MailboxReader {
         now: Instant,
         result: Result<Reply, QuestionFailure>,
     ) -> MailRead {
+        self.note_answer(now, &result);
         let mut read = MailRead::default();
         let (Some(mut pass), Ok(Reply::Mail { items, more })) = (self.pass.take(), result) else {
             self.end_round(core, now, &[]);
