@@ -564,6 +564,7 @@ impl Machine for Endpoint {
         let (groups, conversations, datagrams) = (&self.groups, &self.conversations, &self.datagrams);
         let is_needed = |node| conversations.knows(node) || datagrams.knows(node);
         self.mesh.retain(now, |node| is_needed(node) || groups.values().any(|group| group.knows(node)));
+        self.discard_for_unknown(now);
         self.gossip.handle_timeout(now, |node| self.mesh.next_hop(node).is_some());
         self.channel.retain(now, |node| self.mesh.knows(node));
         self.advance_searches(now);

@@ -38,6 +38,16 @@ impl Endpoint {
         if packer.has_frames() { self.transmit(now, node, to, packer) } else { None }
     }
 
+    /// Discards what is due for nodes that the mesh has no room for. Otherwise their deadlines would stay in the past.
+    pub(super) fn discard_for_unknown(&mut self, now: Instant) {
+        for group in self.groups.values_mut() {
+            let unknown: Vec<Incarnation> = group.peers().filter(|&node| !self.mesh.knows(node)).collect();
+            for node in unknown {
+                group.discard(now, node, || self.channel.packer(node));
+            }
+        }
+    }
+
     /// Writes what is due for this peer. Returns true if more is due than fitted.
     fn write(&mut self, now: Instant, node: Incarnation, rtt: Option<Rtt>, packer: &mut Packer) -> bool {
         if let Some(certificate) = self.channel.certificate(node) {
@@ -94,5 +104,61 @@ impl Endpoint {
         let transmit = self.channel.seal(now, node, to, packer)?;
         self.stats.datagrams_sent += transmit.datagrams().count() as u64;
         Some(transmit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::endpoint::Config;
+    use crate::machine::Machine;
+    use crate::mesh::Mesh;
+    use crate::order::Order;
+
+    fn address(node: usize) -> SocketAddr {
+        SocketAddr::from(([10, 0, 0, node as u8 + 1], 7401))
+    }
+
+    /// Returns a node that shares a `total` group with another one, and the time at which that is so.
+    fn member_of_a_pair() -> (Endpoint, Instant) {
+        let (mut now, lobby) = (Instant::ZERO, "lobby".parse().unwrap());
+        let mut nodes = [(0, "ann"), (1, "bob")].map(|(node, name)| {
+            let mut config = Config::new(name.parse().unwrap(), [node as u8; 32]);
+            config.addresses.push(address(node));
+            let mut endpoint = Endpoint::new(config, now);
+            endpoint.add_peer(now, address(1 - node));
+            endpoint.join(now, lobby, Order::Total).unwrap();
+            endpoint
+        });
+        while now < Instant::ZERO + Duration::from_secs(5) {
+            now += Duration::from_millis(5);
+            for node in 0..2 {
+                nodes[node].handle_timeout(now);
+                while let Some(transmit) = nodes[node].poll_transmit(now) {
+                    for datagram in transmit.datagrams() {
+                        nodes[1 - node].handle_datagram(now, address(node), &mut datagram.to_vec());
+                    }
+                }
+            }
+        }
+        let [ann, _] = nodes;
+        assert_eq!(ann.view(lobby).map(|view| view.members.len()), Some(2));
+        (ann, now)
+    }
+
+    #[test]
+    fn a_member_that_the_mesh_has_no_room_for_leaves_no_deadline_in_the_past() {
+        let (mut ann, mut now) = member_of_a_pair();
+        ann.send(now, "lobby".parse().unwrap(), "lost".into()).unwrap();
+        while ann.poll_transmit(now).is_some() {}
+        ann.mesh = Mesh::new(ann.me, ann.config.suspect_after, 0);
+        for _ in 0..5 {
+            now += Duration::from_secs(1);
+            ann.handle_timeout(now);
+            while ann.poll_transmit(now).is_some() {}
+            assert_eq!(ann.poll_timeout().filter(|wakeup| wakeup.at <= now), None);
+        }
     }
 }

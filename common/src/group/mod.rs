@@ -400,6 +400,11 @@ impl Group {
         self.membership.knows(node)
     }
 
+    /// Returns the nodes that are relevant to this group.
+    pub fn peers(&self) -> impl Iterator<Item = Incarnation> + '_ {
+        self.membership.peers()
+    }
+
     /// Returns the name of the user behind a node of this group.
     pub fn name_of(&self, node: Incarnation) -> Option<UserName> {
         self.membership.name_of(node)

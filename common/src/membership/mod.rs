@@ -296,6 +296,11 @@ impl Membership {
         self.peers.contains(&node)
     }
 
+    /// Returns the nodes that are relevant to this group.
+    pub fn peers(&self) -> impl Iterator<Item = Incarnation> + '_ {
+        self.peers.iter().copied()
+    }
+
     /// Returns the nodes that have become relevant since the last call, with their possible addresses.
     pub fn take_wanted(&mut self) -> Vec<NodeContact> {
         std::mem::take(&mut self.wanted)

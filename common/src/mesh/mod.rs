@@ -136,11 +136,11 @@ impl Mesh {
 
     /// Marks a peer as wanted, and adds these addresses to the known ones.
     pub fn want(&mut self, now: Instant, node: Incarnation, addresses: &[SocketAddr]) {
-        if !self.peers.contains_key(&node) && !self.make_room(now) {
+        if !self.peers.contains_key(&node) && !self.make_room(now, Peer::is_dispensable) {
             return;
         }
         let number = self.first_number();
-        let peer = self.peers.entry(node).or_insert_with(|| Peer::new(now, number));
+        let peer = self.peers.entry(node).or_insert_with(|| Peer::new(now, number, self.is_outside_down));
         let was_wanted = peer.want(now, true);
         for address in addresses.iter().filter(|address| outside_node(address).is_none()) {
             if !peer.addresses.contains(address) && peer.addresses.try_push(*address).is_ok() {
@@ -163,18 +163,12 @@ impl Mesh {
 
     /// Whether there is room for another wanted peer, maybe in place of an existing one.
     pub fn has_room(&self) -> bool {
-        self.peers.len() < PEERS_MAX || self.dispensable().next().is_some()
+        self.peers.len() < PEERS_MAX || self.peers.values().any(Peer::is_dispensable)
     }
 
     /// Whether there is room for this peer, or it is known already.
     pub fn has_room_for(&self, node: Incarnation) -> bool {
         self.knows(node) || self.has_room()
-    }
-
-    /// Peers that can be forgotten when there are too many.
-    fn dispensable(&self) -> impl Iterator<Item = (Incarnation, &Peer)> {
-        let peers = self.peers.iter().filter(|(_, peer)| peer.suspected || !peer.met);
-        peers.map(|(&node, peer)| (node, peer))
     }
 
     /// Forgets every peer that is not `wanted`, unless one of its datagrams arrived a moment ago.
@@ -208,11 +202,11 @@ impl Mesh {
     /// Notes a datagram from this node. Returns false if the node is unknown and there is no room for it.
     pub fn handle_heard(&mut self, now: Instant, node: Incarnation, arrival: Arrival) -> bool {
         if !self.peers.contains_key(&node) {
-            if !self.make_room(now) {
+            if !self.make_room(now, Peer::is_away) {
                 return false;
             }
             let number = self.first_number();
-            self.peers.insert(node, Peer::new(now, number));
+            self.peers.insert(node, Peer::new(now, number, self.is_outside_down));
         }
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         peer.heard_at = Some(now);
@@ -381,9 +375,11 @@ impl Mesh {
         if std::mem::replace(&mut self.is_outside_down, is_down) == is_down {
             return false;
         }
-        for peer in self.peers.values_mut().filter(|peer| peer.outside.is_some()) {
+        for peer in self.peers.values_mut() {
             peer.is_outside_down = is_down;
-            peer.probe_soon(now);
+            if peer.outside.is_some() {
+                peer.probe_soon(now);
+            }
         }
         true
     }
@@ -454,16 +450,16 @@ impl Mesh {
         })
     }
 
-    /// Makes room for one more peer. If need be, it forgets one that is suspected or was never reached.
+    /// Makes room for one more peer. If need be, it forgets one of those that `may_go`.
     ///
     /// Peers that are not wanted go first, then those whose last datagram is oldest.
-    fn make_room(&mut self, now: Instant) -> bool {
+    fn make_room(&mut self, now: Instant, may_go: fn(&Peer) -> bool) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
         }
         let unheard = |peer: &Peer| now.since(peer.heard_at.unwrap_or(Instant::ZERO));
-        let oldest = self.dispensable().max_by_key(|(_, peer)| (!peer.wanted, unheard(peer)));
-        let oldest = oldest.map(|(node, _)| node);
+        let candidates = self.peers.iter().filter(|(_, peer)| may_go(peer));
+        let oldest = candidates.max_by_key(|(_, peer)| (!peer.wanted, unheard(peer))).map(|(&node, _)| node);
         let removed = oldest.and_then(|node| self.peers.remove(&node));
         self.forgotten = removed.as_ref().map_or(0, |peer| peer.number).max(self.forgotten);
         removed.is_some()
@@ -503,7 +499,7 @@ impl Mesh {
         // relays only if no other route exists.
         let (gone, doubted) = (those(|peer| peer.suspected), those(|peer| peer.suspected || peer.doubted));
         for (node, peer) in &mut self.peers {
-            let is_away = peer.suspected || !peer.met;
+            let is_away = peer.is_away();
             let may_relay = |relay: Incarnation| is_away || !gone.contains(&relay);
             let is_sure = |relay: Incarnation| !doubted.contains(&relay);
             let (hears_me, was_direct) = (self.links.hears_me(*node), peer.is_direct());

@@ -98,7 +98,7 @@ pub(super) struct Peer {
 
 impl Peer {
     /// Creates a peer whose heartbeats continue after `number`.
-    pub(super) fn new(now: Instant, number: u64) -> Peer {
+    pub(super) fn new(now: Instant, number: u64, is_outside_down: bool) -> Peer {
         Peer {
             addresses: Addresses::new(),
             path: None,
@@ -107,7 +107,7 @@ impl Peer {
             relayed_by: None,
             outside: None,
             prefers_outside: false,
-            is_outside_down: false,
+            is_outside_down,
             relay: None,
             detour: None,
             detour_at: now,
@@ -150,6 +150,16 @@ impl Peer {
     /// Whether heartbeats go both ways. If not, the peer is probed.
     pub(super) fn is_in_touch(&self) -> bool {
         self.wanted && self.met && !self.suspected
+    }
+
+    /// Whether it is suspected, or was never reached.
+    pub(super) fn is_away(&self) -> bool {
+        self.suspected || !self.met
+    }
+
+    /// Whether a wanted peer may take its place when there are too many.
+    pub(super) fn is_dispensable(&self) -> bool {
+        self.is_away() || !self.wanted
     }
 
     /// Whether its datagrams go directly to it.
@@ -391,7 +401,7 @@ fn slot(number: u64) -> usize {
 mod tests {
     use super::*;
     use crate::base::address::outside_address;
-    use crate::base::limits::SUSPECT_AFTER;
+    use crate::base::limits::{PEERS_MAX, SUSPECT_AFTER};
     use crate::mesh::Mesh;
 
     #[test]
@@ -405,5 +415,31 @@ mod tests {
             assert!(mesh.set_outside_relay_down(now, is_down));
             assert_eq!(mesh.next_hop(node), Some(hop));
         }
+    }
+
+    #[test]
+    fn an_outside_relay_is_down_also_for_peers_that_get_it_later() {
+        let (now, known, new) = (Instant::ZERO, Incarnation(2), Incarnation(3));
+        let mut mesh = Mesh::new(Incarnation(1), SUSPECT_AFTER, 0);
+        mesh.want(now, known, &[]);
+        mesh.set_outside_relay_down(now, true);
+        mesh.want(now, new, &[]);
+        for node in [known, new] {
+            mesh.allow_outside_relay(now, node);
+            assert_eq!(mesh.next_hop(node), None);
+        }
+    }
+
+    #[test]
+    fn a_wanted_peer_takes_the_place_of_an_unwanted_one() {
+        let (now, unwanted, new) = (Instant::ZERO, Incarnation(2), Incarnation(1_000));
+        let mut mesh = Mesh::new(Incarnation(1), SUSPECT_AFTER, 0);
+        (2..).take(PEERS_MAX).for_each(|node| mesh.want(now, Incarnation(node), &[]));
+        mesh.peers.values_mut().for_each(|peer| peer.met = true);
+        assert!(!mesh.has_room());
+        mesh.peers.get_mut(&unwanted).unwrap().want(now, false);
+        assert!(mesh.has_room());
+        mesh.want(now, new, &[]);
+        assert!(mesh.wants(new) && !mesh.knows(unwanted));
     }
 }
