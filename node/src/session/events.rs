@@ -239,8 +239,8 @@ impl Session {
                 }
             }
             TrackerQuestion::Post { to, ref part } => {
-                if !self.keeper.handle_posted(&mut self.core, now, to, part.id, &result) {
-                    self.private.handle_posted(&mut self.core, now, to, &result);
+                if !self.keeper.handle_posted(&mut self.core, now, to, part, &result) {
+                    self.private.handle_posted(&mut self.core, now, to, part, &result);
                 }
             }
             TrackerQuestion::Mail { .. } => self.handle_mail(now, result),

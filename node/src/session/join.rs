@@ -154,6 +154,11 @@ impl Groups {
 
     /// Founds a group if it is still sought, or tries again later.
     pub(super) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+        // A question can fail after the sign-in, and no further sign-in will repeat it.
+        if let Some(&GroupState::Waiting(intent)) = self.get(group).filter(|_| core.is_signed_in()) {
+            self.states.insert(group, GroupState::Asking(intent));
+            core.ask_to_join(now, group, intent.order);
+        }
         let outcome = self.join_through_peers(core, now, group);
         if let Some(at) = self.founded_at.get_mut(&group) {
             *at = now + FOUND_AGAIN;

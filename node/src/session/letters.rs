@@ -7,6 +7,7 @@
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
+use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::core::Core;
@@ -51,10 +52,14 @@ impl PrivateMessages {
         core: &mut Core,
         now: Instant,
         to: UserName,
+        part: &LetterPart,
         result: &Result<Reply, QuestionFailure>,
     ) {
         let Some(letter) = self.posted.0.get_mut(&to) else { return };
-        letter.parts.pop_front();
+        // The answer may be for a group's letter that this node has given up.
+        if !letter.take_answered(part) {
+            return;
+        }
         if result.is_ok() && !letter.parts.is_empty() {
             return letter.ask(core, now, to);
         }

@@ -44,6 +44,11 @@ impl PostedLetter {
         Some(PostedLetter { key, id, parts: (0..).zip(parts).map(part).collect() })
     }
 
+    /// Removes a part that the tracker has answered. Returns false if this letter is not waiting for that answer.
+    pub(super) fn take_answered(&mut self, part: &LetterPart) -> bool {
+        self.parts.front() == Some(part) && self.parts.pop_front().is_some()
+    }
+
     /// Sends the first part that the tracker has not confirmed.
     pub(super) fn ask(&self, core: &mut Core, now: Instant, to: UserName) {
         if let Some(part) = self.parts.front() {

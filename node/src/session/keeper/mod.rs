@@ -17,6 +17,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
+use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::core::Core;
@@ -273,7 +274,7 @@ impl Keeper {
         core: &mut Core,
         now: Instant,
         to: UserName,
-        id: MessageId,
+        part: &LetterPart,
         result: &Result<Reply, QuestionFailure>,
     ) -> bool {
         for (&group, kept) in &mut self.groups {
@@ -282,10 +283,9 @@ impl Keeper {
                 continue;
             };
             let KeeperStage::Posting { letter, content } = &mut absent.stage else { continue };
-            if letter.id != id {
+            if !letter.take_answered(part) {
                 continue;
             }
-            letter.parts.pop_front();
             match result {
                 Ok(_) if !letter.parts.is_empty() => letter.ask(core, now, to),
                 Ok(_) => {

@@ -11,7 +11,7 @@ use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
-use super::{SECOND, is_notice};
+use super::{SECOND, is_notice, quit};
 use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, group_codec, private_codec};
@@ -32,11 +32,6 @@ fn keep(world: &mut SessionWorld, node: usize, is_on: bool) {
     world.submit(node, Command::Keep { group: group("lobby"), is_on });
     world.wait(node, |event| is_notice(event, if is_on { "keep_on" } else { "keep_off" }));
     world.pass(SECOND);
-}
-
-fn quit(world: &mut SessionWorld, node: usize) {
-    world.submit(node, Command::Quit);
-    world.wait(node, |event| matches!(event, SessionEvent::Bye { .. }));
 }
 
 fn returns(world: &mut SessionWorld, node: usize) -> usize {

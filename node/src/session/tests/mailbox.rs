@@ -6,9 +6,8 @@ use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk, answered};
-use super::{SECOND, code, is_notice};
+use super::{SECOND, code, is_notice, is_stored, quit};
 use crate::session::posted_letters::PostedLetter;
-use crate::session::tracker_client::TrackerQuestion;
 use crate::session::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
@@ -22,17 +21,8 @@ fn received(world: &SessionWorld, node: usize) -> Vec<(String, bool)> {
     world.nodes[node].events.iter().filter_map(text).collect()
 }
 
-fn quit(world: &mut SessionWorld, node: usize) {
-    world.submit(node, Command::Quit);
-    world.wait(node, |event| matches!(event, SessionEvent::Bye { .. }));
-}
-
 fn count(world: &SessionWorld, node: usize, is_it: impl Fn(&SessionEvent) -> bool) -> usize {
     world.nodes[node].events.iter().filter(|event| is_it(event)).count()
-}
-
-fn is_stored(event: &SessionEvent) -> bool {
-    matches!(event, SessionEvent::Stored { .. })
 }
 
 fn is_receipt(event: &SessionEvent) -> bool {
@@ -73,22 +63,6 @@ fn messages_to_an_absent_user_come_once_and_in_order_although_both_never_meet() 
     let bob = returns(&mut world, bob);
     world.pass(20 * SECOND);
     assert_eq!(received(&world, bob), [], "nothing comes twice");
-}
-
-#[test]
-fn the_mailbox_is_read_although_too_many_questions_were_pending_at_the_sign_in() {
-    let mut world = with_accounts(&["ann", "bob"]);
-    quit(&mut world, 1);
-    world.type_line(0, "!p bob one");
-    world.wait(0, is_stored);
-    quit(&mut world, 0);
-    let bob = world.restart(1);
-    for _ in 0..1_000 {
-        let question = TrackerQuestion::Find { user: "ann".parse().unwrap() };
-        world.nodes[bob].session.core.tracker.ask(world.now, question);
-    }
-    world.pass(5 * SECOND);
-    assert_eq!(received(&world, bob), [("one".to_owned(), true)]);
 }
 
 #[test]

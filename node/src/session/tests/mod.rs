@@ -1,4 +1,5 @@
 mod account;
+mod failed_questions;
 mod faults;
 mod figures;
 mod files;
@@ -33,6 +34,15 @@ fn code(event: &SessionEvent) -> Option<ErrorCode> {
         SessionEvent::Error { code, .. } | SessionEvent::Refused { code, .. } => Some(*code),
         _ => None,
     }
+}
+
+fn quit(world: &mut SessionWorld, node: usize) {
+    world.submit(node, Command::Quit);
+    world.wait(node, |event| matches!(event, SessionEvent::Bye { .. }));
+}
+
+fn is_stored(event: &SessionEvent) -> bool {
+    matches!(event, SessionEvent::Stored { .. })
 }
 
 /// Whether an event is a notice of this kind.

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use decury::base::limits::GROUPS_MAX;
 use decury::base::time::Instant;
 use decury_tracker::protocol::mail::MailItem;
 use decury_tracker::protocol::messages::{
@@ -19,6 +20,8 @@ use super::timeouts::OVERDUE_AFTER;
 pub(super) const ANSWERED_WITHIN: Duration = Duration::from_secs(6);
 /// The number of pending questions. Further ones fail at once.
 pub(super) const QUESTIONS_MAX: usize = 128;
+/// The number of further questions that may be pending if they leave groups.
+const LEAVES_MAX: usize = GROUPS_MAX;
 /// The number of answers that make up one list, which bounds what a misbehaving tracker can make this node store.
 const PAGES_MAX: usize = 64;
 /// The number of answers with mail that are handled together. The next ones follow when their content is on the disk.
@@ -52,7 +55,9 @@ impl PendingQuestions {
         number: u32,
         question: TrackerQuestion,
     ) -> Result<(), TrackerQuestion> {
-        if self.queue.len() >= QUESTIONS_MAX {
+        // Nothing would repeat a `Leave`, and the place in the group would stay taken.
+        let is_leave = matches!(question, TrackerQuestion::Leave { .. });
+        if self.queue.len() >= QUESTIONS_MAX + if is_leave { LEAVES_MAX } else { 0 } {
             return Err(question);
         }
         let (deadline, unsent) = (now + ANSWERED_WITHIN, Some(question.request()));

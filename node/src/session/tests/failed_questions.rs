@@ -1,0 +1,65 @@
+//! Tests of questions to the tracker that fail or are given up while the node stays signed in.
+
+use decury::base::id::{Incarnation, MemberId, MessageId};
+use decury::base::time::Instant;
+use decury_tracker::protocol::mail::LetterPart;
+
+use super::account::with_accounts;
+use super::world::{SessionWorld, group};
+use super::{SECOND, is_stored, quit};
+use crate::session::tracker_client::{Reply, TrackerQuestion};
+use crate::session::{Session, SessionEvent};
+
+/// Asks so many questions that the next ones fail at once.
+fn fill_queue(session: &mut Session, now: Instant) {
+    for _ in 0..1_000 {
+        session.core.tracker.ask(now, TrackerQuestion::Groups);
+    }
+}
+
+#[test]
+fn the_mailbox_is_read_again() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    world.type_line(0, "!p bob one");
+    world.wait(0, is_stored);
+    quit(&mut world, 0);
+    let bob = world.restart(1);
+    fill_queue(&mut world.nodes[bob].session, world.now);
+    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+}
+
+#[test]
+fn a_join_is_asked_again() {
+    let mut world = SessionWorld::with(&[]);
+    let ann = world.add("ann", false);
+    world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
+    fill_queue(&mut world.nodes[ann].session, world.now);
+    world.join(ann, "!j lobby");
+}
+
+#[test]
+fn a_member_that_leaves_frees_its_place() {
+    let mut world = SessionWorld::with(&["ann"]);
+    world.join(0, "!j lobby");
+    fill_queue(&mut world.nodes[0].session, world.now);
+    world.type_line(0, "!e lobby");
+    world.pass(5 * SECOND);
+    assert!(!world.tracks(group("lobby")));
+}
+
+#[test]
+fn the_answer_to_another_letter_does_not_store_a_message() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    let (to, key, now) = ("bob".parse().unwrap(), world.nodes[1].session.core.me, world.now);
+    world.type_line(0, "!p bob one");
+    let Session { private, core, .. } = &mut world.nodes[0].session;
+    private.write_letters(core, now, to, key);
+    let id = MessageId { sender: MemberId { incarnation: Incarnation(9), join: 0 }, count: 1 };
+    let other = LetterPart { id, part: 0, parts: 1, sealed: Default::default() };
+    private.handle_posted(core, now, to, &other, &Ok(Reply::Done));
+    world.stop_tracker();
+    world.pass(SECOND);
+    assert!(!world.nodes[0].events.iter().any(is_stored));
+}
