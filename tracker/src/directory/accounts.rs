@@ -92,7 +92,11 @@ impl Directory {
         let has_room = self.accounts.0.len() < NAMES_MAX || self.accounts.0.contains_key(&name);
         let is_new = self.accounts.get(name).is_none() && has_room && !sign_in.is_guest && !is_other_user;
         let account = Account { key, created_us: at_us, seen_us: at_us, is_deleted: false };
-        (is_new && self.admits(at_us, sign_in).is_ok()).then(|| self.accounts.change(name, Some(account)))
+        let change = (is_new && self.admits(at_us, sign_in).is_ok())
+            .then(|| self.accounts.change(name, Some(account)))?;
+        // Letters that were on their way to a former owner of the name may still be there.
+        let is_back = self.accounts.0.get(&name).is_some_and(|former| former.key == key);
+        Some(if is_back { change } else { self.with_mail(name, change) })
     }
 
     /// Returns the change that notes that a user is signed in, unless the last one was stored a moment ago.
@@ -166,6 +170,9 @@ impl Directory {
             let is_valid = if let Some(name) = key.strip_prefix(PREFIX) {
                 let name = self.accounts.handle_stored(name, value.as_deref());
                 outcomes.extend(name.and_then(|name| self.evict_guest(name)));
+                name.filter(|name| !self.has_account(*name))
+                    .into_iter()
+                    .for_each(|name| self.runs.forget(name));
                 name.is_some()
             } else if let Some(place) = key.strip_prefix(MAIL) {
                 self.mailboxes.handle_stored(place, value.as_deref())

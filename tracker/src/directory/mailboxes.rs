@@ -162,7 +162,7 @@ impl Directory {
 
     /// Returns as many items of the client's mailbox as fit into a frame, those after the number `after`.
     fn mail_after(&self, session: SessionId, after: u64) -> impl Iterator<Item = (UserName, u64, &MailHead)> {
-        let name = self.sessions.get(&session);
+        let name = self.sessions.get(&session).filter(|name| self.has_account(**name));
         let mailbox = name.and_then(|name| Some((*name, self.mailboxes.of.get(name)?)));
         let items = mailbox.into_iter().flat_map(move |(name, mailbox)| {
             mailbox.after(after).map(move |(number, head)| (name, *number, head))
@@ -205,11 +205,14 @@ impl Directory {
         numbers: &[u64],
         sends_receipts: bool,
     ) -> Option<StoreChange> {
-        let name = *self.sessions.get(&session)?;
+        let name = *self.sessions.get(&session).filter(|name| self.has_account(**name))?;
         let mailbox = self.mailboxes.of.get(&name)?;
+        // The sender's name may belong to another user by now.
+        let is_from_account =
+            |head: &MailHead| self.account_key(head.from) == head.letter.map(|letter| letter.key);
         let (mut taken, mut read) = (BTreeSet::new(), Vec::new());
         for (number, head) in numbers.iter().filter_map(|number| mailbox.items().get_key_value(number)) {
-            if taken.insert(*number) && sends_receipts && head.ends_letter() && self.has_account(head.from) {
+            if taken.insert(*number) && sends_receipts && head.ends_letter() && is_from_account(head) {
                 read.push(*head);
             }
             taken.extend(mailbox.copies(head));

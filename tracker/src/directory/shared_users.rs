@@ -216,10 +216,10 @@ impl Directory {
         outcome
     }
 
-    /// Returns the change that tells another tracker that a node looks for a user there.
-    pub(crate) fn plan_search(&self, user: UserName, contact: &TrackerContact) -> StoreChange {
-        let value = postcard::to_stdvec(contact).unwrap_or_default();
-        StoreChange { writes: vec![(format!("{LIVE}{SOUGHT}{user}"), Some(value))], ..StoreChange::default() }
+    /// Returns the change that tells another tracker that a node looks for a user there, or that ends the search.
+    pub(crate) fn plan_search(&self, user: UserName, seeker: Option<&TrackerContact>) -> StoreChange {
+        let value = seeker.map(|contact| postcard::to_stdvec(contact).unwrap_or_default());
+        StoreChange { writes: vec![(format!("{LIVE}{SOUGHT}{user}"), value)], ..StoreChange::default() }
     }
 
     /// Notes for other trackers that a node has answered their search. Other signs of life stay out of the store.

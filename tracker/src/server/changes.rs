@@ -117,7 +117,13 @@ impl<S: DirectoryStore> Server<S> {
             (Purpose::Sharing(name), result) => {
                 self.directory.end_sharing(name, matches!(result, ChangeResult::Done(_)));
             }
-            (Purpose::Seeking(user), _) => _ = self.changes.sought.remove(&user),
+            (Purpose::Seeking(user), result) => {
+                self.changes.sought.remove(&user);
+                // The other trackers have got the entry as news. If it stayed, searches could fill the store.
+                if result != ChangeResult::Failed {
+                    self.changes.add(Purpose::Tidying, self.directory.plan_search(user, None));
+                }
+            }
             (Purpose::LastSeen(_) | Purpose::Tidying, _) => {}
         }
     }
@@ -138,7 +144,7 @@ impl<S: DirectoryStore> Server<S> {
     /// Informs another tracker that a node looks for a user there.
     pub(super) fn seek_elsewhere(&mut self, user: UserName, contact: &TrackerContact) {
         if self.changes.open.len() < UNSTORED_MAX && self.changes.sought.insert(user) {
-            self.changes.add(Purpose::Seeking(user), self.directory.plan_search(user, contact));
+            self.changes.add(Purpose::Seeking(user), self.directory.plan_search(user, Some(contact)));
         }
     }
 
@@ -234,6 +240,12 @@ impl<S: DirectoryStore> Server<S> {
         true
     }
 
+    /// Returns why an unknown account is not deleted. A tracker that is cut off may only have missed its creation.
+    pub(super) fn refusal_of_unknown_account(&self) -> TrackerRefusal {
+        let is_cut_off = !self.is_store_reached && self.store.shared_as().is_some();
+        if is_cut_off { TrackerRefusal::NotSaved } else { TrackerRefusal::NoAccount }
+    }
+
     fn has_no_account(&self, stream: StreamId) -> bool {
         let name = self.connections.get(&stream).and_then(|connection| connection.name);
         name.is_some_and(|name| !self.directory.has_account(name))
@@ -259,7 +271,7 @@ impl<S: DirectoryStore> Server<S> {
         }
         let connection = self.connections.get_mut(&stream);
         let Some(unhandled) = connection.and_then(|connection| connection.unhandled.take()) else { return };
-        let request = asked.request;
+        let (request, is_failed) = (asked.request, *result == ChangeResult::Failed);
         match (result, &asked.body) {
             // It has happened, although the store did not learn it at once.
             (ChangeResult::Conflict(_), TrackerRequest::Forget { user })
@@ -287,6 +299,9 @@ impl<S: DirectoryStore> Server<S> {
                     self.handle_entries(account.clone());
                 }
                 let result = self.find(now, stream, *user);
+                if is_failed && result == Err(TrackerRefusal::NoSuchUser) {
+                    self.send(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
+                }
                 self.answer(stream, request, result);
             }
             (ChangeResult::Failed, _) => self.answer(stream, request, Err(TrackerRefusal::NotSaved)),

@@ -341,7 +341,7 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
             TrackerRequest::Runs { after } => Ok(self.directory.runs(after)),
             TrackerRequest::Status => Ok(TrackerAnswer::Status(self.status(now))),
-            TrackerRequest::Forget { .. } if is_operator => Err(TrackerRefusal::NoAccount),
+            TrackerRequest::Forget { .. } if is_operator => Err(self.refusal_of_unknown_account()),
             TrackerRequest::Forget { .. } | TrackerRequest::Backup { .. } => Err(TrackerRefusal::NotOperator),
             _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
             TrackerRequest::Relay { .. } => return None,
@@ -365,7 +365,7 @@ impl<S: DirectoryStore> Server<S> {
             }
             TrackerRequest::Leave { group } => self.apply(now, stream, DirectoryChange::Leave { group }),
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
-            TrackerRequest::DeleteAccount => Err(TrackerRefusal::NoAccount),
+            TrackerRequest::DeleteAccount => Err(self.refusal_of_unknown_account()),
             TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
                 // The part would have gone to the store, had the quotas allowed it.
                 Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),

@@ -176,3 +176,15 @@ fn a_deleted_account_leaves_nothing_in_the_store_after_its_reservation() {
     assert_eq!(entries_after(SWEEP_EVERY, 7), 1, "the reservation");
     assert_eq!(entries_after(RESERVED_FOR, 9), 0);
 }
+
+#[test]
+fn a_deletion_removes_the_reported_runs_although_the_connection_ends_first() {
+    let mut world = ServerWorld::new();
+    world.sign_in_to_stay(1, "ann", 1).unwrap();
+    world.ask(1, TrackerRequest::Run(Default::default())).unwrap();
+    world.server.handle_bytes(world.now, StreamId(1), &asked(7, TrackerRequest::DeleteAccount));
+    world.server.handle_closed(world.now, StreamId(1));
+    world.open(3);
+    let answer = world.ask(3, TrackerRequest::Runs { after: None });
+    assert!(matches!(&answer, Ok(TrackerAnswer::Runs { runs, .. }) if runs.is_empty()), "{answer:?}");
+}

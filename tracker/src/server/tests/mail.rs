@@ -296,3 +296,32 @@ fn a_removed_account_leaves_nothing_in_the_store() {
     assert!(entries.len() > 1, "the account and the letter");
     assert!(entries.into_iter().all(|(key, _)| removal.writes.contains(&(key, None))));
 }
+
+#[test]
+fn a_new_owner_of_the_senders_name_gets_no_receipt() {
+    let mut world = with_absent_bob();
+    world.sign_in(3, "cid", 3).unwrap();
+    world.ask(3, post(1, 0, 1, 10)).unwrap();
+    world.bytes(3, &asked(7, TrackerRequest::SignOut));
+    world.returns(5, "cid", 4);
+    world.returns(7, "bob", 2);
+    let mail = world.mail(7);
+    world.take(7, &mail);
+    assert_eq!((mail.len(), world.mail(5)), (1, Vec::new()));
+}
+
+#[test]
+fn a_new_owner_of_the_receivers_name_gets_no_letter() {
+    for is_guest in [true, false] {
+        let mut world = with_absent_bob();
+        // The letter is on its way to the store when the operator removes the account.
+        let removal = world.server.directory.plan_removal("bob".parse().unwrap()).unwrap();
+        world.ask(1, post(1, 0, 1, 10)).unwrap();
+        world.server.directory.handle_stored(removal.writes.clone());
+        world.server.store.submit(vec![removal]);
+        assert!(world.server.store.poll().is_some());
+        world.open(3);
+        world.bytes(3, &asked(7, if is_guest { sign_in_of("bob", 3) } else { keeping("bob", 3) }));
+        assert_eq!(world.mail(3), []);
+    }
+}

@@ -465,3 +465,24 @@ fn a_tracker_knows_whether_a_node_at_another_one_answers() {
         assert_eq!(silent_ms(&mut world), if answers { 2_000 } else { 4_000 });
     }
 }
+
+#[test]
+fn a_search_at_another_tracker_leaves_nothing_in_the_store() {
+    let mut world = ClusterWorld::new(0);
+    (1..=2).for_each(|user| world.sign_in(user, user as usize));
+    world.work(true);
+    let before = world.cluster.borrow().live.len();
+    world.ask_as(1, TrackerRequest::Find { user: name(2).parse().unwrap() });
+    world.work(true);
+    assert_eq!(world.cluster.borrow().live.len(), before);
+}
+
+#[test]
+fn a_tracker_that_is_cut_off_does_not_deny_an_account() {
+    let mut world = ClusterWorld::new(0);
+    world.cluster.borrow_mut().is_reached = false;
+    world.sign_in(1, 0);
+    let cut_off = world.trackers[0].store().me;
+    world.cluster.borrow_mut().events.entry(cut_off).or_default().push_back(StoreEvent::Reached(false));
+    assert_eq!(world.ask_as(1, TrackerRequest::DeleteAccount), Some(Err(TrackerRefusal::NotSaved)));
+}
