@@ -44,6 +44,16 @@ impl PostedLetter {
         Some(PostedLetter { key, id, parts: (0..).zip(parts).map(part).collect() })
     }
 
+    /// Takes the count of the id from the end of the seal, which depends on all bytes of the letter.
+    ///
+    /// The tracker keeps the first part of each id and place. So it would mix two letters that share an id.
+    pub(super) fn named_after_its_bytes(mut self) -> PostedLetter {
+        let end = self.parts.iter().flat_map(|part| part.sealed.iter()).rev().take(size_of::<u64>());
+        self.id.count = end.fold(0, |count, &byte| count << 8 | u64::from(byte));
+        self.parts.iter_mut().for_each(|part| part.id = self.id);
+        self
+    }
+
     /// Removes a part that the tracker has answered. Returns false if this letter is not waiting for that answer.
     pub(super) fn take_answered(&mut self, part: &LetterPart) -> bool {
         self.parts.front() == Some(part) && self.parts.pop_front().is_some()

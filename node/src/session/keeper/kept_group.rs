@@ -1,6 +1,7 @@
 //! The subscriptions in one group, and the messages that wait for its absent members.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -8,7 +9,7 @@ use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::{StoredMessage, ViewInfo};
 
-use super::absent::{AbsentMember, KeptMessage};
+use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
 use super::report::{KeeperReport, MessageRange};
 use crate::session::core::Core;
@@ -17,6 +18,8 @@ use crate::session::subscription::Subscription;
 
 /// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
 const RECENT_MAX: usize = 1_000;
+/// Time in which a member who is back gets the history and saves it.
+const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(30);
 
 /// A group with subscriptions.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +33,8 @@ pub(super) struct KeptGroup {
     /// The last messages, which a member who has crashed may lack.
     recent: VecDeque<KeptMessage>,
     pub(super) absent: BTreeMap<UserName, AbsentMember>,
+    /// Members who came back while messages waited for them, and when. They may crash before they have those.
+    returned: BTreeMap<UserName, (Instant, AbsentMember)>,
     /// The first waiting message of each absent member, as the journal has it.
     saved: BTreeMap<UserName, MessageId>,
     /// When to tell new members the subscriptions.
@@ -47,7 +52,10 @@ impl KeptGroup {
         latest: &LatestMessages,
     ) {
         self.saved.insert(user, first);
-        let waiting = history.iter().skip_while(|message| message.id != first);
+        // The history may have grown beyond its limit since. Then it continues with a later message of that sender.
+        let waiting = history
+            .iter()
+            .skip_while(|message| message.id.sender != first.sender || message.id.count < first.count);
         let waiting: Vec<_> = waiting.map(|message| KeptMessage::of(message, now)).collect();
         if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
@@ -91,10 +99,23 @@ impl KeptGroup {
             // The members that this one has waited for are gone.
             self.absent.values_mut().for_each(|absent| absent.wait_until(now));
         }
-        self.absent.retain(|user, _| self.subscriptions.contains_key(user) && !is_here(user));
+        for (user, absent) in std::mem::take(&mut self.absent) {
+            if !is_here(&user) {
+                self.absent.insert(user, absent);
+            } else if absent.first().is_some() {
+                self.returned.insert(user, (now, absent));
+            }
+        }
+        self.absent.retain(|user, _| self.subscriptions.contains_key(user));
+        self.returned.retain(|user, _| self.subscriptions.contains_key(user) && !left.contains(user));
+        self.forget_caught_up(now);
         let away = self.subscriptions.keys().filter(|user| **user != core.config.name && !is_here(user));
         for &user in away {
             self.absent.entry(user).or_insert_with(|| {
+                if let Some((_, mut absent)) = self.returned.remove(&user) {
+                    absent.stage = KeeperStage::Waiting { until: now };
+                    return absent;
+                }
                 let missed = || self.recent.iter().filter(|_| !left.contains(&user));
                 let before = latest.before(missed());
                 let mut absent = AbsentMember::new(now, before, self.here.contains(&user));
@@ -105,10 +126,16 @@ impl KeptGroup {
         self.here = view.names().collect();
     }
 
+    fn forget_caught_up(&mut self, now: Instant) {
+        self.returned.retain(|_, (at, _)| now.since(*at) < CAUGHT_UP_WITHIN);
+    }
+
     /// Adds a message, which the first member stores at this time.
     pub(super) fn push(&mut self, core: &mut Core, at: Instant, group: GroupName, message: &StoredMessage) {
         let message = KeptMessage::of(message, at);
-        self.absent.values_mut().for_each(|absent| absent.push(message.clone()));
+        self.forget_caught_up(at);
+        let returned = self.returned.values_mut().map(|(_, absent)| absent);
+        self.absent.values_mut().chain(returned).for_each(|absent| absent.push(message.clone()));
         self.save_backlogs(core, group);
         self.recent.push_back(message);
         let noticed_within = 3 * core.config.suspect_after;

@@ -184,6 +184,8 @@ impl Keeper {
                 self.note_subscription(core, now, group, user, Some(subscription));
             }
             if let Some(kept) = self.groups.get_mut(&group)
+                // The report may be about another user with the same name.
+                && kept.subscriptions.get(&user).is_some_and(|known| known.key == subscription.key)
                 && let Some(absent) = kept.absent.get_mut(&user)
             {
                 absent.settle(&stored);
@@ -326,6 +328,8 @@ fn post(core: &mut Core, now: Instant, to: UserName, subscription: &Subscription
     let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
     let payload = private_codec::encode_group_letter(subscription.ticket, &absent.before, &bytes);
     if let Some(letter) = PostedLetter::seal(core, to, subscription.key, id, &[], &payload) {
+        // After a restart, the same messages may be sealed with another `before`.
+        let letter = letter.named_after_its_bytes();
         letter.ask(core, now, to);
         absent.stage = KeeperStage::Posting { letter, content };
     }

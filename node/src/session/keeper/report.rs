@@ -15,11 +15,11 @@ pub(super) const STORED_MAX: usize = 24;
 /// Successive messages of one sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MessageRange {
-    pub(super) sender: MemberId,
+    pub(in crate::session) sender: MemberId,
     /// The number of the first one.
-    pub(super) first: u64,
+    pub(in crate::session) first: u64,
     /// The number of the last one.
-    pub(super) last: u64,
+    pub(in crate::session) last: u64,
 }
 
 impl MessageRange {

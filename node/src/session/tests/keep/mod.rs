@@ -1,5 +1,7 @@
 //! Tests of a group's messages for members who are away: each comes once and in order, even if the others are gone.
 
+mod backlog;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 

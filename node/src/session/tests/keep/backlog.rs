@@ -1,0 +1,88 @@
+//! Tests of messages that a member could not store at once.
+
+use super::super::world::address;
+use super::*;
+use crate::session::keeper::report::MessageRange;
+
+/// Creates a world in which bob is away, and ann has no tracker to store these messages.
+fn with_backlog(names: &[&str], texts: &[&str]) -> SessionWorld {
+    let mut world = with_subscription(names, "causal");
+    let bob = names.len() - 1;
+    quit(&mut world, bob);
+    (0..bob).for_each(|node| bar(&mut world, node));
+    world.pass(20 * SECOND);
+    say(&mut world, 0, texts);
+    world.pass(10 * SECOND);
+    world
+}
+
+/// Returns the id of the last message that ann has written.
+fn last_id(world: &SessionWorld) -> MessageId {
+    world.nodes[0].memory.restored().former[&group("lobby")].messages.last().unwrap().id
+}
+
+/// Gives ann her tracker back, and returns a node of bob that starts when she is gone.
+fn store_and_return(world: &mut SessionWorld, bob: usize) -> usize {
+    world.barred.clear();
+    world.pass(30 * SECOND);
+    (0..world.nodes.len()).for_each(|node| world.kill(node));
+    world.pass(20 * SECOND);
+    returns(world, bob)
+}
+
+#[test]
+fn a_long_message_is_not_mixed_with_the_parts_of_an_earlier_attempt() {
+    let long = "x".repeat(20_000);
+    let mut world = with_subscription(&["ann", "bob"], "causal");
+    quit(&mut world, 1);
+    say(&mut world, 0, &["one"]);
+    let (last, to, key) = (last_id(&world), "bob".parse().unwrap(), world.nodes[1].session.core.me);
+    let core = &mut world.nodes[0].session.core;
+    let earlier =
+        PostedLetter::seal(core, to, key, MessageId { count: last.count + 1, ..last }, &[], &[0; 20_000]);
+    earlier.unwrap().ask(core, world.now, to);
+    say(&mut world, 0, &[&long]);
+    let bob = store_and_return(&mut world, 1);
+    assert_eq!(world.nodes[bob].texts(), ["one", &long]);
+}
+
+#[test]
+fn a_report_about_a_namesake_settles_nothing() {
+    let mut world = with_backlog(&["ann", "cid", "bob"], &["one"]);
+    let (cid, group, last) = (&world.nodes[1].session.core, group("lobby"), last_id(&world));
+    let subscription = cid.letters.subscription(GroupId::of(group, Order::Causal));
+    let stored = [MessageRange { sender: last.sender, first: 1, last: last.count }].into_iter().collect();
+    let payload = KeeperReport { group, user: "bob".parse().unwrap(), subscription, stored }.encode();
+    let report = ReceivedDatagram { from: cid.endpoint.incarnation(), payload };
+    world.kill(1);
+    let ann = &mut world.nodes[0].session;
+    ann.keeper.handle_datagram(&mut ann.core, world.now, &report);
+    let bob = store_and_return(&mut world, 2);
+    assert_eq!(world.nodes[bob].texts(), ["one"]);
+}
+
+#[test]
+fn a_member_who_crashes_just_after_its_return_still_gets_what_has_waited() {
+    let mut world = with_backlog(&["ann", "bob"], &["one"]);
+    // Later messages push the first one out of those that count as recent.
+    say(&mut world, 0, &["two"]);
+    world.peers = vec![address(0)];
+    let brief = returns(&mut world, 1);
+    assert_eq!(world.nodes[brief].texts(), ["one", "two"]);
+    world.kill(brief);
+    // The next node starts from the disk as it was before.
+    let bob = store_and_return(&mut world, 1);
+    assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
+}
+
+#[test]
+fn a_backlog_continues_although_its_first_message_has_left_the_history() {
+    let mut world = with_backlog(&["ann", "bob"], &["one", "two"]);
+    quit(&mut world, 0);
+    let (group, user, last) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
+    let first = Some(MessageId { count: 0, ..last });
+    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first });
+    returns(&mut world, 0);
+    let bob = store_and_return(&mut world, 1);
+    assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
+}
