@@ -44,6 +44,13 @@ impl Endpoint {
         }
     }
 
+    /// Returns the nodes that this one reaches only because of the outside relay.
+    pub fn reached_over_outside_relay(&self, now: Instant) -> impl Iterator<Item = Incarnation> + '_ {
+        let peers =
+            std::iter::successors(self.mesh.peer_after(None), |&node| self.mesh.peer_after(Some(node)));
+        peers.filter(move |&node| self.mesh.reaches(now, node) && self.mesh.uses_outside_relay(node))
+    }
+
     /// Returns how a user is reached, and the smoothed round-trip time if it has been measured.
     ///
     /// The user need not be in a group of this node.

@@ -121,8 +121,8 @@ mod tests {
         SocketAddr::from(([10, 0, 0, node as u8 + 1], 7401))
     }
 
-    /// Returns a node that shares a `total` group with another one, and the time at which that is so.
-    fn member_of_a_pair() -> (Endpoint, Instant) {
+    /// Returns two nodes that share a `total` group, and the time at which that is so.
+    fn pair() -> ([Endpoint; 2], Instant) {
         let (mut now, lobby) = (Instant::ZERO, "lobby".parse().unwrap());
         let mut nodes = [(0, "ann"), (1, "bob")].map(|(node, name)| {
             let mut config = Config::new(name.parse().unwrap(), [node as u8; 32]);
@@ -143,16 +143,19 @@ mod tests {
                 }
             }
         }
-        let [ann, _] = nodes;
-        assert_eq!(ann.view(lobby).map(|view| view.members.len()), Some(2));
-        (ann, now)
+        assert_eq!(nodes[0].view(lobby).map(|view| view.members.len()), Some(2));
+        (nodes, now)
     }
 
     #[test]
     fn a_member_that_the_mesh_has_no_room_for_leaves_no_deadline_in_the_past() {
-        let (mut ann, mut now) = member_of_a_pair();
-        ann.send(now, "lobby".parse().unwrap(), "lost".into()).unwrap();
-        while ann.poll_transmit(now).is_some() {}
+        let ([mut ann, mut bob], mut now) = pair();
+        bob.send(now, "lobby".parse().unwrap(), "never acknowledged".into()).unwrap();
+        while let Some(transmit) = bob.poll_transmit(now) {
+            transmit
+                .datagrams()
+                .for_each(|datagram| ann.handle_datagram(now, address(1), &mut datagram.to_vec()));
+        }
         ann.mesh = Mesh::new(ann.me, ann.config.suspect_after, 0);
         for _ in 0..5 {
             now += Duration::from_secs(1);

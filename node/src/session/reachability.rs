@@ -4,7 +4,7 @@
 //! tracker for its address, twice. The first request makes both nodes send to each other at the same time, which
 //! opens most firewalls and routers. If they share a group, the tracker may relay their datagrams from then on. The
 //! second request shows whether the other node has contacted the tracker since. If it is signed in at another tracker
-//! of a cluster, neither can relay. So the node with the larger number signs in at its next tracker, until they meet.
+//! of a cluster, neither can relay. So one of the two signs in at its next tracker, until they meet (`moves`).
 //! Only then is the user informed, because a crashed node says nothing about the network. The receiver of a private
 //! message is located in the same way: `sought` are the users whom private messages wait for.
 
@@ -29,8 +29,8 @@ use super::{MemberSummary, Notice};
 const GRACE: Duration = Duration::from_millis(250);
 /// Time until the next request about a node that has not contacted the tracker.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// Number of times that two nodes try to meet at one tracker. It is enough for a cluster of five.
-const MEETINGS_MAX: u32 = 4;
+/// Number of times that each of two nodes changes its tracker to meet the other. It is enough for a cluster of five.
+const MOVES_MAX: u32 = 4;
 /// Time between requests about a node that was reported as unreachable.
 const CHECK_EVERY: Duration = Duration::from_secs(15);
 
@@ -226,12 +226,13 @@ impl Reachability {
         // A running node has contacted the tracker since the first request.
         let silent = Duration::from_millis(u64::from(*silent_ms));
         let is_running = silent < absent.asked_at.since(answered_at) + LIVENESS_EVERY;
-        if is_running && *is_elsewhere && !absent.groups.is_empty() && absent.meetings < MEETINGS_MAX {
-            absent.meetings += 1;
-            absent.ask_at = Some(now + ASK_AGAIN);
-            if core.endpoint.incarnation() > node {
+        if is_running && *is_elsewhere && !absent.groups.is_empty() && absent.meetings < 2 * MOVES_MAX {
+            let relayed = core.endpoint.reached_over_outside_relay(now);
+            if moves(absent.meetings, core.endpoint.incarnation(), node, relayed) {
                 core.tracker.change_tracker(now);
             }
+            absent.meetings += 1;
+            absent.ask_at = Some(now + ASK_AGAIN);
         } else if is_running {
             let obstacle = find_obstacle(&core.config.addresses, addresses);
             let cause =
@@ -259,6 +260,20 @@ impl Reachability {
     }
 }
 
+/// Whether this node changes its tracker to meet `other`, after so many attempts.
+///
+/// The node with the larger number tries first. A node never leaves one of its `relayed` peers for a node with a
+/// larger number. Otherwise it could move back and forth between the two without end.
+fn moves(
+    attempts: u32,
+    me: Incarnation,
+    other: Incarnation,
+    mut relayed: impl Iterator<Item = Incarnation>,
+) -> bool {
+    let is_my_turn = (me > other) == (attempts < MOVES_MAX);
+    is_my_turn && relayed.all(|peer| peer > other)
+}
+
 /// Determines the obstacle between nodes with these addresses.
 fn find_obstacle(mine: &Addresses, theirs: &Addresses) -> Obstacle {
     let is_ipv4 = |address: &SocketAddr| address.is_ipv4();
@@ -275,6 +290,20 @@ fn find_obstacle(mine: &Addresses, theirs: &Addresses) -> Obstacle {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn nodes_take_turns_to_move_and_stay_with_their_smallest_relayed_peer() {
+        let turns = |me, other, relayed: &[u64]| -> Vec<u32> {
+            let relayed = relayed.iter().copied().map(Incarnation);
+            (0..2 * MOVES_MAX)
+                .filter(|&n| moves(n, Incarnation(me), Incarnation(other), relayed.clone()))
+                .collect()
+        };
+        assert_eq!(turns(9, 5, &[]), [0, 1, 2, 3]);
+        assert_eq!(turns(5, 9, &[]), [4, 5, 6, 7]);
+        assert_eq!(turns(9, 5, &[6]), [0, 1, 2, 3]);
+        assert_eq!(turns(9, 6, &[5]), [0; 0]);
+    }
 
     #[test]
     fn the_obstacle_follows_from_the_addresses() {

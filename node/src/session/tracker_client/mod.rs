@@ -393,7 +393,7 @@ impl TrackerClient {
         open.relayed.handle_answer(request);
         match (open.terms, result) {
             (None, Ok(TrackerAnswer::Welcome(welcome))) => self.handle_welcome(now, welcome),
-            (None, Ok(_)) => {}
+            (None, Ok(_)) => self.drop_connection(now, ConnectionTrouble::NoAnswer),
             (None, Err(refusal)) => self.handle_refused(now, refusal),
             (Some(_), result) => {
                 let joined = match &result {
@@ -454,6 +454,10 @@ impl TrackerClient {
         }
         if let Some(stream) = self.stream() {
             self.actions.push_back(StreamAction::Close { stream });
+        }
+        // Another tracker of the cluster may have room. About names, all of them agree.
+        if !matches!(refusal, TrackerRefusal::NameTaken | TrackerRefusal::SignedInElsewhere) {
+            self.tracker = (self.tracker + 1) % self.config.trackers.len();
         }
         let pause = if self.refusals < reported_after { BACK_OFF_MIN } else { BACK_OFF_MAX };
         self.link = TrackerLink::Waiting { until: now + pause };

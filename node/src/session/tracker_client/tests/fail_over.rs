@@ -1,5 +1,7 @@
 //! Tests of how long a client waits for a silent tracker.
 
+use decury_tracker::limits::TrackerLimits;
+
 use super::super::timeouts::FAIL_OVER_AFTER;
 use super::*;
 
@@ -39,4 +41,29 @@ fn a_client_on_a_slow_line_does_not_keep_moving() {
     assert_eq!(time_to_give_up(&mut world), OVERDUE_AFTER);
     world.pass(MINUTE);
     assert_eq!(time_to_give_up(&mut world), FAIL_OVER_AFTER, "after many quick answers");
+}
+
+#[test]
+fn a_client_leaves_a_tracker_that_has_no_room_for_it() {
+    let mut world = world_with(2);
+    let limits = TrackerLimits { user_names: 0, ..Default::default() };
+    let full = Server::new(server::ServerConfig { limits, ..Default::default() }, StreamProtection::Plain);
+    world.trackers.insert(tracker(2), full);
+    world.stop(1);
+    world.pass(2 * BACK_OFF_MIN);
+    world.start(1);
+    world.pass(MINUTE);
+    assert_eq!(world.clients[0].tracker(), Some(tracker(1)));
+}
+
+#[test]
+fn a_client_leaves_a_tracker_that_answers_a_sign_in_without_a_welcome() {
+    let mut world = ClientWorld { mute: true, ..ClientWorld::default() };
+    (1..=2).for_each(|n| world.start(n));
+    world.add("ann", &[tracker(1), tracker(2)]);
+    let client = &mut world.clients[0];
+    client.handle_answer(world.now, client.next_request, Ok(TrackerAnswer::Done));
+    world.mute = false;
+    world.pass(MINUTE);
+    assert_eq!(world.clients[0].tracker(), Some(tracker(2)));
 }
