@@ -32,6 +32,8 @@ impl AccountDeletion {
             core.error(re, ErrorCode::BadCommand, text);
         } else if !is_confirmed {
             core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
+        } else if self.pending.is_some() {
+            core.error(re, ErrorCode::Busy, "the deletion of your account is already under way".to_owned());
         } else {
             self.pending = Some(DeletionRequest { re, is_deferred: true });
         }

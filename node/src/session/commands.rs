@@ -30,7 +30,7 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
-        let waiting = self.waiting.len();
+        let (waiting, is_join) = (self.waiting.len(), matches!(request.command, Command::Join { .. }));
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
             self.groups.clear_current(&mut self.core);
             self.waiting.defer(&mut self.core, WaitingLine::AfterLeave(request));
@@ -38,6 +38,10 @@ impl Session {
             self.route(now, request);
         }
         if let Some(group) = self.waiting.group_at(waiting) {
+            // The next lines are meant for this group, although its join has to wait.
+            if is_join {
+                self.groups.set_current(&mut self.core, Some(group));
+            }
             self.groups.explain_wait(&mut self.core, group);
         }
         self.drain_tracker(now);

@@ -79,7 +79,7 @@ impl Groups {
                 self.execute_inside(core, now, task, order)
             }
             Some(GroupState::Member { .. }) => GroupFollowUp::Wait(task.action),
-            Some(_) => self.execute_in_transition(core, task),
+            Some(_) => self.execute_in_transition(core, now, task),
         }
     }
 
@@ -87,11 +87,12 @@ impl Groups {
     ///
     /// A request to join replaces an automatic one. The group can become current, so that text is queued for it.
     /// While no tracker has answered the join, the group can be forgotten. Everything else waits.
-    fn execute_in_transition(&mut self, core: &mut Core, task: GroupCommand) -> GroupFollowUp {
+    fn execute_in_transition(&mut self, core: &mut Core, now: Instant, task: GroupCommand) -> GroupFollowUp {
         let GroupCommand { re, group, ref action } = task;
         if let GroupAction::Join(order) = *action
             && self.adopt(re, group, order)
         {
+            self.ask_again(core, now, group);
             self.set_current(core, Some(group));
             self.explain_wait(core, group);
             return GroupFollowUp::Done;

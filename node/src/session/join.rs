@@ -101,6 +101,14 @@ impl Groups {
         self.states.iter().filter_map(waiting).collect()
     }
 
+    /// Repeats a request that no tracker has answered, if there is one for this group.
+    pub(super) fn ask_again(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+        if let Some(&GroupState::Waiting(intent)) = self.get(group) {
+            self.states.insert(group, GroupState::Asking(intent));
+            core.ask_to_join(now, group, intent.order);
+        }
+    }
+
     /// Returns the groups that this node is looking for among peers.
     pub(super) fn sought(&self) -> Vec<GroupName> {
         self.founded_at.keys().copied().collect()
@@ -155,9 +163,8 @@ impl Groups {
     /// Founds a group if it is still sought, or tries again later.
     pub(super) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
         // A question can fail after the sign-in, and no further sign-in will repeat it.
-        if let Some(&GroupState::Waiting(intent)) = self.get(group).filter(|_| core.is_signed_in()) {
-            self.states.insert(group, GroupState::Asking(intent));
-            core.ask_to_join(now, group, intent.order);
+        if core.is_signed_in() {
+            self.ask_again(core, now, group);
         }
         let outcome = self.join_through_peers(core, now, group);
         if let Some(at) = self.founded_at.get_mut(&group) {

@@ -109,3 +109,12 @@ fn a_sign_in_beyond_the_limit_of_a_key_ends_the_session_and_names_that_cause() {
     let ending = world.nodes[ann].session.ended();
     assert!(matches!(ending, Some(Ending::Refused(why)) if why.contains("with your key")), "{ending:?}");
 }
+
+#[test]
+fn a_second_deletion_does_not_replace_the_first() {
+    let mut world = with_accounts(&["ann"]);
+    let delete = || Command::DeleteAccount { name: "ann".parse().unwrap(), is_confirmed: true };
+    let (first, second) = (world.submit(0, delete()), world.submit(0, delete()));
+    assert_eq!(code(&world.wait(0, |event| answered(event) == Some(second))), Some(ErrorCode::Busy));
+    assert!(is_notice(&world.wait(0, |event| answered(event) == Some(first)), "account_deleted"));
+}

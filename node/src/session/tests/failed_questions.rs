@@ -6,9 +6,9 @@ use decury_tracker::protocol::mail::LetterPart;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
-use super::{SECOND, is_stored, quit};
+use super::{SECOND, code, is_stored, quit};
 use crate::session::tracker_client::{Reply, TrackerQuestion};
-use crate::session::{Session, SessionEvent};
+use crate::session::{ErrorCode, Session, SessionEvent};
 
 /// Asks so many questions that the next ones fail at once.
 fn fill_queue(session: &mut Session, now: Instant) {
@@ -36,6 +36,17 @@ fn a_join_is_asked_again() {
     world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
     fill_queue(&mut world.nodes[ann].session, world.now);
     world.join(ann, "!j lobby");
+}
+
+#[test]
+fn a_piped_join_fails_in_time_although_it_replaces_one_that_waits() {
+    let mut world = SessionWorld::with(&["ann"]);
+    world.join(0, "!j lobby");
+    world.kill(0);
+    world.stop_tracker();
+    let ann = world.restart(0);
+    world.pass(20 * SECOND);
+    assert_eq!(code(&world.answer(ann, "!j lobby")), Some(ErrorCode::TrackerUnavailable));
 }
 
 #[test]

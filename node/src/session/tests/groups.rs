@@ -312,3 +312,15 @@ fn an_answer_reaches_no_more_people_than_the_message() {
     assert!(matches!(answer(&mut world, 0, reply(None, bob())), SessionEvent::Error { .. }));
     assert!(matches!(answer(&mut world, 0, reply(Some("lobby"), bob())), SessionEvent::Sent { .. }));
 }
+
+#[test]
+fn text_after_a_join_that_has_to_wait_goes_to_that_group() {
+    let mut world = SessionWorld::with(&[]);
+    let ann = world.add("ann", false);
+    world.wait(ann, |event| matches!(event, SessionEvent::Ready { .. }));
+    for line in ["!j lobby", "!j kitchen", "!j lobby", "hello"] {
+        world.type_line(ann, line);
+    }
+    let shown = world.wait(ann, |event| matches!(event, SessionEvent::Message { .. }));
+    assert!(matches!(shown, SessionEvent::Message { message, .. } if message.group == group("lobby")));
+}
