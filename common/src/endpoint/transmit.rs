@@ -158,7 +158,7 @@ mod tests {
         }
         ann.mesh = Mesh::new(ann.me, ann.config.suspect_after, 0);
         for _ in 0..5 {
-            now += Duration::from_secs(1);
+            now += Duration::from_millis(20);
             ann.handle_timeout(now);
             while ann.poll_transmit(now).is_some() {}
             assert_eq!(ann.poll_timeout().filter(|wakeup| wakeup.at <= now), None);

@@ -105,11 +105,15 @@ impl AbsentMember {
         (is_queued && !matches!(self.stage, KeeperStage::Refused)).then_some(Spread::Sent)
     }
 
+    /// Whether another message can wait.
+    pub(super) fn has_room(&self, message: &KeptMessage) -> bool {
+        let fits = self.queue.len() < STORE_MESSAGES && self.bytes + message.bytes.len() <= MAILBOX_BYTES;
+        fits && !matches!(self.stage, KeeperStage::Refused)
+    }
+
     /// Adds a message, unless it is stored or too many wait.
     pub(super) fn push(&mut self, message: KeptMessage) {
-        let is_stored = self.is_stored(message.id);
-        let has_room = self.queue.len() < STORE_MESSAGES && self.bytes + message.bytes.len() <= MAILBOX_BYTES;
-        if !is_stored && has_room && !matches!(self.stage, KeeperStage::Refused) {
+        if !self.is_stored(message.id) && self.has_room(&message) {
             self.bytes += message.bytes.len();
             self.queue.push_back(message);
         }

@@ -114,6 +114,8 @@ impl KeptGroup {
             self.absent.entry(user).or_insert_with(|| {
                 if let Some((_, mut absent)) = self.returned.remove(&user) {
                     absent.stage = KeeperStage::Waiting { until: now };
+                    // The messages are old, so it would be every member's turn at once.
+                    absent.yield_turn(now, self.rank);
                     return absent;
                 }
                 let missed = || self.recent.iter().filter(|_| !left.contains(&user));
@@ -134,6 +136,8 @@ impl KeptGroup {
     pub(super) fn push(&mut self, core: &mut Core, at: Instant, group: GroupName, message: &StoredMessage) {
         let message = KeptMessage::of(message, at);
         self.forget_caught_up(at);
+        // The newest messages are those that a crash most likely costs, and `recent` has them.
+        self.returned.retain(|_, (_, absent)| absent.has_room(&message));
         let returned = self.returned.values_mut().map(|(_, absent)| absent);
         self.absent.values_mut().chain(returned).for_each(|absent| absent.push(message.clone()));
         self.save_backlogs(core, group);

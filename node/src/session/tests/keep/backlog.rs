@@ -86,3 +86,15 @@ fn a_backlog_continues_although_its_first_message_has_left_the_history() {
     let bob = store_and_return(&mut world, 1);
     assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
 }
+
+#[test]
+fn a_mailbox_that_was_full_gets_what_a_crash_costs_after_the_return() {
+    let mut world = with_subscription(&["ann", "bob"], "causal");
+    quit(&mut world, 1);
+    (0..MAILBOX_MESSAGES + 5).for_each(|number| say(&mut world, 0, &[&number.to_string()]));
+    let brief = returns(&mut world, 1);
+    world.kill(brief);
+    say(&mut world, 0, &["unnoticed"]);
+    let bob = store_and_return(&mut world, brief);
+    assert_eq!(world.nodes[bob].texts(), ["unnoticed"]);
+}

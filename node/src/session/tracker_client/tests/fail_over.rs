@@ -64,6 +64,6 @@ fn a_client_leaves_a_tracker_that_answers_a_sign_in_without_a_welcome() {
     let client = &mut world.clients[0];
     client.handle_answer(world.now, client.next_request, Ok(TrackerAnswer::Done));
     world.mute = false;
-    world.pass(MINUTE);
+    world.pass(OVERDUE_AFTER);
     assert_eq!(world.clients[0].tracker(), Some(tracker(2)));
 }
