@@ -22,7 +22,7 @@ fn deliver_despite(hinder: impl Fn(&mut Total, Instant, Rank)) -> Vec<(Rank, u64
     let mut now = Instant::ZERO;
     for (from, to) in [(1, 0), (0, 1)] {
         assert!(!lose(&mut all[from], now, to, empty_datagram()));
-        now = now + Duration::from_secs(1);
+        now += Duration::from_secs(1);
         hinder(&mut all[from], now, to);
         tell_at(&mut all, now, from, to);
     }
