@@ -282,7 +282,7 @@ impl Total {
         false
     }
 
-    /// Cancels the deadlines for a member without a path. What it has not confirmed leaves when there is one.
+    /// Cancels the deadlines for a member without a path. Unconfirmed ranges leave when there is one.
     pub(in crate::order) fn discard(&mut self, to: Rank) {
         if let Some(peer) = self.announcer.peers.get_mut(to) {
             peer.decided_at = None;
