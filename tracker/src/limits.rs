@@ -47,6 +47,8 @@ pub const SEEN_EVERY: Duration = Duration::from_secs(1);
 pub const UNSTORED_MAX: usize = 4_096;
 /// Bytes of a connection that wait while a change that it has requested is stored.
 pub const UNHANDLED_MAX: usize = 256 * 1024;
+/// Bytes of answers to one connection that may wait to be written. A short request can have a long answer.
+pub const QUEUED_MAX: usize = 256 * 1024;
 
 /// Messages that wait in one user's mailbox.
 pub const MAILBOX_MESSAGES: usize = 1_000;

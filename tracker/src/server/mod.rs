@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use crate::limits::{HEARTBEAT, LEASE, TrackerLimits};
+use crate::limits::{HEARTBEAT, LEASE, QUEUED_MAX, TrackerLimits};
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
@@ -81,6 +81,8 @@ struct ClientConnection {
     is_sought: bool,
     /// The bytes behind a request that waits for the store, if there is one.
     unhandled: Option<Vec<u8>>,
+    /// Bytes for this connection among the actions.
+    queued: usize,
     /// Time of the next check for silence, which is this connection's entry among `checks`.
     check: Instant,
 }
@@ -202,6 +204,7 @@ impl<S: DirectoryStore> Server<S> {
     fn send(&mut self, stream: StreamId, frame: &TrackerFrame) {
         if let Some(connection) = self.connections.get_mut(&stream) {
             let bytes = connection.frames.encode(frame);
+            connection.queued += bytes.len();
             self.actions.push_back(StreamAction::Write { stream, bytes });
         }
     }
@@ -301,7 +304,7 @@ impl<S: DirectoryStore> Server<S> {
         {
             return self.relay(stream, *to, datagram.clone());
         }
-        if !connection.allowance.take(now, 1) {
+        if !connection.allowance.take(now, 1) || connection.queued > QUEUED_MAX {
             return self.close(now, stream, Closing::TooFast);
         }
         self.proceed(now, stream, asked);
@@ -470,6 +473,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             heard: now,
             is_sought: false,
             unhandled: None,
+            queued: 0,
             check,
         };
         self.connections.insert(stream, connection);
@@ -527,7 +531,13 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
 
     fn poll_stream(&mut self, now: Instant) -> Option<StreamAction> {
         self.exchange_changes(now);
-        self.actions.pop_front()
+        let action = self.actions.pop_front()?;
+        if let StreamAction::Write { stream, bytes } = &action
+            && let Some(connection) = self.connections.get_mut(stream)
+        {
+            connection.queued = connection.queued.saturating_sub(bytes.len());
+        }
+        Some(action)
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {

@@ -3,7 +3,7 @@
 use super::accounts::{has_account, keeping};
 use super::mail::post;
 use super::*;
-use crate::limits::{MAIL_ITEM_COST, QUOTA_PERIOD};
+use crate::limits::{MAIL_ITEM_COST, QUEUED_MAX, QUOTA_PERIOD, REQUESTS_BURST, STREAM_FRAME_MAX};
 
 const SCHOOL: [u8; 4] = [192, 0, 2, 1];
 const HOME: [u8; 4] = [192, 0, 2, 2];
@@ -111,4 +111,21 @@ fn a_key_with_all_its_names_gets_another_one_after_a_sign_out() {
     world.sign_in(3, "ann", 1).expect("the same name counts once");
     world.bytes(3, &asked(7, TrackerRequest::SignOut));
     assert!(has_account(world.ask(2, keeping("anna", 1))));
+}
+
+#[test]
+fn a_burst_of_requests_with_long_answers_is_cut_off() {
+    let mut world = ServerWorld::new();
+    for user in 1..=100 {
+        world.sign_in(2 * user + 1, &format!("a-long-name-{user}"), user).unwrap();
+    }
+    let burst = asked(7, TrackerRequest::Users { after: None }).repeat(REQUESTS_BURST as usize / 2);
+    world.server.handle_bytes(world.now, StreamId(3), &burst);
+    let size = |action: &StreamAction| match action {
+        StreamAction::Write { bytes, .. } => bytes.len(),
+        _ => 0,
+    };
+    let queued: usize = world.server.actions.iter().map(size).sum();
+    assert!(queued <= QUEUED_MAX + 2 * STREAM_FRAME_MAX, "{queued}");
+    assert_eq!(world.told(3).last(), Some(&TrackerFrame::Closing(Closing::TooFast)));
 }
