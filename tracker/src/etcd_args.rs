@@ -48,6 +48,8 @@ impl EtcdArgs {
 fn url(text: &str) -> Result<String, String> {
     let rest = text.strip_prefix("http://").or_else(|| text.strip_prefix("https://"));
     match rest.filter(|rest| !rest.is_empty()) {
+        // The URL appears in the log.
+        Some(rest) if rest.contains('@') => Err("expected no password here; use --etcd-user".to_owned()),
         Some(_) => Ok(text.trim_end_matches('/').to_owned()),
         None => Err("expected a URL, as in http://10.0.0.1:2379".to_owned()),
     }

@@ -37,7 +37,9 @@ enum TrackerFailure {
 
 fn main() -> ExitCode {
     let task = Cli::read();
-    env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("warn")).init();
+    let mut logger = env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("warn"));
+    // This library can log whole requests to etcd, and with them the password.
+    logger.filter_module("ureq_proto", log::LevelFilter::Off).init();
     let done = match task {
         TrackerTask::Serve(options) => run(options),
         TrackerTask::Reports { trackers, json } => {
@@ -98,6 +100,10 @@ fn run_operation(
         OperatorTask::Backup(file) => {
             let file = std::path::absolute(file)?;
             back_up(trackers, data, &file)?;
+            if file.try_exists().is_ok_and(|exists| !exists) {
+                let why = "a service may have its own /tmp, so choose a name in the tracker's data directory";
+                _ = writeln!(io::stderr(), "tracker: the backup is not visible from here; {why}");
+            }
             (format!("saved to {}", file.display()), json!({ "saved": file.to_string_lossy() }))
         }
         OperatorTask::Forget(user) => {

@@ -7,12 +7,12 @@ use std::fmt::Write as _;
 use std::io::{self, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::ask::{AskError, status};
 use crate::protocol::status::TrackerStatus;
 
-/// Longest time for each read and write.
+/// Longest time for a request to arrive, and for the response to leave.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// Longest request, in bytes.
 const REQUEST_MAX: usize = 8 * 1024;
@@ -33,10 +33,13 @@ pub(crate) fn serve(at: SocketAddr, tracker: SocketAddr) -> io::Result<SocketAdd
 }
 
 fn answer(mut client: TcpStream, tracker: SocketAddr) -> io::Result<()> {
-    client.set_read_timeout(Some(PATIENCE))?;
+    let deadline = Instant::now() + PATIENCE;
     client.set_write_timeout(Some(PATIENCE))?;
     let (mut request, mut part) = (Vec::new(), [0; 1024]);
     while !request.windows(4).any(|end| end == b"\r\n\r\n") && request.len() < REQUEST_MAX {
+        // Otherwise a client that sends byte by byte could keep all others out.
+        let left = deadline.checked_duration_since(Instant::now()).ok_or(io::ErrorKind::TimedOut)?;
+        client.set_read_timeout(Some(left))?;
         match client.read(&mut part)? {
             0 => return Ok(()),
             count => request.extend_from_slice(&part[..count]),
@@ -75,6 +78,19 @@ fn page(status: &TrackerStatus) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_client_that_sends_byte_by_byte_is_dropped() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        let mut slow = TcpStream::connect(address).unwrap();
+        thread::spawn(move || {
+            while slow.write_all(b"G").is_ok() {
+                thread::sleep(PATIENCE / 1_000);
+            }
+        });
+        assert!(answer(listener.accept().unwrap().0, address).is_err(), "the whole request was read");
+    }
 
     #[test]
     fn the_page_has_each_figure_with_its_kind() {
