@@ -283,6 +283,10 @@ impl CatchUp {
             return None;
         }
         let has_gap = !self.silent.is_empty() || self.has_holes();
+        if self.scope == HistoryScope::Missed {
+            // A list with holes does not show where the missing messages belong. So the fullest one gives the order.
+            self.answers.sort_by_key(|list| std::cmp::Reverse(list.len()));
+        }
         let entries = merge_lists(std::mem::take(&mut self.answers));
         Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap })
     }
@@ -330,7 +334,8 @@ impl CatchUp {
         self.source_knew.clear();
         self.digest = match self.scope {
             HistoryScope::Latest => Known::new(),
-            HistoryScope::Side | HistoryScope::Missed => self.reach(),
+            HistoryScope::Missed => self.known.clone(),
+            HistoryScope::Side => self.reach(),
         };
         self.answers.push(Vec::new());
         self.check.restart();
