@@ -281,7 +281,10 @@ impl Newcomers {
         {
             return Ok(());
         }
-        if logs.iter().any(fits) || (told.is_empty() && logs.is_empty()) {
+        // A founder has no source, but its mailbox may bring messages before the first live one.
+        let is_founder =
+            logs.is_empty() && (told.is_empty() || self.mail.contains(newcomer.group, newcomer.host));
+        if is_founder || logs.iter().any(fits) {
             return Ok(());
         }
         Err(format!("{member} caught up on {told:?} after {}, but no member's log ends like that", view.id))
@@ -444,6 +447,21 @@ mod tests {
             story.tell(2, HostEvent::Gap { group: "g".parse().unwrap(), member: member(2) });
             story.end();
             if wrong { story.holds() } else { story.breaks(PROMISE) }
+        }
+    }
+
+    #[test]
+    fn a_founder_catches_up_only_from_its_mailbox() {
+        for has_mailbox in [false, true] {
+            let mut story = told();
+            (1..=3).for_each(|count| tell(&mut story, 2, count));
+            if has_mailbox {
+                story.tell(3, HostEvent::Keeps("g".parse().unwrap()));
+            }
+            story.view(3, &[3]);
+            tell(&mut story, 3, 1);
+            story.end();
+            if has_mailbox { story.holds() } else { story.breaks(PROMISE) }
         }
     }
 
