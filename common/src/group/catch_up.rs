@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use super::Group;
 use super::history::StoredMessage;
+use super::history_answers::HistoryAnswers;
 use super::history_check::HistoryCheck;
-use super::merge_history::merge_lists;
 use crate::base::id::{GroupId, Incarnation, MemberId, UserName, ViewId};
-use crate::base::limits::{HISTORY_MAX, STORE_BYTES, STORE_MESSAGES};
+use crate::base::limits::HISTORY_MAX;
 use crate::base::time::Instant;
 use crate::membership::{Installed, Known, View, digest, note, note_received};
 use crate::mesh::Mesh;
@@ -113,12 +113,9 @@ pub(super) struct CatchUp {
     wanted: Known,
     /// Messages known to the sources that have sent everything.
     claimed: Known,
-    /// The messages received, one list for each source; the last list is still growing.
-    answers: Vec<Vec<StoredMessage>>,
-    /// Checks who wrote the messages of the last list.
+    answers: HistoryAnswers,
+    /// Checks who wrote the messages of the current answer.
     check: HistoryCheck,
-    messages: usize,
-    bytes: usize,
     /// Messages that the current source need not send.
     digest: Known,
     /// Messages that the current source knew.
@@ -172,10 +169,8 @@ impl CatchUp {
             known,
             wanted,
             claimed: Known::new(),
-            answers: Vec::new(),
+            answers: HistoryAnswers::default(),
             check,
-            messages: 0,
-            bytes: 0,
             digest: Known::new(),
             source_knew: Known::new(),
             part: 0,
@@ -197,17 +192,15 @@ impl CatchUp {
         };
         let Some(known) = chunk.known else { return self.give_up_source(now) };
         note(&mut self.source_knew, known, |member| self.members.contains_key(&member));
-        let before = self.messages;
+        let before = self.answers.len();
         chunk.said.into_iter().for_each(|said| self.take(said));
-        if let Some(list) = self.answers.last_mut() {
-            self.check.check(list);
-        }
-        if !chunk.more || (self.scope == HistoryScope::Latest && self.messages >= HISTORY_MAX) {
+        self.check.check(self.answers.current());
+        if !chunk.more || (self.scope == HistoryScope::Latest && self.answers.len() >= HISTORY_MAX) {
             self.silent.remove(&side);
             let knew = std::mem::take(&mut self.source_knew);
             note(&mut self.claimed, knew, |member| self.members.contains_key(&member));
-            self.next_source(now);
-        } else if self.messages == before {
+            self.next_source(now, true);
+        } else if self.answers.len() == before {
             self.give_up_source(now);
         } else {
             self.ask(now);
@@ -216,16 +209,12 @@ impl CatchUp {
 
     /// Stores a message if it is new and there is room.
     fn take(&mut self, said: HistoryMessage) {
-        let has_room = self.messages < 2 * STORE_MESSAGES && self.bytes < 2 * STORE_BYTES;
         let known = self.digest.get(&said.id.sender).copied().unwrap_or(0);
-        if !has_room || said.id.count <= known {
+        if !self.answers.has_room() || said.id.count <= known {
             return;
         }
         self.digest.insert(said.id.sender, said.id.count);
-        (self.messages, self.bytes) = (self.messages + 1, self.bytes + said.payload.len());
-        if let Some(list) = self.answers.last_mut() {
-            list.push(StoredMessage::from_wire(said));
-        }
+        self.answers.push(StoredMessage::from_wire(said));
     }
 
     /// Returns the next request, if one is due, and whether it repeats an earlier one.
@@ -283,11 +272,7 @@ impl CatchUp {
             return None;
         }
         let has_gap = !self.silent.is_empty() || self.has_holes();
-        if self.scope == HistoryScope::Missed {
-            // A list with holes does not show where the missing messages belong. So the fullest one gives the order.
-            self.answers.sort_by_key(|list| std::cmp::Reverse(list.len()));
-        }
-        let entries = merge_lists(std::mem::take(&mut self.answers));
+        let entries = std::mem::take(&mut self.answers).merge(self.scope);
         Some(RecoveredHistory { entries, claimed: std::mem::take(&mut self.claimed), has_gap })
     }
 
@@ -298,25 +283,22 @@ impl CatchUp {
     fn give_up_source(&mut self, now: Instant) {
         let mut reach = self.reach();
         note(&mut reach, self.claimed.clone(), |_| true);
-        if let Some(list) = self.answers.last_mut() {
-            let is_in_order = |entry: &&StoredMessage| reach.get(&entry.id.sender) >= Some(&entry.id.count);
-            let dropped = list.split_off(list.iter().take_while(is_in_order).count());
-            self.messages -= dropped.len();
-            self.bytes -= dropped.iter().map(|entry| entry.payload.len()).sum::<usize>();
-        }
-        self.next_source(now);
+        let is_in_order = |entry: &&StoredMessage| reach.get(&entry.id.sender) >= Some(&entry.id.count);
+        let in_order = self.answers.current().iter().take_while(is_in_order).count();
+        self.answers.truncate(in_order);
+        self.next_source(now, false);
     }
 
     /// Moves on from the current source, which has sent everything or will not.
     ///
     /// A newcomer asks the next source from the beginning, because that one may have delivered in another order.
-    fn next_source(&mut self, now: Instant) {
+    fn next_source(&mut self, now: Instant, is_finished: bool) {
         if let Some(side) = self.asking {
             self.sides[side].pop_front();
         }
+        self.answers.end_current(is_finished);
         if self.scope != HistoryScope::Side && !self.silent.is_empty() {
-            self.answers.clear();
-            (self.messages, self.bytes) = (0, 0);
+            self.answers = HistoryAnswers::default();
         }
         self.begin(now);
     }
@@ -332,12 +314,13 @@ impl CatchUp {
             (self.scope != HistoryScope::Latest && self.has_holes()).then_some(left)
         });
         self.source_knew.clear();
+        let is_for_holes = self.asking.is_some_and(|side| !self.silent.contains(&side));
         self.digest = match self.scope {
             HistoryScope::Latest => Known::new(),
-            HistoryScope::Missed => self.known.clone(),
-            HistoryScope::Side => self.reach(),
+            // Only the messages around those that fill a hole show where these belong.
+            _ if is_for_holes && self.answers.has_room_for_store() => self.known.clone(),
+            _ => self.reach(),
         };
-        self.answers.push(Vec::new());
         self.check.restart();
         self.ask(now);
     }
@@ -350,7 +333,7 @@ impl CatchUp {
     /// Returns how far each member's known and received messages reach without a gap.
     fn reach(&self) -> Known {
         let mut reach = self.known.clone();
-        note_received(&mut reach, &self.answers.iter().flatten().map(|entry| entry.id).collect());
+        note_received(&mut reach, &self.answers.ids());
         reach
     }
 
@@ -360,11 +343,11 @@ impl CatchUp {
         let lacks = |(&sender, &count): (&MemberId, &u64)| reach.get(&sender).copied().unwrap_or(0) < count;
         match self.scope {
             HistoryScope::Latest if self.known.is_empty() => false,
-            HistoryScope::Latest | HistoryScope::Missed => self.claimed.iter().any(lacks),
+            HistoryScope::Latest => self.claimed.iter().any(lacks),
+            HistoryScope::Missed => self.wanted.iter().chain(&self.claimed).any(lacks),
             HistoryScope::Side => {
-                let answers = self.answers.iter().flatten();
                 self.wanted.iter().chain(&self.claimed).any(lacks)
-                    || answers.map(|entry| (&entry.id.sender, &entry.id.count)).any(lacks)
+                    || self.answers.ids().iter().map(|id| (&id.sender, &id.count)).any(lacks)
             }
         }
     }
@@ -414,176 +397,4 @@ impl Group {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::id::MessageId;
-    use crate::base::list::List;
-
-    const SOURCE: Incarnation = Incarnation(1);
-    const MATE: Incarnation = Incarnation(2);
-    const NOW: Instant = Instant::ZERO;
-
-    fn speaker() -> MemberId {
-        MemberId { incarnation: Incarnation(7), join: 0 }
-    }
-
-    fn view() -> ViewId {
-        ViewId { number: 5, coordinator: speaker() }
-    }
-
-    fn check() -> HistoryCheck {
-        HistoryCheck::new(GroupId(1), &View { id: view(), members: Vec::new() })
-    }
-
-    /// Creates a member that knows the speaker's first message. It asks a source on the other side, and may ask
-    /// one on its own.
-    fn asking() -> CatchUp {
-        let (others, mates) = (vec![VecDeque::from([SOURCE])], VecDeque::from([MATE]));
-        let (known, members) = (Known::new(), BTreeMap::new());
-        let newcomers = VecDeque::new();
-        let sources =
-            Sources { view: view(), is_new: false, others, newcomers, mates, known, members, check: check() };
-        let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 1)]), true);
-        catch_up.is_asked = true;
-        catch_up
-    }
-
-    fn chunk(part: u32, known: u64, counts: &[u64], more: bool) -> HistoryChunk {
-        let said = counts.iter().map(|&count| HistoryMessage {
-            id: MessageId { sender: speaker(), count },
-            from: "ann".parse().unwrap(),
-            clock: List::new(),
-            payload: List::new(),
-            proof: None,
-        });
-        let known = [(speaker(), known)].into_iter().collect();
-        HistoryChunk { view: view(), part, known: Some(known), said: said.collect(), more }
-    }
-
-    fn answers(catch_up: &mut CatchUp) -> Option<(Vec<u64>, bool)> {
-        let answers = catch_up.poll_history()?;
-        Some((answers.entries.iter().map(|entry| entry.id.count).collect(), answers.has_gap))
-    }
-
-    #[test]
-    fn only_requested_and_new_messages_are_accepted() {
-        let mut catch_up = asking();
-        catch_up.handle_history_chunk(NOW, MATE, chunk(1, 9, &[9], false));
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(7, 9, &[9], false));
-        catch_up.handle_history_chunk(
-            NOW,
-            SOURCE,
-            HistoryChunk { view: ViewId { number: 4, ..view() }, ..chunk(1, 9, &[9], false) },
-        );
-        assert_eq!(answers(&mut catch_up), None);
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 3, &[1, 2, 2, 3, 1], false));
-        assert_eq!(answers(&mut catch_up), Some((vec![2, 3], false)));
-    }
-
-    #[test]
-    fn messages_that_one_source_lacks_are_requested_from_others_or_reported_as_a_gap() {
-        for (stored, gap) in [(&[2, 3][..], false), (&[], true)] {
-            let mut catch_up = asking();
-            catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 4, &[4], false));
-            assert_eq!(answers(&mut catch_up), None, "the next source is asked");
-            assert_eq!(catch_up.digest, Known::from([(speaker(), 1)]), "for all missing messages");
-            catch_up.is_asked = true;
-            catch_up.handle_history_chunk(NOW, MATE, chunk(2, 4, stored, false));
-            assert_eq!(answers(&mut catch_up), Some(([stored, &[4]].concat(), gap)));
-        }
-    }
-
-    #[test]
-    fn a_member_without_messages_of_its_earlier_stay_learns_of_a_gap_if_it_missed_more_than_newcomers_get() {
-        for (known, gap) in [(None, false), (Some(1), true), (Some(7), false), (Some(9), false)] {
-            let (others, known) = (vec![VecDeque::from([SOURCE])], known.map(|count| (speaker(), count)));
-            let (newcomers, mates, members) = Default::default();
-            let sources = Sources {
-                view: view(),
-                is_new: true,
-                others,
-                newcomers,
-                mates,
-                known: Known::new(),
-                members,
-                check: check(),
-            };
-            let mut catch_up = CatchUp::new(NOW, sources, known.into_iter().collect(), false);
-            catch_up.is_asked = true;
-            catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[8, 9], false));
-            assert_eq!(answers(&mut catch_up), Some((vec![8, 9], gap)));
-        }
-    }
-
-    #[test]
-    fn a_newcomer_gets_the_last_messages_of_one_source_only() {
-        let (others, none) = (vec![VecDeque::from([SOURCE, MATE])], VecDeque::new());
-        let (known, members) = (Known::new(), BTreeMap::new());
-        let (newcomers, mates) = (none.clone(), none);
-        let sources =
-            Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-        let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[3, 4], true));
-        catch_up.next_source(NOW);
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, 5, &[4, 5], false));
-        assert_eq!(answers(&mut catch_up), Some((vec![4, 5], false)));
-    }
-
-    #[test]
-    fn messages_of_a_source_that_disappeared_do_not_count() {
-        let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
-        let (newcomers, mates, members) = Default::default();
-        let sources =
-            Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-        let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
-        let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
-        let counts: Vec<u64> = (1..=all).collect();
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, all, &counts[..half as usize], true));
-        catch_up.next_source(NOW);
-        for part in counts.chunks(half as usize) {
-            catch_up.is_asked = true;
-            let is_last = part.last() == Some(&all);
-            catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, all, part, !is_last));
-        }
-        assert_eq!(answers(&mut catch_up), Some((counts, false)));
-    }
-
-    #[test]
-    fn a_member_that_returns_asks_for_all_it_has_missed_until_one_source_has_it() {
-        let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
-        let (newcomers, mates, members) = Default::default();
-        let sources =
-            Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-        let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 2)]), true);
-        assert_eq!(catch_up.digest, Known::from([(speaker(), 2)]), "what it knows is not sent again");
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[7, 8, 9], false));
-        assert_eq!(answers(&mut catch_up), None, "the first source came later, and lacks older messages");
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, MATE, chunk(2, 9, &[3, 4, 5, 6, 7, 8, 9], false));
-        assert_eq!(answers(&mut catch_up), Some(((3..=9).collect(), false)));
-    }
-
-    #[test]
-    fn an_unfinished_answer_counts_only_up_to_the_first_missing_message() {
-        let mut catch_up = asking();
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[2, 5, 6], true));
-        let mesh = Mesh::new(MATE, GONE_AFTER, 0);
-        assert!(catch_up.advance(NOW, &mesh, &View { id: view(), members: Vec::new() }).is_none());
-        assert_eq!(catch_up.messages, 1, "the dropped ones leave room for other sources");
-        assert_eq!(answers(&mut catch_up), Some((vec![2], true)));
-    }
-
-    #[test]
-    fn a_source_that_announces_more_but_sends_nothing_new_is_dropped() {
-        let mut catch_up = asking();
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[2], true));
-        assert_eq!(answers(&mut catch_up), None);
-        catch_up.is_asked = true;
-        catch_up.handle_history_chunk(NOW, SOURCE, chunk(2, 9, &[2], true));
-        assert_eq!(answers(&mut catch_up), Some((vec![2], true)));
-    }
-}
+mod tests;

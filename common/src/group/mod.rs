@@ -10,6 +10,7 @@ mod conversation;
 mod deliveries;
 mod event;
 mod history;
+mod history_answers;
 mod history_check;
 mod leaving;
 mod merge_history;

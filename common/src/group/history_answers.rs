@@ -1,0 +1,97 @@
+//! The messages that sources have sent to a member that catches up: one list for each source, within a common bound.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::history::StoredMessage;
+use super::merge_history::merge_lists;
+use crate::base::id::MessageId;
+use crate::base::limits::{STORE_BYTES, STORE_MESSAGES};
+use crate::wire::membership::HistoryScope;
+
+/// The answers to the requests for one view.
+#[derive(Clone, Debug, Default)]
+pub(super) struct HistoryAnswers {
+    /// The answers of the sources that were asked before.
+    earlier: Vec<Answer>,
+    /// The answer that is still growing.
+    current: Vec<StoredMessage>,
+    /// The size of all answers. A message counts in each answer that has it.
+    messages: usize,
+    bytes: usize,
+}
+
+#[derive(Clone, Debug)]
+struct Answer {
+    messages: Vec<StoredMessage>,
+    /// Whether its source has sent everything.
+    is_finished: bool,
+}
+
+impl HistoryAnswers {
+    /// The number of messages in all answers.
+    pub(super) fn len(&self) -> usize {
+        self.messages
+    }
+
+    /// Whether there is room for another message.
+    pub(super) fn has_room(&self) -> bool {
+        self.messages < 2 * STORE_MESSAGES && self.bytes < 2 * STORE_BYTES
+    }
+
+    /// Whether there is room for all that a source usually stores.
+    pub(super) fn has_room_for_store(&self) -> bool {
+        self.messages <= STORE_MESSAGES && self.bytes <= STORE_BYTES
+    }
+
+    /// Returns the ids in all answers.
+    pub(super) fn ids(&self) -> BTreeSet<MessageId> {
+        self.earlier_messages().chain(&self.current).map(|message| message.id).collect()
+    }
+
+    fn earlier_messages(&self) -> impl Iterator<Item = &StoredMessage> {
+        self.earlier.iter().flat_map(|answer| &answer.messages)
+    }
+
+    /// The answer that is still growing.
+    pub(super) fn current(&mut self) -> &mut [StoredMessage] {
+        &mut self.current
+    }
+
+    /// Appends a message to the current answer.
+    pub(super) fn push(&mut self, message: StoredMessage) {
+        self.messages += 1;
+        self.bytes += message.payload.len();
+        self.current.push(message);
+    }
+
+    /// Shortens the current answer to `len` messages.
+    pub(super) fn truncate(&mut self, len: usize) {
+        for message in self.current.drain(len..) {
+            self.messages -= 1;
+            self.bytes -= message.payload.len();
+        }
+    }
+
+    /// Ends the current answer. One that only repeats others is dropped, so that later sources still have room.
+    pub(super) fn end_current(&mut self, is_finished: bool) {
+        let earlier: BTreeSet<MessageId> = self.earlier_messages().map(|message| message.id).collect();
+        if self.current.iter().all(|message| earlier.contains(&message.id)) {
+            self.truncate(0);
+        } else {
+            self.earlier.push(Answer { messages: std::mem::take(&mut self.current), is_finished });
+        }
+    }
+
+    /// Merges the answers that have ended into one list.
+    ///
+    /// After a merge of sides they keep the order of the requests, because a later side leaves out the common past.
+    pub(super) fn merge(mut self, scope: HistoryScope) -> Vec<StoredMessage> {
+        if scope == HistoryScope::Missed {
+            // An unfinished answer has the oldest messages of its source. Of the others, the fullest one gives the
+            // order, because a list with holes does not show where the missing messages belong.
+            self.earlier.sort_by_key(|answer| (answer.is_finished, Reverse(answer.messages.len())));
+        }
+        merge_lists(self.earlier.into_iter().map(|answer| answer.messages).collect())
+    }
+}
