@@ -106,7 +106,7 @@ impl PrivateMessages {
             let text = format!("too many messages are waiting for {to}; message not sent");
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
-            let id = self.queues.next_id(|| core.endpoint.reserve_id());
+            let id = self.queues.next_id(to, || core.endpoint.reserve_id());
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
                 return WriteOutcome::LookForReceiver;
             }

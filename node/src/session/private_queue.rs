@@ -143,8 +143,17 @@ impl PrivateQueues {
         })
     }
 
-    /// Returns the id of the next message. `sender` provides a unique sender and is called once.
-    pub(super) fn next_id(&mut self, sender: impl FnOnce() -> MemberId) -> MessageId {
+    /// Returns the id of the next message. `sender` provides a unique sender.
+    pub(super) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
+        // A user with a marked name may later get the messages that wait for the plain name. After a higher number of
+        // the same sender, they would count as duplicates.
+        let plain = self.queues.get(&to.unmarked()).filter(|_| to.is_marked());
+        if plain
+            .and_then(|queue| queue.messages.back())
+            .is_some_and(|last| Some(last.id.sender) == self.sender)
+        {
+            self.sender = None;
+        }
         self.count += 1;
         MessageId { sender: *self.sender.get_or_insert_with(sender), count: self.count }
     }
@@ -356,14 +365,15 @@ impl PrivateQueues {
     /// Moves the messages to a user who has another name from now on. They are sent again, in the order of writing.
     pub(super) fn rename(&mut self, from: UserName, to: UserName) {
         let Some(renamed) = self.queues.remove(&from) else { return };
-        let sender = self.sender;
+        let this_run = self.sender.map(|sender| sender.incarnation);
         let queue = self.queue(to, QueueStage::InFlight);
         queue.in_flight.clear();
         queue.stage = QueueStage::Away { again: Instant::ZERO };
         queue.messages.extend(renamed.messages.into_iter().map(|message| PrivateMessage { to, ..message }));
         // Those of former runs come first.
-        let place =
-            |message: &PrivateMessage| (Some(message.id.sender) == sender).then_some(message.id.count);
+        let place = |PrivateMessage { id, .. }: &PrivateMessage| {
+            (Some(id.sender.incarnation) == this_run).then_some(id.count)
+        };
         queue.messages.make_contiguous().sort_by_key(place);
     }
 
@@ -424,7 +434,7 @@ mod tests {
     }
 
     fn push(queues: &mut PrivateQueues, to: UserName) -> MessageId {
-        let id = queues.next_id(|| id(0, 0).sender);
+        let id = queues.next_id(to, || id(0, 0).sender);
         queues.push(PrivateMessage {
             re: None,
             to,

@@ -52,10 +52,9 @@ impl KeptGroup {
         latest: &LatestMessages,
     ) {
         self.saved.insert(user, first);
-        // The history may have grown beyond its limit since. Then it continues with a later message of that sender.
-        let waiting = history
-            .iter()
-            .skip_while(|message| message.id.sender != first.sender || message.id.count < first.count);
+        // If the history has outgrown its limit since, all that is left of it came later.
+        let waiting =
+            history.iter().skip(history.iter().position(|message| message.id == first).unwrap_or(0));
         let waiting: Vec<_> = waiting.map(|message| KeptMessage::of(message, now)).collect();
         if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);

@@ -32,6 +32,11 @@ fn safety_code(world: &mut SessionWorld, node: usize, with: &str) -> String {
 /// Creates a world in which Ann has met Bob, who is gone, and another user has his name. Returns Ann, the other user,
 /// and the name by which Ann sees the other user.
 fn two_bobs() -> (SessionWorld, usize, usize, String) {
+    two_bobs_after(&[])
+}
+
+/// The same, but Ann types these lines before she notices that Bob is gone.
+fn two_bobs_after(lines: &[&str]) -> (SessionWorld, usize, usize, String) {
     let mut world = SessionWorld::deserted();
     (world.is_sealed, world.peers, world.trackers) = (true, vec![address(0)], Vec::new());
     let (ann, bob) = (start(&mut world, "ann"), start(&mut world, "bob"));
@@ -39,6 +44,7 @@ fn two_bobs() -> (SessionWorld, usize, usize, String) {
     world.pass(2 * SECOND);
     assert_eq!(texts(&world, bob), ["for you"]);
     world.kill(bob);
+    lines.iter().for_each(|line| _ = world.type_line(ann, line));
     world.pass(5 * SECOND);
     let other = start(&mut world, "bob");
     let other_bob = match world.wait(ann, |event| is_notice(event, "key_changed")) {
@@ -113,6 +119,20 @@ fn another_user_with_a_known_name_has_a_marked_name_in_all_output_and_commands()
     world.answer(ann, &format!("!verify {other_bob} {code_here}"));
     world.pass(SECOND);
     assert_eq!(last_view(&world, ann), ["ann", "bob"]);
+}
+
+#[test]
+fn a_message_that_waited_for_the_former_key_is_no_duplicate_of_later_ones_to_the_new_key() {
+    let (mut world, ann, other, other_bob) = two_bobs_after(&["!p bob one"]);
+    world.type_line(ann, &format!("!p {other_bob} two"));
+    world.pass(2 * SECOND);
+    // Only a node that keeps running remembers which numbers it has skipped.
+    world.kill(other);
+    let code = safety_code(&mut world, ann, &other_bob);
+    world.answer(ann, &format!("!verify {other_bob} {code}"));
+    let other = world.restart(other);
+    world.pass(60 * SECOND);
+    assert_eq!(texts(&world, other).last().map(String::as_str), Some("one"));
 }
 
 #[test]

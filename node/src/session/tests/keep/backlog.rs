@@ -79,8 +79,10 @@ fn a_member_who_crashes_just_after_its_return_still_gets_what_has_waited() {
 fn a_backlog_continues_although_its_first_message_has_left_the_history() {
     let mut world = with_backlog(&["ann", "bob"], &["one", "two"]);
     quit(&mut world, 0);
-    let (group, user, last) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
-    let first = Some(MessageId { count: 0, ..last });
+    let (group, user, mut first) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
+    // Its sender has written nothing since.
+    first.sender.join += 1;
+    let first = Some(first);
     world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first });
     returns(&mut world, 0);
     let bob = store_and_return(&mut world, 1);
