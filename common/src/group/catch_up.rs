@@ -317,9 +317,10 @@ impl CatchUp {
         let is_for_holes = self.asking.is_some_and(|side| !self.silent.contains(&side));
         self.digest = match self.scope {
             HistoryScope::Latest => Known::new(),
+            HistoryScope::Missed => self.known.clone(),
             // Only the messages around those that fill a hole show where these belong.
-            _ if is_for_holes && self.answers.has_room_for_store() => self.known.clone(),
-            _ => self.reach(),
+            HistoryScope::Side if is_for_holes && self.answers.has_room_for_store() => self.known.clone(),
+            HistoryScope::Side => self.reach(),
         };
         self.check.restart();
         self.ask(now);

@@ -46,11 +46,8 @@ impl HistoryAnswers {
 
     /// Returns the ids in all answers.
     pub(super) fn ids(&self) -> BTreeSet<MessageId> {
-        self.earlier_messages().chain(&self.current).map(|message| message.id).collect()
-    }
-
-    fn earlier_messages(&self) -> impl Iterator<Item = &StoredMessage> {
-        self.earlier.iter().flat_map(|answer| &answer.messages)
+        let earlier = self.earlier.iter().flat_map(|answer| &answer.messages);
+        earlier.chain(&self.current).map(|message| message.id).collect()
     }
 
     /// The answer that is still growing.
@@ -73,10 +70,13 @@ impl HistoryAnswers {
         }
     }
 
-    /// Ends the current answer. One that only repeats others is dropped, so that later sources still have room.
+    /// Ends the current answer. One that only repeats another is dropped, so that later sources still have room.
     pub(super) fn end_current(&mut self, is_finished: bool) {
-        let earlier: BTreeSet<MessageId> = self.earlier_messages().map(|message| message.id).collect();
-        if self.current.iter().all(|message| earlier.contains(&message.id)) {
+        let has_all = |answer: &Answer| {
+            let ids: BTreeSet<MessageId> = answer.messages.iter().map(|message| message.id).collect();
+            self.current.iter().all(|message| ids.contains(&message.id))
+        };
+        if self.current.is_empty() || self.earlier.iter().any(has_all) {
             self.truncate(0);
         } else {
             self.earlier.push(Answer { messages: std::mem::take(&mut self.current), is_finished });

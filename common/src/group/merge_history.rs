@@ -49,14 +49,17 @@ fn next(
     let lowest =
         |entry: &StoredMessage| left.get(&entry.id.sender).and_then(|counts| counts.first()).copied();
     let is_lowest = |head: &StoredMessage| lowest(head) == Some(head.id.count);
-    let is_behind = |head: &StoredMessage| {
-        let mut others = lists.iter().zip(contents);
-        others.any(|(list, contents)| {
-            contents.contains(&head.id) && list.front().is_some_and(|first| first.id != head.id)
-        })
+    let waits_for = |head: &StoredMessage| {
+        let awaited = MessageId { count: lowest(head)?, ..head.id };
+        let n = lists.iter().zip(contents).position(|(list, contents)| {
+            contents.contains(&awaited) && list.front().is_some_and(|first| first.id != head.id)
+        })?;
+        Some((n, lists[n].front()?))
     };
     let heads = || lists.iter().map(VecDeque::front).enumerate().filter_map(|(n, head)| Some((n, head?)));
-    let free = heads().find(|(_, head)| is_lowest(head) && !is_behind(head));
+    // The list that the first one waits for comes before the others, which may depend on the first one.
+    let awaited = std::iter::successors(heads().next(), |(_, head)| waits_for(head)).take(lists.len());
+    let free = awaited.chain(heads()).find(|(_, head)| is_lowest(head) && waits_for(head).is_none());
     if let Some((n, _)) = free.or_else(|| heads().find(|(_, head)| is_lowest(head))) {
         return lists.get_mut(n)?.pop_front();
     }
@@ -101,6 +104,7 @@ mod tests {
         (&["a2 b1", "a1 c1"], "a1 a2 b1 c1"),
         (&["c1 a2", "b1 a1"], "c1 b1 a1 a2"),
         (&["a2 b1", "b2 a1"], "a1 a2 b1 b2"),
+        (&["c1 a1", "b1", "h1 c1 a1"], "h1 c1 a1 b1"),
         (&["a3 a4", "a2 a3", "a1 a4"], "a1 a2 a3 a4"),
     ];
 

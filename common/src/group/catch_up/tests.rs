@@ -246,10 +246,10 @@ fn a_member_that_returns_asks_for_messages_that_its_first_source_does_not_know()
 #[test]
 fn sources_that_repeat_each_other_leave_room_for_one_with_older_messages() {
     // The first source fills half of the room, or nearly all of it.
-    for stored in [STORE_MESSAGES, 2 * STORE_MESSAGES - 1] {
+    for (is_new, stored) in [(true, STORE_MESSAGES), (false, 2 * STORE_MESSAGES - 1)] {
         let newer: Vec<MessageId> = (1..=stored as u64).map(|count| message(9, count)).collect();
         let last @ [older, _] = [message(8, 1), newer[stored - 1]];
-        let mut catch_up = with_three_sources(true, &last);
+        let mut catch_up = with_three_sources(is_new, &last);
         serve(&mut catch_up, SOURCE, &last, &newer, false);
         serve(&mut catch_up, MATE, &last, &newer, false);
         serve(&mut catch_up, THIRD, &last, &[&newer[..1], &[older]].concat(), false);

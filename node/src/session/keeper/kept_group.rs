@@ -7,7 +7,7 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
-use decury::endpoint::{StoredMessage, ViewInfo};
+use decury::endpoint::{Former, StoredMessage, ViewInfo};
 
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
@@ -48,14 +48,20 @@ impl KeptGroup {
         now: Instant,
         user: UserName,
         first: MessageId,
-        history: &[StoredMessage],
+        former: Option<&Former>,
         latest: &LatestMessages,
     ) {
         self.saved.insert(user, first);
-        // If the history has outgrown its limit since, all that is left of it came later.
-        let waiting =
-            history.iter().skip(history.iter().position(|message| message.id == first).unwrap_or(0));
-        let waiting: Vec<_> = waiting.map(|message| KeptMessage::of(message, now)).collect();
+        let Some(Former { messages, known, .. }) = former else { return };
+        let passed = match messages.iter().position(|message| message.id == first) {
+            Some(position) => position,
+            // The history has outgrown its limit since, so all that is left of it came later.
+            None if known.get(&first.sender) >= Some(&first.count) => 0,
+            // A crash came before the message was saved.
+            None => return,
+        };
+        let waiting: Vec<_> =
+            messages[passed..].iter().map(|message| KeptMessage::of(message, now)).collect();
         if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
             waiting.into_iter().for_each(|message| absent.push(message));

@@ -59,9 +59,9 @@ impl Keeper {
             keeper.groups.entry(group).or_default().subscriptions.insert(user, subscription);
         }
         for (&(group, user), &first) in &restored.backlogs {
-            let history = restored.former.get(&group).map_or(&[][..], |former| &former.messages);
+            let former = restored.former.get(&group);
             let latest = keeper.latest.entry(group).or_default();
-            keeper.groups.entry(group).or_default().restore_backlog(now, user, first, history, latest);
+            keeper.groups.entry(group).or_default().restore_backlog(now, user, first, former, latest);
         }
         keeper
     }

@@ -75,18 +75,30 @@ fn a_member_who_crashes_just_after_its_return_still_gets_what_has_waited() {
     assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
 }
 
-#[test]
-fn a_backlog_continues_although_its_first_message_has_left_the_history() {
+/// Returns what bob gets if ann restarts with a backlog whose first message is not in her history.
+fn backlog_without_first(was_saved: bool) -> Vec<String> {
     let mut world = with_backlog(&["ann", "bob"], &["one", "two"]);
     quit(&mut world, 0);
     let (group, user, mut first) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
     // Its sender has written nothing since.
     first.sender.join += 1;
-    let first = Some(first);
-    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first });
+    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first: Some(first) });
+    if was_saved {
+        world.nodes[0].memory.append(0, JournalRecord::Known { group, last: vec![first] });
+    }
     returns(&mut world, 0);
     let bob = store_and_return(&mut world, 1);
-    assert_eq!(world.nodes[bob].texts(), ["one", "two"]);
+    world.nodes[bob].texts()
+}
+
+#[test]
+fn a_backlog_continues_although_its_first_message_has_left_the_history() {
+    assert_eq!(backlog_without_first(true), ["one", "two"]);
+}
+
+#[test]
+fn a_backlog_does_not_reach_back_before_a_first_message_that_was_never_saved() {
+    assert_eq!(backlog_without_first(false), [""; 0]);
 }
 
 #[test]
