@@ -8,6 +8,7 @@ use decury::identity::KeyPair;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::harness::{RunningTracker, TestWorld};
+use crate::logs;
 use crate::process::{Process, program, signal};
 
 const COUNT: usize = 5;
@@ -61,6 +62,11 @@ impl<'a> Machines<'a> {
     /// Stops only the member of etcd on a machine.
     pub(crate) fn freeze_member(&mut self, machine: usize) {
         signal(self.running[machine].as_ref().unwrap().0.id(), "STOP");
+    }
+
+    /// Waits until a machine's tracker has logged this text.
+    pub(crate) fn logs(&self, machine: usize, text: &str) {
+        logs(&self.running[machine].as_ref().unwrap().1.process, text);
     }
 
     /// Returns the addresses of all trackers, beginning with that of a machine.

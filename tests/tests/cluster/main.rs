@@ -22,9 +22,10 @@ use std::time::{Duration, Instant};
 use harness::{RunningNode, TestWorld};
 use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
+use process::Process;
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 11] = [
+const ALL: [(&str, fn()); 12] = [
     ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
@@ -34,6 +35,7 @@ const ALL: [(&str, fn()); 11] = [
     ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
     ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
     ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
+    ("a_tracker_that_loses_its_lease_stores_each_letter_once", one_member::lost_lease),
     ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
     ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
 ];
@@ -55,11 +57,15 @@ fn main() {
         .exit();
 }
 
-/// Asks for all users until everything that the node has said is as expected, and fails after a while.
-fn ask_until(node: &mut RunningNode, is_so: impl Fn(&[Value]) -> bool) {
+fn logs(tracker: &Process, text: &str) {
+    tracker.until(text, |said| said.errors.iter().any(|line| line.contains(text)).then_some(()));
+}
+
+/// Types a question until everything that the node has said is as expected, and fails after a while.
+fn ask_until(node: &mut RunningNode, question: &str, is_so: impl Fn(&[Value]) -> bool) {
     let end = Instant::now() + Duration::from_secs(20);
     loop {
-        let line = node.types("!u");
+        let line = node.types(question);
         let answer = node.answer(line);
         if node.until("its lines", |said| Some(is_so(&said.lines))) {
             return;
@@ -72,7 +78,7 @@ fn ask_until(node: &mut RunningNode, is_so: impl Fn(&[Value]) -> bool) {
 
 /// Waits until a node's tracker lists exactly these users.
 fn lists(node: &mut RunningNode, names: &[&str]) {
-    ask_until(node, |said| {
+    ask_until(node, "!u", |said| {
         let last = said.iter().rfind(|event| event["event"] == "users");
         let users = last.and_then(|answer| answer["users"].as_array());
         users.is_some_and(|users| users.iter().map(|user| &user["name"]).eq(names))
@@ -90,20 +96,24 @@ fn check_all(nodes: &mut [RunningNode], round: &str) {
         names.iter().all(online)
     };
     for node in &mut *nodes {
-        ask_until(node, are_online);
+        ask_until(node, "!u", are_online);
         node.types(&format!("!j {round}"));
         node.event("the new group", |event| event["event"] == "joined" && event["group"] == round);
     }
     for node in &mut *nodes {
         node.sees(round, &names.iter().map(String::as_str).collect::<Vec<_>>());
         node.types(&format!("hello from {}", node.name));
+        ask_until(node, "!g", |said| {
+            let mut groups = said.iter().filter_map(|event| event["groups"].as_array()).flatten();
+            groups.any(|group| group["name"] == round && group["members"] == names.len())
+        });
     }
     for node in &*nodes {
         names.iter().for_each(|name| _ = node.hears(round, name, &format!("hello from {name}")));
     }
 }
 
-/// Checks that a new user gets an account, and a message that waits in its mailbox.
+/// Checks that a new user gets an account, finds private and kept messages in its mailbox, and deletes the account.
 fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNode, name: &str) {
     // Changes are refused until etcd has a leader again, so the user may have to come back.
     let end = Instant::now() + Duration::from_secs(20);
@@ -122,7 +132,35 @@ fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNod
     let line = sender.types(&format!("!p {name} welcome"));
     let sent = sender.answer(line);
     sender.event("the tracker's receipt", |event| event["state"] == "stored" && event["id"] == sent["id"]);
-    node(world, machines, name, 3).event("the message", |event| event["text"] == "welcome");
+    let mut user = node(world, machines, name, 3);
+    user.event("the message", |event| event["text"] == "welcome");
+
+    let group = format!("with-{name}");
+    sender.types(&format!("!j {group}"));
+    user.types(&format!("!j {group}"));
+    let mut names = [sender.name.as_str(), name];
+    names.sort_unstable();
+    user.sees(&group, &names);
+    sender.sees(&group, &names);
+    user.types(&format!("!keep {group} on"));
+    user.notice("keep_on");
+    user.types("!q");
+    user.ended();
+    sender.event("the leave", |event| event["group"] == group && event["left"][0] == name);
+    sender.types("while you were away");
+    let id = &sender.hears(&group, &sender.name, "while you were away")["id"];
+    ask_until(sender, &format!("!info {}", id.as_str().unwrap()), |said| {
+        said.iter().any(|event| {
+            event["event"] == "info" && event["id"] == *id && event["members"][0]["state"] == "stored"
+        })
+    });
+    sender.types(&format!("!e {group}"));
+    sender.event("its leave", |event| event["event"] == "left" && event["group"] == group);
+    let mut user = node(world, machines, name, 4);
+    user.types(&format!("!j {group}"));
+    user.hears(&group, &sender.name, "while you were away");
+    user.types(&format!("!delete {name} {name}"));
+    user.notice("account_deleted");
 }
 
 /// Starts a node that accepts only one key for all trackers.
@@ -142,6 +180,8 @@ fn users_stay_together() {
     machines.kill(1);
     check_all(&mut nodes, "three");
     check_changes(&world, &machines, &mut nodes[0], "three");
+    node(&world, &machines, "eve", 3).kill();
+    nodes[0].types("!w three");
     let views: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
     // The rest is not the majority.
     machines.kill(2);
@@ -151,17 +191,21 @@ fn users_stay_together() {
     }
     for node in &mut nodes {
         node.notice("tracker_back");
-        ask_until(node, |said| said.iter().any(|event| event["kind"] == "tracker_outdated"));
+        ask_until(node, "!u", |said| said.iter().any(|event| event["kind"] == "tracker_outdated"));
     }
     // Changes are refused, and soon enough that clients do not give up on the tracker.
     world.node("dan", &["--tracker", &machines.at(3, 7400)]).notice("no_account");
-    nodes[1].types("!p whole are you there?");
+    machines.logs(3, "Check that most of its members run");
+    let line = nodes[1].types("!p eve are you there?");
+    let delayed = nodes[1].answer(line);
     nodes[1].notice("letter_delayed");
     let refusal = machines.forget(3, "ann");
     assert!(refusal.contains("the tracker cannot save changes now"), "{refusal}");
     (0..3).for_each(|machine| machines.start_again(machine));
     check_all(&mut nodes, "again");
-    check_changes(&world, &machines, &mut nodes[0], "again");
+    check_changes(&world, &machines, &mut nodes[0], "dan");
+    nodes[1].event("the receipt", |event| event["state"] == "stored" && event["id"] == delayed["id"]);
+    node(&world, &machines, "eve", 0).event("the delayed message", |event| event["text"] == "are you there?");
     let views_now: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
     assert_eq!(views_now, views, "the loss of machines changes no group");
 }

@@ -5,9 +5,9 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::harness::TestWorld;
-use crate::lists;
 use crate::machines::network;
 use crate::process::{Process, program};
+use crate::{lists, logs, receipts};
 
 /// A machine for one member and its trackers. All programs run in one directory.
 struct SingleMachine {
@@ -88,6 +88,10 @@ pub(crate) fn certificates_and_a_password() {
     let mut ann = world.node("ann", &["--tracker", &trackers[0].address]);
     let _bob = world.node("bob", &["--tracker", &trackers[1].address]);
     lists(&mut ann, &["ann", "bob"]);
+    let verbose = world.run_tracker(tracker("ca", "se:cret").env("RUST_LOG", "trace"));
+    let log = verbose.process.until("its log", |said| Some(said.errors.join("\n")));
+    // That library prints requests in rows of a few bytes, which may split the password.
+    assert!(!log.contains("se:cret") && !log.contains("ureq_proto"), "{log}");
 
     machine.certificate("other", "");
     for (authority, password, error) in
@@ -146,10 +150,6 @@ pub(crate) fn restore() {
     lists(&mut ann, &["ann"]);
 }
 
-fn logs(tracker: &Process, text: &str) {
-    tracker.until(text, |said| said.errors.iter().any(|line| line.contains(text)).then_some(()));
-}
-
 pub(crate) fn start_without_etcd() {
     let machine = SingleMachine::new();
     let mut command = machine.tracker(&format!("--etcd http://{}:2379", machine.ip));
@@ -163,7 +163,11 @@ pub(crate) fn start_at_the_quota() {
     let _member = machine.member(&url, "");
     let first = world.run_tracker(&mut machine.tracker(&format!("--etcd {url}")));
     lists(&mut world.node("ann", &["--tracker", &first.address]), &["ann"]);
-    drop(first);
+    // So many letters don't fit into one transaction.
+    let mut cid = world.node("cid", &["--tracker", &first.address]);
+    (0..100).for_each(|_| _ = cid.types("!p ann hello"));
+    cid.until("all receipts", |said| (receipts(&said.lines, "stored") == 100).then_some(()));
+    drop((cid, first));
 
     let alarm = |action: &str| {
         ask_etcd(&url, "maintenance/alarm", &json!({"action": action, "memberID": "1", "alarm": "NOSPACE"}))
@@ -171,12 +175,43 @@ pub(crate) fn start_at_the_quota() {
     alarm("ACTIVATE");
     let second = world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data second")));
     logs(&second.process, "has reached its quota");
-    lists(&mut world.node("bob", &["--tracker", &second.address]), &["ann", "bob"]);
+    lists(&mut world.node("bob", &["--tracker", &second.address]), &["ann", "bob", "cid"]);
     let forget = format!("forget ann --data second --tracker {}", second.address);
     let forget = || machine.command(program("tracker"), &forget).output().unwrap();
     assert!(String::from_utf8_lossy(&forget().stderr).contains("cannot save changes"));
+    assert_eq!(letters(&url), 100, "a refused deletion deletes nothing");
 
     alarm("DEACTIVATE");
     logs(&second.process, "etcd accepts changes again");
     assert!(forget().status.success());
+    assert_eq!(letters(&url), 0);
+}
+
+/// Returns the number of letters in all mailboxes.
+fn letters(url: &str) -> usize {
+    // In base64, these are `decury/mail/` and `decury/mail0`.
+    let range = json!({"key": "ZGVjdXJ5L21haWwv", "range_end": "ZGVjdXJ5L21haWww"});
+    ask_etcd(url, "kv/range", &range)["kvs"].as_array().map_or(0, Vec::len)
+}
+
+pub(crate) fn lost_lease() {
+    let machine = SingleMachine::new();
+    let SingleMachine { world, ip } = &machine;
+    let url = format!("http://{ip}:2379");
+    let _member = machine.member(&url, "");
+    let first = world.run_tracker(&mut machine.tracker(&format!("--etcd {url}")));
+    world.node("bob", &["--tracker", &first.address]).kill();
+    let mut ann = world.node("ann", &["--tracker", &first.address, "--join", "lobby"]);
+    ann.sees("lobby", &["ann"]);
+    for count in 1..=3 {
+        for lease in ask_etcd(&url, "lease/leases", &json!({}))["leases"].as_array().unwrap() {
+            ask_etcd(&url, "lease/revoke", lease);
+        }
+        ann.types("!p bob hello");
+        ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
+        assert_eq!(letters(&url), count);
+    }
+    // The entries that ended with the leases are back.
+    let second = world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data second")));
+    world.node("cid", &["--tracker", &second.address, "--join", "lobby"]).sees("lobby", &["ann", "cid"]);
 }

@@ -64,6 +64,8 @@ pub(super) fn take_batch(waiting: &mut VecDeque<StoreChange>) -> Vec<StoreChange
 }
 
 /// Splits off deletions that exceed a transaction. They are a user's mailbox, which goes before its account.
+///
+/// Each part has the conditions of the whole, so that a change that etcd refuses deletes nothing.
 pub(super) fn split_off_deletions(change: &mut StoreChange) -> Vec<StoreChange> {
     if change.writes.len() <= STEPS_MAX {
         return Vec::new();
@@ -72,7 +74,11 @@ pub(super) fn split_off_deletions(change: &mut StoreChange) -> Vec<StoreChange> 
     let is_free = |(key, value): &KeyValue| value.is_none() && !is_condition(key);
     let (deletions, rest) = std::mem::take(&mut change.writes).into_iter().partition::<Vec<_>, _>(is_free);
     change.writes = rest;
-    let part = |part: &[KeyValue]| StoreChange { writes: part.to_vec(), ..StoreChange::default() };
+    let part = |part: &[KeyValue]| StoreChange {
+        expected: change.expected.clone(),
+        writes: part.to_vec(),
+        ..StoreChange::default()
+    };
     deletions.chunks(STEPS_MAX).map(part).collect()
 }
 
@@ -155,7 +161,7 @@ mod tests {
         change.writes.extend(mail.clone());
         let parts = split_off_deletions(&mut change);
         assert_eq!(change, set("account"));
-        assert!(parts.iter().all(|part| part.writes.len() <= STEPS_MAX && part.expected.is_empty()));
+        assert!(parts.iter().all(|part| part.writes.len() <= STEPS_MAX && part.expected == change.expected));
         assert_eq!(parts.into_iter().flat_map(|part| part.writes).collect::<Vec<_>>(), mail);
     }
 }

@@ -238,13 +238,10 @@ impl EtcdWorker {
             let others = std::mem::take(&mut self.waiting).len();
             return self.fail(batch.len() + others);
         }
-        let mut batch = batch.to_vec();
-        let before: Vec<StoreChange> = batch.iter_mut().flat_map(split_off_deletions).collect();
-        for part in &before {
-            // If the rest fails, the account still has its key, and the user can try again.
-            _ = self.write_until(end, std::slice::from_ref(part));
-        }
-        let results = self.write_until(end, &batch);
+        let results = match batch {
+            [change] => self.write_in_parts(end, change.clone()),
+            _ => self.write_until(end, batch),
+        };
         // Even a full cluster accepts changes that add nothing.
         if results.is_err() || !batch.iter().all(adds_nothing) {
             self.reached(began, results.as_ref().err());
@@ -262,6 +259,21 @@ impl EtcdWorker {
             }
             self.emit(StoreEvent::Result(result));
         }
+    }
+
+    /// Applies a change that may exceed a transaction. It ends at the first part that is not done, with that one's result.
+    fn write_in_parts(
+        &mut self,
+        end: Instant,
+        mut change: StoreChange,
+    ) -> Result<Vec<ChangeResult>, EtcdError> {
+        for part in split_off_deletions(&mut change) {
+            let results = self.write_until(end, &[part])?;
+            if !matches!(results[..], [ChangeResult::Done(_)]) {
+                return Ok(results);
+            }
+        }
+        self.write_until(end, &[change])
     }
 
     /// Sends one transaction until it has an answer.
