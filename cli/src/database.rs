@@ -211,7 +211,10 @@ mod tests {
         let read = |start: &Transaction<'_>| {
             start.query_row("SELECT b, c FROM a", [], |row| Ok((row.get(0)?, row.get(1)?)))
         };
-        FIRST.open(&path, fill).unwrap();
+        let (file, _) = FIRST.open(&path, fill).unwrap();
+        let synchronous = file.pragma_query_value(None, "synchronous", |row| row.get(0));
+        assert_eq!(synchronous, Ok(2), "only FULL lets each commit survive a power cut");
+        drop(file);
         assert!(matches!(SECOND.open(&path, fill), Err(DatabaseError::Damaged(..))), "there are two columns");
         assert_eq!(SECOND.open(&path, read).unwrap().1, (7, None::<i64>));
         assert!(matches!(FIRST.open(&path, fill), Err(DatabaseError::Newer(_, 2, 1))));

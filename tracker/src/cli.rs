@@ -279,6 +279,7 @@ mod tests {
             (&["--heartbeat", "1us"], "10ms"),
             (&["--request-rate", "0"], "--request-rate"),
             (&["--relay-rate", "65"], "1..=64"),
+            (&["--etcd", "http://root:secret@10.0.0.1:2379"], "use --etcd-user"),
             (&["dance"], "unknown command `dance`"),
             (&["reports", "--tracker", "nonsense"], "HOST:PORT"),
             (&["reports", "ann"], "unexpected argument 'ann'"),

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::harness::{RunningNode, TestWorld};
+use crate::process::program;
 
 /// Waits for this many events of a kind and state, and returns them all.
 fn events(node: &RunningNode, kind: &str, state: &str, count: usize) -> Vec<Value> {
@@ -50,4 +51,25 @@ fn messages_to_an_absent_user_survive_every_crash_and_come_once() {
     let texts: Vec<Value> =
         events(&bob, "private", "", 1).iter().map(|event| event["text"].clone()).collect();
     assert_eq!(texts, ["four"], "nothing comes twice");
+}
+
+#[test]
+fn a_backup_of_a_running_tracker_has_the_mailboxes() {
+    let world = TestWorld::new();
+    let tracker = world.tracker_with_data("127.0.0.1:0");
+    let (address, data, copy) = (tracker.address.clone(), world.data("tracker-data"), world.data("copy.db"));
+    let arguments = ["--tracker", address.as_str()];
+    world.node("bob", &arguments).kill();
+    let mut ann = world.node("ann", &arguments);
+    ann.types("!p bob hello");
+    events(&ann, "receipt", "stored", 1);
+    ann.kill();
+    let backup =
+        program("tracker").arg("backup").arg(&copy).args(arguments).arg("--data").arg(&data).output();
+    assert!(backup.unwrap().status.success());
+    tracker.kill();
+    std::fs::remove_file(data.join("tracker.db-wal")).unwrap();
+    std::fs::rename(copy, data.join("tracker.db")).unwrap();
+    let _tracker = world.tracker_with_data(&address);
+    assert_eq!(events(&world.node("bob", &arguments), "private", "", 1)[0]["text"], "hello");
 }

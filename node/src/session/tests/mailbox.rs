@@ -1,7 +1,7 @@
 //! Tests of private messages to users who are away: each arrives once, in order, whichever way it comes.
 
 use decury::base::id::{Incarnation, MemberId, MessageId};
-use decury_tracker::limits::LETTER_PART_MAX;
+use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_MESSAGES, MAILBOX_RESERVED_PARTS};
 use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
@@ -105,12 +105,35 @@ fn without_a_tracker_messages_to_known_users_wait_on_the_disk() {
     world.stop_tracker();
     world.type_line(0, "!p bob two");
     world.pass(10 * SECOND);
+    world.kill(0);
     world.start_tracker();
+    returns(&mut world, 0);
     world.pass(20 * SECOND);
     let bob = returns(&mut world, 1);
     world.pass(20 * SECOND);
     let texts: Vec<String> = received(&world, bob).into_iter().map(|(text, _)| text).collect();
     assert_eq!(texts, ["one", "two"], "the new tracker had lost its mailboxes");
+}
+
+#[test]
+fn a_sender_learns_that_a_mailbox_is_full_and_no_message_is_lost() {
+    let mut world = with_accounts(&["ann", "bob", "cid"]);
+    quit(&mut world, 1);
+    let write = |world: &mut SessionWorld, node: usize, count: usize| {
+        for _ in 0..count {
+            world.type_line(node, "!p bob hello");
+            world.pass(SECOND / 100);
+        }
+    };
+    write(&mut world, 0, MAILBOX_MESSAGES + 1);
+    let refusal = world.wait(0, |event| code(event) == Some(ErrorCode::MailboxFull));
+    assert!(matches!(refusal, SessionEvent::Error { id: None, .. }), "its node keeps no more: {refusal:?}");
+    write(&mut world, 2, MAILBOX_RESERVED_PARTS + 1);
+    let refusal = world.wait(2, |event| code(event) == Some(ErrorCode::MailboxFull));
+    assert!(matches!(refusal, SessionEvent::Error { id: Some(_), .. }), "its node keeps it: {refusal:?}");
+    let bob = returns(&mut world, 1);
+    world.pass(20 * SECOND);
+    assert_eq!(received(&world, bob).len(), MAILBOX_MESSAGES + MAILBOX_RESERVED_PARTS + 1);
 }
 
 #[test]

@@ -13,7 +13,7 @@ use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
-use super::{SECOND, is_notice, quit};
+use super::{SECOND, code, is_notice, quit};
 use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
 use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, group_codec, private_codec};
@@ -263,6 +263,7 @@ fn a_full_mailbox_leaves_a_gap_until_the_others_are_back() {
     quit(&mut world, 1);
     let texts: Vec<String> = (0..MAILBOX_MESSAGES + 5).map(|number| number.to_string()).collect();
     texts.iter().for_each(|text| say(&mut world, 0, &[text]));
+    world.wait(0, |event| code(event) == Some(ErrorCode::MailboxFull));
     quit(&mut world, 0);
     let bob = returns(&mut world, 1);
     assert_eq!(world.nodes[bob].texts(), texts[..MAILBOX_MESSAGES]);
