@@ -194,6 +194,35 @@ fn letters(url: &str) -> usize {
     ask_etcd(url, "kv/range", &range)["kvs"].as_array().map_or(0, Vec::len)
 }
 
+fn end_leases(url: &str) {
+    for lease in ask_etcd(url, "lease/leases", &json!({}))["leases"].as_array().unwrap() {
+        ask_etcd(url, "lease/revoke", lease);
+    }
+}
+
+pub(crate) fn forget_without_lease() {
+    let machine = SingleMachine::new();
+    let SingleMachine { world, ip } = &machine;
+    let url = format!("http://{ip}:2379");
+    let _member = machine.member(&url, "");
+    let start = || world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data tracker")));
+    let tracker = start();
+    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
+    ann.types("!delete ann ann");
+    ann.notice("account_deleted");
+    // A tracker without users notices the end of its lease only with its next change.
+    tracker.kill();
+    let tracker = start();
+    // In base64, this is `decury/account/ann`.
+    let is_reserved =
+        || ask_etcd(&url, "kv/range", &json!({"key": "ZGVjdXJ5L2FjY291bnQvYW5u"}))["kvs"].is_array();
+    assert!(is_reserved());
+    end_leases(&url);
+    let forget = format!("forget ann --data tracker --tracker {}", tracker.address);
+    assert!(machine.command(program("tracker"), &forget).output().unwrap().status.success());
+    assert!(!is_reserved());
+}
+
 pub(crate) fn lost_lease() {
     let machine = SingleMachine::new();
     let SingleMachine { world, ip } = &machine;
@@ -204,9 +233,7 @@ pub(crate) fn lost_lease() {
     let mut ann = world.node("ann", &["--tracker", &first.address, "--join", "lobby"]);
     ann.sees("lobby", &["ann"]);
     for count in 1..=3 {
-        for lease in ask_etcd(&url, "lease/leases", &json!({}))["leases"].as_array().unwrap() {
-            ask_etcd(&url, "lease/revoke", lease);
-        }
+        end_leases(&url);
         ann.types("!p bob hello");
         ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
         assert_eq!(letters(&url), count);

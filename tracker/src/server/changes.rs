@@ -275,7 +275,7 @@ impl<S: DirectoryStore> Server<S> {
         match (result, &asked.body) {
             // It has happened, although the store did not learn it at once.
             (ChangeResult::Conflict(_), TrackerRequest::Forget { user })
-                if !self.directory.has_account(*user) =>
+                if self.directory.plan_removal(*user).is_none() =>
             {
                 self.answer(stream, request, Ok(TrackerAnswer::Done));
             }
