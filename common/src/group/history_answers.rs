@@ -13,7 +13,7 @@ use crate::wire::membership::HistoryScope;
 #[derive(Clone, Debug, Default)]
 pub(super) struct HistoryAnswers {
     /// The answers of the sources that were asked before.
-    earlier: Vec<Answer>,
+    earlier: Vec<SourceAnswer>,
     /// The answer that is still growing.
     current: Vec<StoredMessage>,
     /// The size of all answers. A message counts in each answer that has it.
@@ -22,7 +22,7 @@ pub(super) struct HistoryAnswers {
 }
 
 #[derive(Clone, Debug)]
-struct Answer {
+struct SourceAnswer {
     messages: Vec<StoredMessage>,
     /// Whether its source has sent everything.
     is_finished: bool,
@@ -72,14 +72,14 @@ impl HistoryAnswers {
 
     /// Ends the current answer. One that only repeats another is dropped, so that later sources still have room.
     pub(super) fn end_current(&mut self, is_finished: bool) {
-        let has_all = |answer: &Answer| {
+        let has_all = |answer: &SourceAnswer| {
             let ids: BTreeSet<MessageId> = answer.messages.iter().map(|message| message.id).collect();
             self.current.iter().all(|message| ids.contains(&message.id))
         };
         if self.current.is_empty() || self.earlier.iter().any(has_all) {
             self.truncate(0);
         } else {
-            self.earlier.push(Answer { messages: std::mem::take(&mut self.current), is_finished });
+            self.earlier.push(SourceAnswer { messages: std::mem::take(&mut self.current), is_finished });
         }
     }
 
