@@ -268,7 +268,11 @@ impl Newcomers {
             let missed: Vec<_> = logs.iter().map(|(source, log)| (source, lacks(log))).collect();
             return Err(format!("{member} got {told:?} after {}, but others had more: {missed:?}", view.id));
         }
+        // A mailbox may bring messages that no source has, after the history and before the first live message.
+        let has_mail = self.mail.contains(newcomer.group, newcomer.host);
         let fits = |(teller, log): &(MemberId, &Vec<MessageId>)| {
+            let mailed = told.iter().rev().take_while(|id| has_mail && !log.contains(id)).count();
+            let told = &told[..told.len() - mailed];
             let ends = (least(teller, log)..=log.len()).rev();
             ends.flat_map(|end| [(end, HISTORY), (end, HISTORY_MAX)]).any(|(end, limit)| {
                 let last = &log[end.saturating_sub(limit)..end];
@@ -281,10 +285,7 @@ impl Newcomers {
         {
             return Ok(());
         }
-        // A founder has no source, but its mailbox may bring messages before the first live one.
-        let is_founder =
-            logs.is_empty() && (told.is_empty() || self.mail.contains(newcomer.group, newcomer.host));
-        if is_founder || logs.iter().any(fits) {
+        if logs.iter().any(fits) || (logs.is_empty() && (told.is_empty() || has_mail)) {
             return Ok(());
         }
         Err(format!("{member} caught up on {told:?} after {}, but no member's log ends like that", view.id))
@@ -404,7 +405,12 @@ mod tests {
     }
 
     fn tell(story: &mut ScriptedHistory, host: usize, count: u64) {
-        let HostEvent::Delivered { group, member, delivery } = delivered(2, 0, count).into_what(host) else {
+        tell_from(story, host, 0, count);
+    }
+
+    fn tell_from(story: &mut ScriptedHistory, host: usize, sender: usize, count: u64) {
+        let HostEvent::Delivered { group, member, delivery } = delivered(2, sender, count).into_what(host)
+        else {
             panic!()
         };
         story.tell(host, HostEvent::CaughtUp { group, member, delivery });
@@ -462,6 +468,25 @@ mod tests {
             tell(&mut story, 3, 1);
             story.end();
             if has_mailbox { story.holds() } else { story.breaks(PROMISE) }
+        }
+    }
+
+    #[test]
+    fn a_mailbox_adds_to_the_history_and_excuses_no_missing_message() {
+        for (has_mailbox, last, holds) in [(true, 3, true), (false, 3, false), (true, 2, false)] {
+            let mut story = told();
+            if has_mailbox {
+                story.tell(2, HostEvent::Keeps("g".parse().unwrap()));
+            }
+            story.view(3, &[3]);
+            story.send(3, 1);
+            story.deliver(3, 3, 1);
+            (1..=last).for_each(|count| tell(&mut story, 2, count));
+            tell_from(&mut story, 2, 3, 1);
+            // Otherwise it would have to pass the message on.
+            story.kill(2);
+            story.end();
+            if holds { story.holds() } else { story.breaks(PROMISE) }
         }
     }
 
