@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, ViewId};
 use decury::base::limits::HISTORY_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::{ViewInfo, ViewMember};
+use decury::endpoint::{Former, ViewInfo, ViewMember};
 use decury::order::Order;
 
 use super::disks::Disks;
@@ -360,7 +360,12 @@ impl Newcomers {
     fn knew(&self, member: MemberId, id: MessageId) -> bool {
         let Incarnation(node) = member.incarnation;
         let mut former = self.disks.of(member.incarnation);
-        former.any(|former| former.known.get(&id.sender).is_some_and(|last| *last >= id.count))
+        // A message that came behind a gap is on the disk, but does not count as known there.
+        let has_it = |former: &Former| {
+            former.known.get(&id.sender) >= Some(&id.count)
+                || former.messages.iter().any(|stored| stored.id == id)
+        };
+        former.any(has_it)
             || (0..member.join).any(|join| {
                 let former = MemberId { incarnation: Incarnation(node), join };
                 let log = self.logs.get(&former).into_iter().flatten();
