@@ -1,0 +1,261 @@
+//! Runs the programs of the release together with today's.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use crate::process::{Process, program};
+
+/// The variable that names the directory with the release's `node` and `tracker`.
+const PROGRAMS: &str = "RELEASED_PROGRAMS";
+const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
+
+#[derive(Clone, Copy, Debug)]
+enum Build {
+    Released,
+    Current,
+}
+use Build::{Current, Released};
+
+/// Each build in each role.
+const BOTH_WAYS: [(Build, Build); 2] = [(Released, Current), (Current, Released)];
+
+impl Build {
+    fn program(self, name: &str) -> Command {
+        let current = program(name);
+        let Released = self else { return current };
+        let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");
+        let mut released = Command::new(PathBuf::from(directory).join(name));
+        for (variable, value) in current.get_envs() {
+            match value {
+                Some(value) => released.env(variable, value),
+                None => released.env_remove(variable),
+            };
+        }
+        released
+    }
+
+    fn tracker(self, world: &TestWorld, arguments: &[&str]) -> RunningTracker {
+        let mut command = self.program("tracker");
+        command.args(["--listen", "127.0.0.1:0", "--data"]).arg(world.data(&format!("tracker-{self:?}")));
+        world.run_tracker(command.args(arguments))
+    }
+
+    fn start(self, world: &TestWorld, name: &str, arguments: &[&str]) -> RunningNode {
+        let node = world.start_as(self.program("node"), name, name, &[&["--ui", "json"], arguments].concat());
+        node.event("ready", |event| event["event"] == "ready");
+        node
+    }
+
+    /// Starts a node that is signed in at the tracker, and joins `lobby`.
+    fn node(self, world: &TestWorld, name: &str, tracker: &RunningTracker, order: &str) -> RunningNode {
+        self.start(world, name, &["--tracker", &tracker.address, "--join", &format!("lobby:{order}")])
+    }
+}
+
+fn all_see(nodes: &[RunningNode]) {
+    let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
+    nodes.iter().for_each(|node| _ = node.sees("lobby", &names));
+}
+
+/// Lets all nodes send twenty messages at once, and checks the order in which each delivers them.
+fn all_talk(nodes: &mut [RunningNode], order: &str, first: u64) {
+    let (numbers, count) = (first..=first + 19, 20 * nodes.len());
+    nodes.iter_mut().for_each(|node| node.counts(numbers.clone()));
+    let is_of_round = |message: &&Value| {
+        let number = message["text"].as_str().and_then(|text| text.split_once(' ')?.1.parse().ok());
+        number.is_some_and(|number| numbers.contains(&number))
+    };
+    let delivered = |node: &RunningNode| {
+        node.until("all messages of the round", |said| {
+            let round = crate::harness::messages(&said.lines, "lobby").filter(is_of_round);
+            let round: Vec<_> =
+                round.map(|message| (message["from"].clone(), message["text"].clone())).collect();
+            (round.len() >= count).then_some(round)
+        })
+    };
+    let sequences: Vec<_> = nodes.iter().map(delivered).collect();
+    for sequence in &sequences {
+        for name in nodes.iter().map(|node| &node.name) {
+            let texts = sequence.iter().filter(|(from, _)| from == name).map(|(_, text)| text.clone());
+            assert!(texts.eq(numbers.clone().map(|number| format!("{name} {number}"))), "{sequence:?}");
+        }
+        assert!(["fifo", "causal"].contains(&order) || *sequence == sequences[0], "{sequences:?}");
+    }
+}
+
+fn quit(mut node: RunningNode) {
+    node.types("!q");
+    assert_eq!(node.ended().code, Some(0));
+}
+
+fn gets_private(node: &RunningNode, text: &str) -> Value {
+    node.event(text, |event| event["event"] == "private" && event["text"] == text)
+}
+
+fn gets_receipt(node: &RunningNode, id: &Value, state: &str) {
+    node.event(state, |event| event["event"] == "receipt" && event["id"] == *id && event["state"] == state);
+}
+
+/// Sends a private message, and returns its id.
+fn whisper(node: &mut RunningNode, to: &str, text: &str) -> Value {
+    let line = node.types(&format!("!p {to} {text}"));
+    let sent = node.answer(line);
+    assert_eq!(sent["event"], "sent", "{sent}");
+    sent["id"].clone()
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_survive_a_merge_and_a_crash_in_every_order() {
+    for (order, (one, other)) in ORDERS.into_iter().flat_map(|order| BOTH_WAYS.map(|builds| (order, builds)))
+    {
+        eprintln!("{order}, with a tracker and a founder of the build {one:?}");
+        let world = TestWorld::new();
+        let tracker = one.tracker(&world, &[]);
+        let mut nodes = Vec::new();
+        for (name, build) in [("ann", one), ("bob", other), ("cid", other), ("dan", one)] {
+            nodes.push(build.node(&world, name, &tracker, order));
+            all_see(&nodes);
+        }
+        all_talk(&mut nodes, order, 100);
+
+        // Each side has both builds.
+        for (node, others) in
+            nodes.iter_mut().zip([["cid", "dan"], ["cid", "dan"], ["ann", "bob"], ["ann", "bob"]])
+        {
+            others.iter().for_each(|other| _ = node.types(&format!("!fault from={other},cut")));
+        }
+        for (side, text) in nodes.chunks_mut(2).zip(["west", "east"]) {
+            all_see(side);
+            side[0].types(text);
+            side[1].hears("lobby", &side[0].name, text);
+        }
+        nodes.iter_mut().for_each(|node| _ = node.types("!fault clear"));
+        all_see(&nodes);
+        for node in &nodes {
+            node.hears("lobby", "ann", "west");
+            node.hears("lobby", "cid", "east");
+        }
+        all_talk(&mut nodes, order, 200);
+
+        nodes.remove(0).kill();
+        all_talk(&mut nodes, order, 300);
+        all_see(&nodes);
+        // A killed node of the release comes back updated.
+        nodes.push(Current.node(&world, "ann", &tracker, order));
+        all_see(&nodes);
+        nodes[3].hears("lobby", "dan", "dan 319");
+        all_talk(&mut nodes, order, 400);
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn private_messages_and_mailboxes_work_between_all_builds() {
+    for (at, (one, other)) in
+        [Released, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+    {
+        eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
+        let world = TestWorld::new();
+        let tracker = at.tracker(&world, &[]);
+        let mut ann = one.node(&world, "ann", &tracker, "causal");
+        let mut bob = other.node(&world, "bob", &tracker, "causal");
+        ann.sees("lobby", &["ann", "bob"]);
+        let id = whisper(&mut ann, "bob", "psst");
+        assert_eq!(gets_private(&bob, "psst")["stored"], false);
+        gets_receipt(&ann, &id, "delivered");
+
+        bob.types("!keep lobby on");
+        bob.notice("keep_on");
+        quit(bob);
+        let id = whisper(&mut ann, "bob", "a letter");
+        gets_receipt(&ann, &id, "stored");
+        ann.types("while you were away");
+        quit(ann);
+        let bob = other.node(&world, "bob", &tracker, "causal");
+        assert_eq!(gets_private(&bob, "a letter")["stored"], true);
+        assert_eq!(bob.hears("lobby", "ann", "while you were away")["caught_up"], true);
+        gets_receipt(&one.node(&world, "ann", &tracker, "causal"), &id, "delivered");
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn invitations_and_files_work_between_the_builds() {
+    for (one, other) in BOTH_WAYS {
+        let world = TestWorld::new();
+        let mut ann = one.start(&world, "ann", &["--no-tracker"]);
+        ann.types("!j plans total --secret");
+        let line = ann.types("!invite");
+        let mut bob = other.start(&world, "bob", &[ann.answer(line)["text"].as_str().unwrap()]);
+        ann.sees("plans", &["ann", "bob"]);
+
+        for (number, to) in [(1, "#plans"), (2, "bob")] {
+            let (original, copy) =
+                (world.data(&format!("{number}.bin")), world.data(&format!("copy-{number}.bin")));
+            let content: Vec<u8> =
+                (0..3_000_000_u32).map(|n| (n.wrapping_mul(2_654_435_761) >> (12 + number)) as u8).collect();
+            fs::write(&original, &content).unwrap();
+            ann.types(&format!("!send {to} {}", original.display()));
+            let is = |event: &Value, state: &str| event["number"] == number && event["state"] == state;
+            bob.event("the offer", |event| is(event, "offered"));
+            bob.types(&format!("!accept {number} {}", copy.display()));
+            let ended = bob.event("the file", |event| is(event, "complete") || is(event, "failed"));
+            assert_eq!(ended["state"], "complete", "{ended}");
+            assert!(fs::read(copy).unwrap() == content, "{one:?} to {to}");
+        }
+    }
+}
+
+/// Starts one member of etcd at a loopback address of this process's own. Returns its URL too.
+fn etcd(world: &TestWorld) -> (Process, String) {
+    let ip = format!("127.255.{}.{}", std::process::id() / 254 % 256, 1 + std::process::id() % 254);
+    let (clients, peers) = (format!("http://{ip}:2379"), format!("http://{ip}:2380"));
+    let mut command = Command::new("etcd");
+    command.arg("--data-dir").arg(world.data("etcd"));
+    command.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
+    command.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
+    command.args(["--initial-cluster", &format!("default={peers}")]);
+    (world.spawn("etcd", &mut command), clients)
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn a_cluster_is_updated_one_tracker_at_a_time() {
+    let world = TestWorld::new();
+    let (_etcd, url) = etcd(&world);
+    let old = Released.tracker(&world, &["--etcd", &url]);
+    let mut bob = Released.node(&world, "bob", &old, "total");
+    let mut ann = Released.node(&world, "ann", &old, "total");
+    bob.sees("lobby", &["ann", "bob"]);
+    bob.types("!keep lobby on");
+    bob.notice("keep_on");
+    quit(bob);
+    let id = whisper(&mut ann, "bob", "before the update");
+    gets_receipt(&ann, &id, "stored");
+    ann.types("kept before the update");
+    quit(ann);
+
+    let new = Current.tracker(&world, &["--etcd", &url]);
+    let mut impostor = world.start_in("impostor", "ann", &["--ui", "json", "--tracker", &new.address]);
+    assert_eq!(impostor.ended().code, Some(1), "the account belongs to ann");
+    let bob = Current.node(&world, "bob", &new, "total");
+    assert_eq!(gets_private(&bob, "before the update")["stored"], true);
+    bob.hears("lobby", "ann", "kept before the update");
+
+    // A tracker of the release still starts on these keys, and works beside the new one.
+    old.kill();
+    let old = Released.tracker(&world, &["--etcd", &url]);
+    let mut nodes = vec![Released.node(&world, "ann", &old, "total"), bob];
+    gets_receipt(&nodes[0], &id, "delivered");
+    all_see(&nodes);
+    all_talk(&mut nodes, "total", 100);
+    quit(nodes.remove(0));
+    let id = whisper(&mut nodes[0], "ann", "after the update");
+    gets_receipt(&nodes[0], &id, "stored");
+    gets_private(&Released.node(&world, "ann", &old, "total"), "after the update");
+}
