@@ -192,6 +192,26 @@ mod tests {
     }
 
     #[test]
+    fn the_refusal_of_a_name_says_its_cause() {
+        for (text, cause) in [
+            ("José", "'é' is not allowed"),
+            ("Jose\u{301}", "U+0301 is not allowed"),
+            ("ann\r", "U+000D is not allowed"),
+            ("a b", "a space is not allowed"),
+            ("", "is empty"),
+            (&"x".repeat(NAME_MAX + 1), "51 characters are too many"),
+        ] {
+            let said = text.parse::<GroupName>().unwrap_err().explain(text);
+            assert!(said.contains(cause) && said.contains("a to z"), "{said}");
+        }
+    }
+
+    #[test]
+    fn an_order_ignores_case() {
+        assert_eq!(["Total", "FIFO"].map(str::parse), [Ok(Order::Total), Ok(Order::Fifo)]);
+    }
+
+    #[test]
     fn names_that_differ_only_in_case_are_the_same() {
         let names = ["lobby", "Lobby", "LOBBY"].map(|name| name.parse::<GroupName>().unwrap());
         assert_eq!(names.map(|name| GroupId::of(name, Order::Causal)), [GroupId(0xc775_5d86_2a92_c71e); 3]);

@@ -11,8 +11,25 @@ use super::limits::NAME_MAX;
 
 /// The text is not a valid name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("a name has 1 to {NAME_MAX} letters, digits, '.', '_' or '-'")]
+#[error("a name has 1 to {NAME_MAX} letters (a to z, without accents), digits, '.', '_' or '-'")]
 pub struct BadName;
+
+impl BadName {
+    /// Returns the rule together with the part of it that `text` breaks, for the person who typed it.
+    pub fn explain(self, text: &str) -> String {
+        match text.chars().find(|&c| !is_allowed(c)) {
+            Some(' ') => format!("a space is not allowed: {self}"),
+            Some(c) if c.is_alphanumeric() || c.is_ascii_graphic() => format!("'{c}' is not allowed: {self}"),
+            Some(c) => format!("the character U+{:04X} is not allowed: {self}", u32::from(c)),
+            None if text.is_empty() => format!("the name is empty: {self}"),
+            None => format!("{} characters are too many: {self}", text.len()),
+        }
+    }
+}
+
+fn is_allowed(c: char) -> bool {
+    c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')
+}
 
 /// A valid name: 1 to [`NAME_MAX`] ASCII letters, digits, `.`, `_`, `-`.
 ///
@@ -39,8 +56,7 @@ impl FromStr for Name {
     type Err = BadName;
 
     fn from_str(text: &str) -> Result<Name, BadName> {
-        let valid = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-');
-        if text.is_empty() || !text.bytes().all(valid) {
+        if text.is_empty() || !text.chars().all(is_allowed) {
             return Err(BadName);
         }
         let mut name = ArrayString::from(text).map_err(|_| BadName)?;

@@ -49,6 +49,6 @@ impl FromStr for Order {
 
     fn from_str(text: &str) -> Result<Order, BadOrder> {
         let all = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
-        all.into_iter().find(|order| order.as_str() == text).ok_or(BadOrder)
+        all.into_iter().find(|order| order.as_str().eq_ignore_ascii_case(text)).ok_or(BadOrder)
     }
 }
