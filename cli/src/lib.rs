@@ -12,7 +12,12 @@ pub mod data_dir;
 pub mod database;
 pub mod file;
 mod hint;
+pub mod private_file;
 pub mod signals;
+pub mod small_text;
+#[cfg(test)]
+mod temp_dir;
+pub mod typed_path;
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};

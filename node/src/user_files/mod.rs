@@ -5,6 +5,8 @@
 
 mod content;
 mod disk;
+#[allow(dead_code, reason = "for the page")]
+mod download_dir;
 mod part_file;
 #[cfg(test)]
 mod scratch_dir;
@@ -20,6 +22,8 @@ use crate::session::{FileReply, FileTask};
 use crate::wake::LoopWaker;
 use disk::{FileRead, read_whole_file, reads_whole_file};
 pub(crate) use disk::{UserFileDisk, explain};
+#[allow(unused_imports, reason = "for the page")]
+pub(crate) use download_dir::download_dir;
 use part_file::PartFile;
 #[cfg(test)]
 pub(crate) use scratch_dir::{ScratchDir, is_same};
