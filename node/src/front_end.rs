@@ -1,7 +1,7 @@
 //! Starts the front end: selects it, its output and its source of input lines.
 
 use std::fs::File;
-use std::io::{self, BufReader, BufWriter, IsTerminal as _, Write};
+use std::io::{self, BufWriter, IsTerminal as _, Write};
 use std::os::fd::AsFd as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -72,7 +72,7 @@ pub(crate) fn start(
             OutputThread::spawn(driver.waker(), LineMode::new(messages, io::stderr(), settings, model))
         }
     }?;
-    let input = InputThread::spawn(driver.waker(), || BufReader::new(io::stdin()))?;
+    let input = InputThread::spawn(driver.waker(), io::stdin)?;
     Ok(FrontEndHandles { output, input, edited_terminal: None })
 }
 
@@ -86,7 +86,7 @@ fn edited(
     let terminal = Terminal::take()?;
     let screen = Arc::new(Screen::new(stdout));
     let model = Arc::new(SharedModel::default());
-    group.into_iter().for_each(|group| model.expect(group));
+    model.expect(None, group);
     let past = data.map_or_else(LineHistory::nowhere, |data| LineHistory::open(data.join(RECALL)));
     let mut editor =
         LineEditor::new(screen.clone(), terminal.modes(), model.clone(), past, settings.colours)?;

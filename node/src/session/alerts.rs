@@ -26,7 +26,7 @@ impl FromStr for Alerts {
     type Err = BadAlerts;
 
     fn from_str(word: &str) -> Result<Alerts, BadAlerts> {
-        match word {
+        match word.to_ascii_lowercase().as_str() {
             "off" => Ok(Alerts::Off),
             "mentions" => Ok(Alerts::Mentions),
             "all" => Ok(Alerts::All),

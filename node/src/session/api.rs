@@ -160,7 +160,7 @@ pub enum Command {
     },
     /// Search all conversations.
     Find {
-        /// The words that a message must contain, in lower case.
+        /// The words that a message must contain, [folded](super::fold).
         words: Vec<String>,
     },
     /// Let the others store a group's messages for this node's user while away, or no longer.
@@ -225,7 +225,7 @@ pub enum Command {
         /// The error as a sentence for the user.
         text: String,
     },
-    /// The same for a line that may be meant to join a secret group. No group is current afterwards.
+    /// The same for a line that may be meant to make another group current. No group is current afterwards.
     RefuseJoin {
         /// The error's code.
         code: ErrorCode,

@@ -15,6 +15,12 @@ use super::{
 };
 
 impl Command {
+    /// Whether the lines after this one are meant for another group than those before it.
+    pub fn changes_group(&self) -> bool {
+        use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch};
+        matches!(self, Join { .. } | CreateSecret { .. } | Accept { .. } | Switch { .. } | RefuseJoin { .. })
+    }
+
     /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
     fn keyed_group(&self) -> Option<GroupName> {
         match self {
@@ -30,17 +36,25 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
-        let (waiting, is_join) = (self.waiting.len(), matches!(request.command, Command::Join { .. }));
+        if !request.command.changes_group() {
+            return self.execute(now, request);
+        }
+        self.groups.begin_choice(request.re);
+        self.execute(now, request);
+        self.groups.end_choice(&mut self.core);
+    }
+
+    fn execute(&mut self, now: Instant, request: InputLine) {
+        let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
-            self.groups.clear_current(&mut self.core);
             self.waiting.defer(&mut self.core, WaitingLine::AfterLeave(request));
         } else {
             self.route(now, request);
         }
         if let Some(group) = self.waiting.group_at(waiting) {
-            // The next lines are meant for this group, although its join has to wait.
-            if is_join {
-                self.groups.set_current(&mut self.core, Some(group));
+            // The next lines are meant for this group, although the line has to wait.
+            if changes_group {
+                self.groups.choose(&mut self.core, re, group);
             }
             self.groups.explain_wait(&mut self.core, group);
         }
@@ -104,21 +118,16 @@ impl Session {
             }
             Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
-            Command::Refuse { code, text } => core.error(re, code, text),
-            Command::RefuseJoin { code, text } => self.groups.refuse_join(core, re, code, text),
+            Command::Refuse { code, text } | Command::RefuseJoin { code, text } => core.error(re, code, text),
             Command::Quit => self.finish(now),
         }
     }
 
     /// Executes a command that was typed elsewhere than the lines for the current group, which stays current.
     ///
-    /// Call this only while [`Session::wants_aside`] returns true.
+    /// Its number must be above those of all such lines. Call this only while [`Session::wants_aside`] returns true.
     pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
-        let current = self.groups.current();
-        self.submit(now, request);
-        if current.is_some() && self.groups.current().is_some() {
-            self.groups.set_current(&mut self.core, current);
-        }
+        self.execute(now, request);
     }
 
     /// Whether [`Session::submit_aside`] may be called now.
@@ -136,7 +145,7 @@ impl Session {
                 WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
                 WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
                 WaitingLine::Search { re, words } => self.search(re, words),
-                WaitingLine::AfterLeave(line) => self.submit(now, line),
+                WaitingLine::AfterLeave(line) => self.execute(now, line),
             }
         }
     }

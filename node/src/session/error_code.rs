@@ -13,6 +13,10 @@ pub enum ErrorCode {
     BadText,
     /// The message is too long.
     TooLong,
+    /// The line would be a command without its stray characters.
+    LooksLikeCommand,
+    /// The text is an invitation, or has a secret one in it.
+    LooksLikeInvitation,
     /// There is no current group.
     NoCurrentGroup,
     /// The group is unknown.
@@ -62,6 +66,8 @@ impl ErrorCode {
             ErrorCode::BadName => "bad_name",
             ErrorCode::BadText => "bad_text",
             ErrorCode::TooLong => "too_long",
+            ErrorCode::LooksLikeCommand => "looks_like_command",
+            ErrorCode::LooksLikeInvitation => "looks_like_invitation",
             ErrorCode::NoCurrentGroup => "no_current_group",
             ErrorCode::NoSuchGroup => "no_such_group",
             ErrorCode::NoSuchUser => "no_such_user",

@@ -125,7 +125,7 @@ impl FromStr for FaultRule {
         let zero = Duration::ZERO;
         let (loss, dup) = (Fraction::default(), Fraction::default());
         let mut spec = FaultRule { from: None, cut: false, loss, delay: zero, jitter: zero, dup };
-        for part in text.split(',') {
+        for part in text.to_ascii_lowercase().split(',') {
             let (key, value) = match part.split_once('=') {
                 Some((key, value)) => (key, Some(value)),
                 None => (part, None),

@@ -93,7 +93,7 @@ impl Groups {
             && self.adopt(re, group, order)
         {
             self.ask_again(core, now, group);
-            self.set_current(core, Some(group));
+            self.choose(core, re, group);
             self.explain_wait(core, group);
             return GroupFollowUp::Done;
         }
@@ -116,11 +116,11 @@ impl Groups {
         match action {
             GroupAction::Join(_) if group.is_alias() => {
                 let text = format!("#{group} is a secret group; ask one of its members for an invitation");
-                self.refuse_join(core, re, ErrorCode::NotInvited, text);
+                core.error(re, ErrorCode::NotInvited, text);
                 GroupFollowUp::Done
             }
             GroupAction::Join(order) => {
-                self.set_current(core, Some(group));
+                self.choose(core, re, group);
                 let intent = JoinIntent { re, order, is_misled: false };
                 GroupFollowUp::Joining(self.join(core, now, group, intent))
             }
@@ -218,7 +218,7 @@ impl Groups {
     ) -> bool {
         if group.as_str().len() > SECRET_NAME_MAX {
             let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
-            self.refuse_join(core, re, ErrorCode::BadName, text);
+            core.error(re, ErrorCode::BadName, text);
             return false;
         }
         if self.get(group).is_none() {
@@ -244,15 +244,9 @@ impl Groups {
     }
 
     /// Rejects a join because this node is in another group of that name.
-    fn refuse_second(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+    fn refuse_second(&self, core: &mut Core, re: Option<u64>, group: GroupName) {
         let text = format!("you are in another group called #{group}; leave it first, with !e {group}");
-        self.refuse_join(core, re, ErrorCode::AlreadyJoined, text);
-    }
-
-    /// Rejects a join. No group is current afterwards: the next lines may be meant for a secret one.
-    pub(super) fn refuse_join(&mut self, core: &mut Core, re: Option<u64>, code: ErrorCode, text: String) {
-        core.error(re, code, text);
-        self.clear_current(core);
+        core.error(re, ErrorCode::AlreadyJoined, text);
     }
 
     /// Joins the group of an invitation through the node that wrote it.
@@ -264,7 +258,7 @@ impl Groups {
         invitation: &Invitation,
     ) -> GroupOutcome {
         let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
-        self.set_current(core, Some(group));
+        self.choose(core, re, group);
         let intent = JoinIntent { re, order: Some(order), is_misled: false };
         let contact = NodeContact { incarnation: inviter, addresses: addresses.iter().copied().collect() };
         self.join_through(core, now, group, intent, contact)

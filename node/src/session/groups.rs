@@ -25,6 +25,10 @@ pub(super) struct Groups {
     unreported: BTreeSet<GroupName>,
     /// The group that typed text goes to. This node is in it or is joining it.
     current: Option<GroupName>,
+    /// The latest line that has asked for another current group. Earlier ones that still wait no longer decide that.
+    chosen_by: Option<u64>,
+    /// Whether that line has made a group current.
+    is_chosen: bool,
     /// The user's last message to each group, until it is delivered here.
     undelivered: BTreeMap<GroupName, MessageId>,
     /// Users whose latest message was private.
@@ -113,11 +117,32 @@ impl Groups {
 
     /// Sets the group that typed text goes to. While the session leaves its groups, the change is not recorded, since
     /// no user asked for it.
-    pub(super) fn set_current(&mut self, core: &mut Core, group: Option<GroupName>) {
+    fn set_current(&mut self, core: &mut Core, group: Option<GroupName>) {
         if self.current != group && !core.phase.is_over() {
             core.append(JournalRecord::Current { group });
         }
         self.current = group;
+    }
+
+    /// Notes that this line is about to ask for another current group.
+    pub(super) fn begin_choice(&mut self, re: Option<u64>) {
+        (self.chosen_by, self.is_chosen) = (re, false);
+    }
+
+    /// Makes no group current unless that line has chosen one: whatever has stopped it, the next lines are not meant
+    /// for the former group.
+    pub(super) fn end_choice(&mut self, core: &mut Core) {
+        if !self.is_chosen {
+            self.clear_current(core);
+        }
+    }
+
+    /// Makes a group current if this line decides that. Any line does while there has been no choice at all.
+    pub(super) fn choose(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+        if re == self.chosen_by || (self.chosen_by.is_none() && self.current.is_none()) {
+            self.is_chosen = true;
+            self.set_current(core, Some(group));
+        }
     }
 
     /// Makes no group current, and reports that if one was.
@@ -133,10 +158,11 @@ impl Groups {
         self.current = group.filter(|group| self.states.contains_key(group));
     }
 
-    /// Makes a group current, and confirms this to the user.
+    /// Makes a group current, and confirms this to the user. A line that a later one has overruled gets that one's group.
     pub(super) fn switch(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
-        self.set_current(core, Some(group));
-        core.emit(SessionEvent::Current { re, group: Some(group) });
+        self.choose(core, re, group);
+        let group = if re < self.chosen_by { self.current } else { Some(group) };
+        core.emit(SessionEvent::Current { re, group });
     }
 
     /// Lets a request of the user replace an automatic one to join the same group. Returns whether there was one.

@@ -4,8 +4,11 @@
 //! matter. It fits a QR code that a terminal with 24 lines can show, so a long name of a group leaves room for fewer
 //! addresses.
 
+mod scan;
+
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Range;
 use std::str::FromStr;
 
 use data_encoding::BASE32_NOPAD;
@@ -58,6 +61,9 @@ pub enum BadInvitation {
     /// The invitation has fields that this version does not know.
     #[error("the invitation comes from another version of Decury; use the same version as the inviter")]
     Version,
+    /// The text has different invitations.
+    #[error("this text has several invitations; copy only the one that you want to accept")]
+    Several,
 }
 
 impl Invitation {
@@ -94,9 +100,18 @@ impl Invitation {
         self.to_string().len() <= INVITATION_MAX
     }
 
-    /// Whether a text is meant as an invitation, however damaged it is.
-    pub fn is_meant(text: &str) -> bool {
-        text.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX))
+    /// Finds everything in a text that is meant as an invitation, however damaged it is, each with its bytes' range.
+    ///
+    /// An invitation may be quoted or broken into lines, and may have lost its prefix. Its checksum shows where it ends.
+    pub fn find_all(text: &str) -> impl Iterator<Item = (Range<usize>, Result<Invitation, BadInvitation>)> {
+        scan::Scanner::new(text, PREFIX, INVITATION_MAX)
+            .find(unseal)
+            .map(|(range, found)| (range, found.unwrap_or(Err(BadInvitation::Damaged))))
+    }
+
+    /// Whether only programs on the inviter's computer can use it.
+    pub fn is_local(&self) -> bool {
+        self.tracker.is_none() && self.addresses.iter().all(|address| address.ip().is_loopback())
     }
 }
 
@@ -113,20 +128,24 @@ impl fmt::Display for Invitation {
 impl FromStr for Invitation {
     type Err = BadInvitation;
 
-    /// Ignores white space, because a terminal or a mail program may have broken the line.
+    /// Finds the one invitation in a text, as mail and chat programs deliver it.
     fn from_str(text: &str) -> Result<Invitation, BadInvitation> {
-        let text = text.chars().filter(|c| !c.is_whitespace()).take(INVITATION_MAX + 1);
-        let text = text.collect::<String>().to_ascii_uppercase();
-        if !Invitation::is_meant(&text) {
-            return Err(BadInvitation::Other);
-        }
-        let bytes = BASE32_NOPAD.decode(&text.as_bytes()[PREFIX.len()..]).unwrap_or_default();
-        let content = bytes.split_last_chunk().filter(|(content, sum)| checksum(content) == **sum);
-        match content.and_then(|(content, _)| content.split_first()) {
-            Some((&VERSION, fields)) => decode(fields).ok_or(BadInvitation::Damaged),
-            Some(_) => Err(BadInvitation::Version),
-            None => Err(BadInvitation::Damaged),
-        }
+        Invitation::find_all(text).fold(Err(BadInvitation::Other), |best, (_, next)| match (best, next) {
+            (Ok(first), Ok(second)) if first != second => Err(BadInvitation::Several),
+            (best @ (Ok(_) | Err(BadInvitation::Several)), _) => best,
+            (Err(BadInvitation::Version), Err(_)) => Err(BadInvitation::Version),
+            (Err(_), next) => next,
+        })
+    }
+}
+
+/// Decodes the capitals after the prefix. Returns `None` if they are not a whole invitation.
+fn unseal(base32: &[u8]) -> Option<Result<Invitation, BadInvitation>> {
+    let bytes = BASE32_NOPAD.decode(base32).ok()?;
+    let (content, _) = bytes.split_last_chunk().filter(|(content, sum)| checksum(content) == **sum)?;
+    match content.split_first()? {
+        (&VERSION, fields) => decode(fields).map(Ok),
+        _ => Some(Err(BadInvitation::Version)),
     }
 }
 
@@ -176,130 +195,4 @@ fn checksum(bytes: &[u8]) -> [u8; 2] {
 }
 
 #[cfg(test)]
-mod tests {
-    use decury::base::limits::NAME_MAX;
-    use decury::base::rng::Rng;
-
-    use super::super::secret_groups::SECRET_NAME_MAX;
-    use super::*;
-
-    const INVITER: Incarnation = Incarnation(u64::MAX);
-
-    fn addresses(texts: &[&str]) -> Vec<SocketAddr> {
-        texts.iter().map(|text| text.parse().unwrap()).collect()
-    }
-
-    fn to_lobby(own: &[&str], tracker: Option<&str>) -> Invitation {
-        let tracker = tracker.map(|tracker| tracker.parse().unwrap());
-        Invitation::new(INVITER, ("lobby".parse().unwrap(), Order::Total, None), &addresses(own), tracker)
-    }
-
-    #[test]
-    fn an_invitation_survives_other_case_and_broken_lines() {
-        let invitation = to_lobby(&["192.0.2.7:40715", "[2001:db8::7]:40715"], Some("192.0.2.1:7400"));
-        let text = invitation.to_string();
-        assert!(text.starts_with("decury:") && Invitation::is_meant(&text));
-        for text in [
-            text.clone(),
-            text.to_lowercase(),
-            text.to_uppercase(),
-            format!("{}\n {}\n", &text[..30], &text[30..]),
-        ] {
-            assert_eq!(text.parse(), Ok(invitation.clone()), "{text}");
-        }
-    }
-
-    #[test]
-    fn the_longest_name_leaves_room_for_at_least_one_address() {
-        let own = [
-            "[2001:db8:ffff:ffff:ffff:ffff:ffff:ffff]:65535",
-            "[2001:db8:1::1]:65535",
-            "[2001:db8:2::1]:65535",
-        ];
-        let tracker = Some("[2001:db8:ffff:ffff:ffff:ffff:ffff:fffe]:65535".parse().unwrap());
-        let group = "x".repeat(NAME_MAX).parse().unwrap();
-        let longest = Invitation::new(INVITER, (group, Order::Safe, None), &addresses(&own), tracker);
-        let text = longest.to_string();
-        assert!(text.len() <= INVITATION_MAX, "{} characters", text.len());
-        assert_eq!(longest.addresses[..], addresses(&own[..1]));
-        assert_eq!(text.parse(), Ok(longest.with_tracker_key(Some(TrackerKey([7; 32])))), "no room for it");
-        assert_eq!(to_lobby(&own, None).addresses.len(), 3);
-        let (group, key) = ("x".repeat(SECRET_NAME_MAX).parse().unwrap(), GroupKey::from_bytes([255; 32]));
-        let secret = Invitation::new(INVITER, (group, Order::Safe, Some(key)), &addresses(&own), tracker);
-        assert!(secret.to_string().len() <= INVITATION_MAX);
-        assert_eq!((secret.tracker, secret.addresses.len()), (None, 1), "the address counts more");
-        assert_eq!(secret.to_string().parse(), Ok(secret));
-    }
-
-    #[test]
-    fn addresses_that_others_can_reach_come_first_and_loopback_only_alone() {
-        for (own, chosen) in [
-            (&["127.0.0.1:5"][..], &["127.0.0.1:5"][..]),
-            (&["127.0.0.1:5", "10.0.0.1:5"], &["10.0.0.1:5"]),
-            (
-                &["192.168.0.7:5", "[fd00::1]:5", "172.17.0.1:5", "[2001:db8::7]:5", "203.0.113.9:5"],
-                &["[2001:db8::7]:5", "192.168.0.7:5", "203.0.113.9:5"],
-            ),
-            (&["100.64.0.1:5", "[fe80::1%3]:5", "198.51.100.7:5"], &["198.51.100.7:5", "100.64.0.1:5"]),
-        ] {
-            assert_eq!(to_lobby(own, None).addresses[..], addresses(chosen), "{own:?}");
-        }
-        assert_eq!(to_lobby(&[], Some("127.0.0.1:7400")).tracker, None);
-        assert_eq!(to_lobby(&[], Some("10.0.0.1:7400")).tracker, Some("10.0.0.1:7400".parse().unwrap()));
-    }
-
-    #[test]
-    fn every_wrong_missing_or_swapped_character_is_noticed() {
-        let text = to_lobby(&["192.0.2.7:40715"], None).to_string();
-        for at in PREFIX.len()..text.len() {
-            let other = if &text[at..=at] == "A" { "B" } else { "A" };
-            let mut swapped = text.clone().into_bytes();
-            swapped.swap(at - 1, at);
-            let swapped = String::from_utf8(swapped).unwrap();
-            let wrong = [format!("{}{other}{}", &text[..at], &text[at + 1..]), text[..at].to_owned()];
-            for wrong in wrong.into_iter().chain((at > PREFIX.len() && swapped != text).then_some(swapped)) {
-                assert_eq!(wrong.parse::<Invitation>(), Err(BadInvitation::Damaged), "{wrong}");
-            }
-        }
-        assert_eq!("lobby".parse::<Invitation>(), Err(BadInvitation::Other));
-    }
-
-    /// Returns the text with these bytes and a valid checksum.
-    fn sealed(mut bytes: Vec<u8>) -> String {
-        bytes.extend(checksum(&bytes));
-        format!("{PREFIX}{}", BASE32_NOPAD.encode(&bytes))
-    }
-
-    #[test]
-    fn other_versions_and_useless_addresses_are_refused() {
-        assert_eq!(sealed(vec![VERSION + 1, 7, 7]).parse::<Invitation>(), Err(BadInvitation::Version));
-        for useless in ["224.0.0.1:9", "0.0.0.0:9", "10.0.0.1:0", "[ff02::1]:9"] {
-            let invitation =
-                Invitation { addresses: addresses(&[useless]).into_iter().collect(), ..to_lobby(&[], None) };
-            assert_eq!(
-                invitation.to_string().parse::<Invitation>(),
-                Err(BadInvitation::Damaged),
-                "{useless}"
-            );
-        }
-    }
-
-    #[test]
-    fn random_bytes_never_panic() {
-        let mut rng = Rng::from_seed(1);
-        let valid = postcard::to_stdvec(&to_lobby(&["192.0.2.7:40715"], None)).unwrap();
-        for _ in 0..20_000 {
-            let length = rng.bits() as usize % 120;
-            let noise: Vec<u8> = (0..length).map(|_| rng.bits() as u8).collect();
-            let mut changed = [&[VERSION], &valid[..]].concat();
-            let at = rng.bits() as usize % changed.len();
-            changed[at] = rng.bits() as u8;
-            for text in [String::from_utf8_lossy(&noise).into_owned(), sealed(noise), sealed(changed)] {
-                if let Ok(invitation) = text.parse::<Invitation>() {
-                    assert!(invitation.to_string().parse::<Invitation>().is_ok());
-                }
-                _ = format!("{PREFIX}{text}").parse::<Invitation>();
-            }
-        }
-    }
-}
+mod tests;

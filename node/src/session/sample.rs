@@ -20,3 +20,9 @@ pub(crate) fn message(from: &str, text: &str) -> Message {
 pub(crate) fn delivery(message: Message, order: Order) -> SessionEvent {
     SessionEvent::Message { text: Text::new(message.payload.clone()), message, order, again: false }
 }
+
+/// Returns the settings of a property test that is the same in each run.
+pub(crate) fn seeded(cases: u32) -> proptest::test_runner::Config {
+    let rng_seed = proptest::test_runner::RngSeed::Fixed(1);
+    proptest::test_runner::Config { cases, rng_seed, failure_persistence: None, ..Default::default() }
+}

@@ -8,12 +8,15 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use decury::base::id::MessageId;
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::file_offer::{FileHash, FileOffer};
 use super::sanitise::is_unsafe;
 
 /// The number of characters in an excerpt.
 const EXCERPT_CHARS: usize = 40;
+/// The length in bytes after which an excerpt ends sooner. One character can have any number of accents.
+const EXCERPT_BYTES: usize = 1_024;
 
 /// A message's text as it came from the network.
 ///
@@ -48,6 +51,11 @@ impl Text {
         self.offer().map(|offer| offer.hash)
     }
 
+    /// Returns the name of the file that this message offers, if any.
+    pub fn file_name(&self) -> Option<&str> {
+        self.offer().map(|offer| offer.name.as_str())
+    }
+
     /// Makes this text an answer to a message.
     pub fn answering(self, id: MessageId) -> Text {
         Text { reply_to: Some(id), ..self }
@@ -80,8 +88,10 @@ impl Text {
     /// Returns the beginning of the text in quotation marks, to remind its author of the message.
     pub fn excerpt(&self) -> String {
         let text = self.safe().replace('\n', " ");
-        match text.char_indices().nth(EXCERPT_CHARS) {
-            Some((end, _)) => format!("\"{}...\"", text[..end].trim_end()),
+        let is_beyond =
+            |(count, (at, _)): &(usize, (usize, &str))| *count == EXCERPT_CHARS || *at > EXCERPT_BYTES;
+        match text.grapheme_indices(true).enumerate().find(is_beyond) {
+            Some((_, (end, _))) => format!("\"{}...\"", text[..end].trim_end()),
             None => format!("\"{text}\""),
         }
     }
@@ -103,6 +113,7 @@ mod tests {
         let excerpt = |text: String| Text::new(Bytes::from(text)).excerpt();
         assert_eq!(excerpt("grüße\nund\r".to_owned()), "\"grüße und\u{fffd}\"");
         assert_eq!(excerpt("ü".repeat(41)), format!("\"{}...\"", "ü".repeat(40)));
+        assert_eq!(excerpt("u\u{308}".repeat(41)), format!("\"{}...\"", "u\u{308}".repeat(40)));
     }
 
     #[test]

@@ -2,8 +2,9 @@
 
 use std::fmt::Write as _;
 
-use super::arguments::{Arguments, CommandError, shortened};
+use super::arguments::Arguments;
 use super::suggest::suggestion;
+use super::words::{CommandError, shortened};
 use crate::session::{Command, ErrorCode};
 
 /// A command's description.
@@ -33,18 +34,7 @@ static COMMANDS: &[CommandSpec] = &[
                 --secret at the end, only people with an invitation can join the new group. To accept an invitation, \
                 type !j decury:...",
         example: "!j lobby",
-        parse: Some(|mut arguments| {
-            if let Some(invitation) = arguments.invitation()? {
-                return arguments.end(Command::Accept { invitation });
-            }
-            let group = arguments.group()?;
-            let is_secret = arguments.secret();
-            let order = arguments.order()?;
-            match is_secret || arguments.secret() {
-                true => arguments.end(Command::CreateSecret { group, order }),
-                false => arguments.end(Command::Join { group, order }),
-            }
-        }),
+        parse: Some(|arguments| arguments.join()),
     },
     CommandSpec {
         names: &["w", "switch"],
@@ -83,7 +73,7 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["g", "groups"],
         brief: "list the groups",
-        aliases: &["channels", "rooms"],
+        aliases: &["lg", "channels", "rooms"],
         usage: "!g",
         about: "list all groups, with their order and number of members",
         example: "!g",
@@ -233,7 +223,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "search all earlier messages",
         aliases: &["grep"],
         usage: "!find WORDS",
-        about: "show the latest messages that contain all WORDS, from all groups and private chats",
+        about: "show the latest messages that contain all WORDS, from all groups and private chats; case and accents \
+                make no difference",
         example: "!find train friday",
         parse: Some(|arguments| arguments.find()),
     },
@@ -351,7 +342,8 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!q",
         about: "leave all groups, sign out and quit; the next start rejoins them",
         example: "!q",
-        parse: Some(|arguments| arguments.end(Command::Quit)),
+        // Other programs take a group or a farewell here.
+        parse: Some(|_| Ok(Command::Quit)),
     },
     later(&["lab"], "!lab", "simulate a network"),
 ];
@@ -389,6 +381,46 @@ pub(super) fn parse(sign: char, line: &str) -> Result<Command, CommandError> {
 pub(super) fn is_path(line: &str) -> bool {
     let word = line.split(char::is_whitespace).next().unwrap_or_default();
     word.split_once('/').is_some_and(|(start, _)| !start.is_empty() && find(start).is_none())
+}
+
+/// Whether a command has this name.
+pub(super) fn is_known(name: &str) -> bool {
+    find(name).is_some()
+}
+
+/// Whether the command with this name chooses who reads a text or the next lines.
+#[cfg(feature = "io")]
+pub(super) fn chooses_readers(name: &str) -> bool {
+    find(name).is_some_and(|spec| ["j", "w", "p", "text"].contains(&spec.names[0]))
+}
+
+/// Whether a command line, without its sign, may be meant as `!j` or `!w`.
+///
+/// An unknown command counts if a space is missing or too much (`!jops`, `! j ops`), or a key is wrong (`!k ops`).
+pub(super) fn may_change_group(line: &str) -> bool {
+    let mut words = line.split_whitespace();
+    let name = words.next().unwrap_or_default().to_lowercase();
+    if let Some(spec) = find(&name) {
+        return changes_group(spec);
+    }
+    let is_glued = !name.starts_with("wh") && group_changes().any(|known| name.starts_with(known));
+    let is_wrong_key = name.chars().count() <= 2 && !name.starts_with("me") && words.next().is_some();
+    is_glued || is_wrong_key || is_near_group_change(&name)
+}
+
+/// Whether a name is one typing error away from a long name of `!j` or `!w`.
+pub(super) fn is_near_group_change(name: &str) -> bool {
+    let is_near = |known: &str| strsim::osa_distance(&name.to_lowercase(), known) <= known.len() / 3;
+    group_changes().any(is_near)
+}
+
+fn group_changes() -> impl Iterator<Item = &'static str> {
+    let specs = COMMANDS.iter().filter(|spec| changes_group(spec));
+    specs.flat_map(|spec| spec.names.iter().chain(spec.aliases)).copied()
+}
+
+fn changes_group(spec: &CommandSpec) -> bool {
+    matches!(spec.names[0], "j" | "w")
 }
 
 /// Creates the error for a command of a later version.
@@ -436,7 +468,8 @@ fn find(name: &str) -> Option<&'static CommandSpec> {
 
 /// Creates the error for an unknown command.
 fn unknown(sign: char, name: &str) -> CommandError {
-    let hint = suggestion(name, names()).unwrap_or_else(|| "!help lists all commands".to_owned());
+    let hint =
+        suggestion(&name.to_lowercase(), names()).unwrap_or_else(|| "!help lists all commands".to_owned());
     let name = shortened(name);
     let text = format!("unknown command {sign}{name}; {hint} ({sign}{sign}{name} sends it as text)");
     (ErrorCode::BadCommand, text)

@@ -18,15 +18,16 @@ pub enum Completion {
 
 /// Returns the completion for `typed`, the line up to the cursor.
 pub fn complete(typed: &str, model: &Model) -> Completion {
-    let start = typed.rfind(char::is_whitespace).map_or(0, |at| at + 1);
+    let start = typed.trim_end_matches(|c: char| !c.is_whitespace()).len();
     let (before, word) = typed.split_at(start);
     let command = before.strip_prefix(['!', '/']).filter(|rest| !rest.starts_with(['!', '/']));
     let private = typed.strip_prefix(">>").filter(|rest| !rest.contains(':'));
-    let user = |typed: &str, end| chosen(&typed.to_ascii_lowercase(), users(model), end);
+    let user =
+        |typed: &str, end| chosen(&typed.trim_start_matches('@').to_ascii_lowercase(), users(model), end);
     match (command, private) {
         _ if before.is_empty() && word.starts_with(['!', '/']) => {
             let names = command_table::names().map(|name| format!("{}{name}", &word[..1]));
-            chosen(word, names.collect(), " ")
+            chosen(&word.to_ascii_lowercase(), names.collect(), " ")
         }
         (Some(command), _) => argument(command, word, model),
         (None, Some(name)) => user(name.trim_start(), ": "),
@@ -54,8 +55,9 @@ fn argument(before: &str, word: &str, model: &Model) -> Completion {
             _ => {}
         }
     }
-    // A group may be typed with a `#`, as it is shown.
+    // A group may be typed with a `#`, as it is shown, and a user with `@`.
     let word = if choices.contains(&"GROUP") { word.trim_start_matches('#') } else { word };
+    let word = if choices.contains(&"USER") { word.trim_start_matches('@') } else { word };
     chosen(&word.to_ascii_lowercase(), all, " ")
 }
 
@@ -144,6 +146,9 @@ mod tests {
             ("ask ", ""),
             ("", ""),
             ("!p grü", ""),
+            ("はい\u{3000}bo", "b "),
+            ("merci\u{a0}@bo", "b "),
+            ("!JO", "in "),
             (">> bob: be", "rt "),
         ] {
             let got = complete(typed, &model);

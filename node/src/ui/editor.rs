@@ -8,7 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::GroupName;
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode};
 use rustyline::error::ReadlineError;
@@ -19,9 +19,9 @@ use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Editor, Event, EventHandler, GraphemeClusterMode, Helper, KeyCode, KeyEvent, Modifiers};
 use signal_hook::consts::signal::SIGINT;
 
-use super::keys::{Interrupt, KeyWatch, Pasted, Suspend, Tab};
+use super::entry::{self, Question, Reading};
+use super::keys::{Interrupt, KeyWatch, LineStart, Suspend, Tab};
 use super::line_history::{LINES_MAX, LineHistory};
-use super::line_reader::InputText;
 use super::model::{Model, SharedModel};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
@@ -42,6 +42,7 @@ const ESCAPE_MS: u16 = 50;
 const ERASE_BELOW: &str = "\x1b[J";
 /// The number of characters of a group's name in the prompt. A terminal may have only forty columns.
 const PROMPT_NAME: usize = 16;
+const NOT_UTF8: &str = "the line is not valid UTF-8, so it was not sent; set your terminal to UTF-8";
 
 /// A line editor that has not started yet.
 pub struct LineEditor {
@@ -49,7 +50,11 @@ pub struct LineEditor {
     screen: Arc<Screen>,
     model: Arc<SharedModel>,
     line_history: LineHistory,
-    pasted: Arc<Pasted>,
+    line_start: Arc<LineStart>,
+    /// The entry that waits for the answer to a question.
+    asked: Option<(String, Question)>,
+    /// The number of lines so far.
+    lines: u64,
 }
 
 impl LineEditor {
@@ -85,14 +90,14 @@ impl LineEditor {
         };
         editor.set_helper(Some(drawing));
         let tab = Tab { screen: screen.clone(), model: model.clone() };
-        let pasted = Arc::new(Pasted::default());
+        let line_start = Arc::new(LineStart::default());
         let mut bind =
             |event: Event, handler| _ = editor.bind_sequence(event, EventHandler::Conditional(handler));
         bind(KeyEvent(KeyCode::Tab, Modifiers::NONE).into(), Box::new(tab));
         bind(KeyEvent::ctrl('C').into(), Box::new(Interrupt));
         bind(KeyEvent::ctrl('Z').into(), Box::new(Suspend(modes)));
-        bind(Event::Any, Box::new(KeyWatch(pasted.clone())));
-        Ok(LineEditor { editor, screen, model, line_history, pasted })
+        bind(Event::Any, Box::new(KeyWatch(line_start.clone())));
+        Ok(LineEditor { editor, screen, model, line_history, line_start, asked: None, lines: 0 })
     }
 
     /// Returns the means to interrupt the editor when there is something to draw.
@@ -114,91 +119,103 @@ impl LineEditor {
         };
         self.model.wait(START_WITHIN, |model| model.me().is_some() && is_there(model));
         while self.screen.begin() {
-            let group = self.model.read(|model| model.current());
-            let line = self.editor.readline(&prompt(group));
+            let prompt = match &self.asked {
+                Some((_, question)) => question.prompt(),
+                None => prompt(self.model.read(|model| model.current())),
+            };
+            let line = self.editor.readline(&prompt);
             if self.screen.finish().is_err() {
                 return;
             }
-            match line {
-                Ok(text) if self.pass_on(&text, &mut requests) => {}
-                Ok(_) => return,
+            let (is_pasted, is_command) = self.line_start.take();
+            let continues = match line {
+                Ok(text) => self.enter(text, is_pasted, &requests),
+                Err(ReadlineError::Interrupted) if self.asked.is_some() => {
+                    self.enter(String::new(), false, &requests)
+                }
                 // At an empty prompt, Ctrl-C sends the usual signal.
                 Err(ReadlineError::Interrupted) => {
                     _ = signal_hook::low_level::raise(SIGINT);
-                    return;
+                    false
                 }
-                Err(ReadlineError::Eof) => return,
-                // Invalid UTF-8 is rejected like any other invalid line.
+                Err(ReadlineError::Eof) => false,
+                // The editor drops the line at an invalid byte. The rest of a command must not go to the group.
                 Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-                    let refusal = requests.request(InputText::Whole(b"\xff"));
-                    if refusal.is_some_and(|refusal| !requests.send(refusal)) {
-                        return;
-                    }
+                    let (code, text) = (ErrorCode::BadText, NOT_UTF8.to_owned());
+                    let refusal = if is_command {
+                        Command::RefuseJoin { code, text }
+                    } else {
+                        Command::Refuse { code, text }
+                    };
+                    self.pass_on(vec![(String::new(), refusal)], &requests)
                 }
                 Err(error) => return requests.fail(&error),
+            };
+            if !continues {
+                return;
             }
         }
     }
 
-    /// Passes on the typed text. Returns whether more lines are wanted.
-    ///
-    /// Only pasting can produce several lines. If the first one is a private message, the others go to the same
-    /// receiver. If the first one is refused, none of them is sent.
-    fn pass_on(&mut self, text: &str, requests: &mut Requests) -> bool {
-        let (mut asked, mut to) = (None, None);
-        let mut is_typed = !self.pasted.take();
-        let mut lines = text.split(['\n', '\r']).filter(|line| !line.trim().is_empty()).peekable();
-        while let Some(line) = lines.next() {
-            self.remember(line, is_typed, to);
-            let whole = InputText::Whole(line.as_bytes());
-            let request = if is_typed { requests.request(whole) } else { requests.pasted(whole, to) };
-            let Some(request) = request else { continue };
-            let (re, mut is_last) = (request.re, false);
-            match request.command {
-                Command::Join { group, .. } | Command::CreateSecret { group, .. } => {
-                    self.model.expect(group);
-                    asked = re;
+    /// Handles an entry, or the answer to the question about the last one. Returns whether more lines are wanted.
+    fn enter(&mut self, text: String, is_pasted: bool, requests: &Requests) -> bool {
+        if let Some((entry, question)) = self.asked.take() {
+            if let Some(reading) = question.answer(&text) {
+                return self.pass_on(entry::commands(&entry, reading), requests);
+            }
+            // Text that was typed ahead may be meant for the group of the invitation.
+            if !text.trim().is_empty() && !text.starts_with(['!', '/']) {
+                _ = self.editor.add_history_entry(text);
+                self.screen.add(&format!("that line was not sent; answer first:\n{}", question.text()));
+                self.asked = Some((entry, question));
+                return true;
+            }
+            self.screen.add("nothing was sent\n");
+        }
+        let reading = if is_pasted { Reading::Text } else { Reading::Typed };
+        if let Some(question) = Question::about(&text, reading) {
+            self.screen.add(&question.text());
+            self.asked = Some((text, question));
+            return true;
+        }
+        if let Some(hint) = meant(&text).filter(|_| !is_pasted) {
+            self.screen.add(&format!("{hint}\n"));
+        }
+        self.pass_on(entry::commands(&text, reading), requests)
+    }
+
+    /// Passes commands on, and remembers their lines. Returns whether more lines are wanted.
+    fn pass_on(&mut self, commands: Vec<(String, Command)>, requests: &Requests) -> bool {
+        let mut awaited = None;
+        for (line, command) in commands {
+            if !line.is_empty() {
+                _ = self.editor.add_history_entry(&line);
+                self.line_history.add(&line);
+            }
+            self.lines += 1;
+            let re = Some(self.lines);
+            match &command {
+                Command::Join { group, .. }
+                | Command::CreateSecret { group, .. }
+                | Command::Switch { group } => {
+                    self.model.expect(re, Some(*group));
                 }
-                Command::Accept { ref invitation } => {
-                    self.model.expect(invitation.group);
-                    asked = re;
-                }
-                Command::Switch { .. } | Command::Leave { .. } => asked = re,
-                Command::Private { to: user, .. } => to = Some(user),
-                Command::Quit => is_last = true,
+                Command::Accept { invitation } => self.model.expect(re, Some(invitation.group)),
+                Command::RefuseJoin { .. } => self.model.expect(re, None),
                 _ => {}
             }
-            if is_typed && let Some(hint) = meant(line) {
-                self.screen.add(&format!("{hint}\n"));
+            if command.changes_group() || matches!(command, Command::Leave { .. }) {
+                awaited = re;
             }
-            let is_refused =
-                is_typed && matches!(request.command, Command::Refuse { .. } | Command::RefuseJoin { .. });
-            if !requests.send(request) || is_last {
+            let is_last = command == Command::Quit;
+            if !requests.send(InputLine { re, command }) || is_last {
                 return false;
             }
-            if is_refused && lines.peek().is_some() {
-                let text = "the pasted lines after it were not sent either".to_owned();
-                let command = Command::Refuse { code: ErrorCode::BadCommand, text };
-                return requests.send(InputLine { re, command });
-            }
-            is_typed = false;
         }
-        if let Some(line) = asked {
+        if let Some(line) = awaited {
             self.model.wait(ANSWER_WITHIN, |model| model.answered() >= line);
         }
         true
-    }
-
-    /// Adds a line to the history in the form in which it would have to be typed.
-    fn remember(&mut self, line: &str, is_typed: bool, to: Option<UserName>) {
-        let line = match to {
-            _ if is_typed => Cow::Borrowed(line),
-            Some(to) => Cow::Owned(format!("!p {to} {line}")),
-            None if line.starts_with(['!', '/']) => Cow::Owned(format!("{}{line}", &line[..1])),
-            None => Cow::Borrowed(line),
-        };
-        _ = self.editor.add_history_entry(&*line);
-        self.line_history.add(&line);
     }
 }
 
@@ -257,11 +274,13 @@ impl Drawing {
 
 impl Highlighter for Drawing {
     /// Draws the prompt. `is_own` is false while the editor shows a prompt of its own, as in a search.
+    ///
+    /// The prompt of a question stays as it is.
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, is_own: bool) -> Cow<'b, str> {
         self.modes.note_editing();
         // In a window that has become narrower, rows of the old line may be left below.
         let mut drawn = ERASE_BELOW.to_owned() + &self.screen.draw();
-        let prompt = match is_own {
+        let prompt = match is_own && prompt.ends_with("> ") {
             true => Cow::Owned(redrawn(prompt, self.model.read(|model| model.current()))),
             false => Cow::Borrowed(prompt),
         };

@@ -105,6 +105,8 @@ enum Fields<'a> {
         text: Cow<'a, str>,
         #[serde(skip_serializing_if = "Option::is_none")]
         file: Option<FileHash>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        file_name: Option<&'a str>,
         stored: bool,
     },
     Receipt {
@@ -130,6 +132,8 @@ enum Fields<'a> {
         reply_to: Option<MessageId>,
         #[serde(skip_serializing_if = "Option::is_none")]
         file: Option<FileHash>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        file_name: Option<&'a str>,
         order: &'static str,
         seq: u64,
         #[serde(serialize_with = "as_map", skip_serializing_if = "VectorClock::is_empty")]
@@ -286,6 +290,8 @@ struct JsonPast<'a> {
     reply_to: Option<MessageId>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<FileHash>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file_name: Option<&'a str>,
     at: u64,
     caught_up: bool,
     #[serde(serialize_with = "as_map", skip_serializing_if = "VectorClock::is_empty")]
@@ -349,6 +355,7 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
                 text: text.safe(),
                 reply_to: text.reply_to(),
                 file: text.file(),
+                file_name: text.file_name(),
                 order: order.as_str(),
                 seq: id.count,
                 clock,
@@ -452,7 +459,15 @@ fn receipt(id: MessageId, state: &'static str, by: UserName) -> Fields<'static> 
 }
 
 fn private(from: UserName, to: UserName, id: MessageId, text: &Text, stored: bool) -> Fields<'_> {
-    Fields::Private { from, to, id, text: text.safe(), file: text.file(), stored }
+    Fields::Private {
+        from,
+        to,
+        id,
+        text: text.safe(),
+        file: text.file(),
+        file_name: text.file_name(),
+        stored,
+    }
 }
 
 fn user(user: &UserSummary) -> JsonUser {
@@ -535,8 +550,8 @@ fn spread_name(spread: Spread) -> &'static str {
 
 fn remembered(past: &HistoryEntry) -> JsonPast<'_> {
     let &HistoryEntry { id, from, at, caught_up, ref clock, proven, ref text } = past;
-    let (reply_to, file, text) = (text.reply_to(), text.file(), text.safe());
-    JsonPast { id, from, text, reply_to, file, at, caught_up, clock, proven }
+    let (reply_to, file, file_name, text) = (text.reply_to(), text.file(), text.file_name(), text.safe());
+    JsonPast { id, from, text, reply_to, file, file_name, at, caught_up, clock, proven }
 }
 
 fn group(group: &GroupSummary) -> JsonGroup {

@@ -56,37 +56,41 @@ impl ConditionalEventHandler for Suspend {
     }
 }
 
-/// Whether the edited line begins with pasted text.
+/// How the edited line begins.
 #[derive(Debug, Default)]
-pub(super) struct Pasted(AtomicBool);
+pub(super) struct LineStart {
+    is_pasted: AtomicBool,
+    is_command: AtomicBool,
+}
 
-impl Pasted {
-    /// Returns whether the line begins with pasted text, and resets the state for a new line.
-    pub(super) fn take(&self) -> bool {
-        self.0.swap(false, Ordering::Relaxed)
+impl LineStart {
+    /// Returns whether the line begins with pasted text, and whether with a command's sign. Resets both for a new line.
+    pub(super) fn take(&self) -> (bool, bool) {
+        (self.is_pasted.swap(false, Ordering::Relaxed), self.is_command.swap(false, Ordering::Relaxed))
     }
 
     /// Handles a key press or the start of a paste, with the cursor at the line's start or elsewhere.
     fn follow(&self, KeyEvent(code, modifiers): KeyEvent, at_start: bool) {
         let is_plain = !modifiers.intersects(Modifiers::CTRL | Modifiers::ALT);
         match code {
-            KeyCode::BracketedPasteStart if at_start => self.0.store(true, Ordering::Relaxed),
-            KeyCode::Char(_) if at_start && is_plain => self.0.store(false, Ordering::Relaxed),
+            KeyCode::BracketedPasteStart if at_start => self.is_pasted.store(true, Ordering::Relaxed),
+            KeyCode::Char(_) if at_start && is_plain => self.is_pasted.store(false, Ordering::Relaxed),
             // A line from the history, which was typed before, replaces this one.
-            KeyCode::Up | KeyCode::Down => self.0.store(false, Ordering::Relaxed),
+            KeyCode::Up | KeyCode::Down => self.is_pasted.store(false, Ordering::Relaxed),
             KeyCode::Char('P' | 'N' | 'R' | 'S' | '<' | '>') if !is_plain => {
-                self.0.store(false, Ordering::Relaxed)
+                self.is_pasted.store(false, Ordering::Relaxed)
             }
             _ => {}
         }
     }
 }
 
-/// Watches all other keys for [`Pasted`].
-pub(super) struct KeyWatch(pub(super) Arc<Pasted>);
+/// Watches all other keys for [`LineStart`].
+pub(super) struct KeyWatch(pub(super) Arc<LineStart>);
 
 impl ConditionalEventHandler for KeyWatch {
     fn handle(&self, event: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
+        self.0.is_command.store(context.line().trim_start().starts_with(['!', '/', '>']), Ordering::Relaxed);
         if let Some(key) = event.get(0) {
             self.0.follow(*key, context.pos() == 0);
         }
@@ -113,9 +117,9 @@ mod tests {
             (&[paste, (KeyEvent::ctrl('R'), false)], false),
             (&[paste, (KeyEvent::ctrl('A'), false)], true),
         ] {
-            let line = Pasted::default();
+            let line = LineStart::default();
             keys.iter().for_each(|&(key, at_start)| line.follow(key, at_start));
-            assert_eq!((line.take(), line.take()), (pasted, false), "{keys:?}");
+            assert_eq!((line.take().0, line.take().0), (pasted, false), "{keys:?}");
         }
     }
 }

@@ -16,7 +16,8 @@ use super::sleep_summary::AbsenceSummary;
 use super::{FrontEnd, colour, figures, markup, qr_code};
 use crate::session::journal_record::HistoryEntry;
 use crate::session::{
-    Alerts, Chat, FaultRule, GroupSummary, HostName, MemberSummary, Notice, SessionEvent, Text, UserSummary,
+    Alerts, Chat, FaultRule, GroupSummary, HostName, Invitation, MemberSummary, Notice, SessionEvent, Text,
+    UserSummary,
 };
 
 /// The front end for plain terminals and pipes.
@@ -189,9 +190,13 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats an invitation: the text to copy, and at a terminal a QR code of it.
     fn invitation(&self, group: GroupName, text: &str) -> String {
-        let words = format!(
-            "anyone who has this invitation can join #{group}, with node 'decury:...' or with !j decury:...\n{text}"
-        );
+        let who = match text.parse::<Invitation>() {
+            Ok(invitation) if invitation.is_local() => {
+                "this node has no address in a network, so only users of this computer"
+            }
+            _ => "anyone who has this invitation",
+        };
+        let words = format!("{who} can join #{group}, with node 'decury:...' or with !j decury:...\n{text}");
         match qr_code::draw(text, self.settings.dims).filter(|_| self.settings.interactive) {
             Some(code) => format!("{words}\n{code}"),
             None => words,

@@ -1,79 +1,180 @@
-//! Reads lines of bounded length. A longer line never takes more memory than the longest message.
+//! Reads lines of bounded length from a script, however an editor has saved it.
+//!
+//! The reader never waits for more than the line that it returns, since a program may wait for the answer to that line.
 
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use decury::base::limits::MESSAGE_MAX;
+use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+
+use crate::session::Invitation;
 
 /// The longest line in bytes: the longest message, and room for a command before it.
 const LINE_MAX: usize = MESSAGE_MAX + 256;
+/// The bytes that one read can take.
+const BUFFER: usize = 64 * 1024;
+/// The bytes on each side of a line's end in which a wrapped invitation is looked for.
+const WRAPPED_MAX: usize = 512;
 
 /// An input line, without its line feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InputText<'a> {
     /// The complete line.
     Whole(&'a [u8]),
-    /// The line was too long and has been discarded.
-    TooLong,
+    /// The beginning of a line that was too long.
+    TooLong(&'a [u8]),
+    /// The whole input is in an encoding that this reader does not know. No line follows.
+    Utf32,
 }
 
 /// Reads lines.
-#[derive(Debug)]
-pub struct LineReader<R> {
-    input: R,
+pub struct LineReader {
+    input: BufReader<Box<dyn Read>>,
     line: Vec<u8>,
+    /// The byte that ends lines.
+    end: u8,
+    /// The number of lines that have been read.
+    count: u64,
+    is_utf32: bool,
 }
 
-impl<R: BufRead> LineReader<R> {
-    /// Creates a reader of `input`.
-    pub fn new(input: R) -> LineReader<R> {
-        LineReader { input, line: Vec::new() }
+impl LineReader {
+    /// Creates a reader of UTF-8 or UTF-16. Waits for the first bytes, which show the encoding.
+    pub fn new(mut input: impl Read + 'static) -> io::Result<LineReader> {
+        let start = first_bytes(&mut input)?;
+        let is_utf32 = matches!(start[..], [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..]);
+        let encoding = utf16(&start);
+        let has_ended = start.is_empty();
+        let all = Cursor::new(start).chain(input);
+        let input: Box<dyn Read> = match encoding {
+            _ if is_utf32 || has_ended => Box::new(io::empty()),
+            Some(_) => Box::new(DecodeReaderBytesBuilder::new().encoding(encoding).build(all)),
+            None => Box::new(all),
+        };
+        let input = BufReader::with_capacity(BUFFER, input);
+        Ok(LineReader { input, line: Vec::new(), end: b'\n', count: 0, is_utf32 })
     }
 
-    /// Returns the next line, or `None` at the end of the input. The last line needs no line feed.
-    pub fn next_line(&mut self) -> io::Result<Option<InputText<'_>>> {
+    /// Returns the next line with its number, or `None` at the end of the input. The last line needs no line feed.
+    ///
+    /// The lines of a wrapped invitation are returned as one, if they have arrived together.
+    pub fn next_line(&mut self) -> io::Result<Option<(u64, InputText<'_>)>> {
         self.line.clear();
-        let mut too_long = false;
-        let mut anything = false;
-        loop {
+        let number = self.count + 1;
+        if std::mem::take(&mut self.is_utf32) {
+            return Ok(Some((number, InputText::Utf32)));
+        }
+        let Some((length, is_ended)) = self.read_line()? else { return Ok(None) };
+        if length > LINE_MAX {
+            return Ok(Some((number, InputText::TooLong(&self.line))));
+        }
+        // An input without any line feed may end its lines with carriage returns.
+        if number == 1 && !is_ended && self.end == b'\n' && self.line.contains(&b'\r') {
+            self.input = BufReader::with_capacity(BUFFER, Box::new(Cursor::new(self.line.clone())));
+            (self.end, self.count) = (b'\r', 0);
+            return self.next_line();
+        }
+        for _ in 0..self.wrapped_lines() {
+            self.line.push(b'\n');
+            self.read_line()?;
+        }
+        Ok(Some((number, InputText::Whole(&self.line))))
+    }
+
+    /// Appends the next line, as far as there is room. Returns its length, and whether a line break has ended it.
+    fn read_line(&mut self) -> io::Result<Option<(usize, bool)>> {
+        let mut length = 0_usize;
+        let is_ended = loop {
             let chunk = match self.input.fill_buf() {
+                Ok([]) if length == 0 => return Ok(None),
+                Ok([]) => break false,
                 Ok(chunk) => chunk,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                 Err(error) => return Err(error),
             };
-            if chunk.is_empty() {
-                break;
-            }
-            anything = true;
-            let end = chunk.iter().position(|&b| b == b'\n');
-            let part = &chunk[..end.unwrap_or(chunk.len())];
-            too_long |= self.line.len() + part.len() > LINE_MAX;
-            if !too_long {
-                self.line.extend_from_slice(part);
-            }
-            let consumed = part.len() + usize::from(end.is_some());
-            self.input.consume(consumed);
+            let end = chunk.iter().position(|&b| b == self.end);
+            let part = end.unwrap_or(chunk.len());
+            self.line.extend_from_slice(&chunk[..part.min(LINE_MAX.saturating_sub(self.line.len()))]);
+            length = length.saturating_add(part);
+            self.input.consume(part + usize::from(end.is_some()));
             if end.is_some() {
-                break;
+                break true;
             }
+        };
+        self.count += 1;
+        Ok(Some((length, is_ended)))
+    }
+
+    /// Returns how many of the next lines continue an invitation that begins in the last one.
+    fn wrapped_lines(&self) -> usize {
+        let tail = String::from_utf8_lossy(&self.line[self.line.len().saturating_sub(WRAPPED_MAX)..]);
+        if Invitation::find_all(&tail).last().is_none_or(|(_, found)| found.is_ok()) {
+            return 0;
         }
-        let line = if too_long { InputText::TooLong } else { InputText::Whole(&self.line) };
-        Ok(anything.then_some(line))
+        let ahead = self.input.buffer();
+        let ahead = String::from_utf8_lossy(&ahead[..ahead.len().min(WRAPPED_MAX)]);
+        let both = format!("{tail}{}{ahead}", char::from(self.end));
+        let wrapped =
+            Invitation::find_all(&both).find(|(range, found)| found.is_ok() && range.contains(&tail.len()));
+        wrapped.map_or(0, |(range, _)| both[tail.len()..range.end].matches(char::from(self.end)).count())
+    }
+}
+
+/// Reads enough bytes to tell the encoding, but none after the first line's end.
+fn first_bytes(input: &mut impl Read) -> io::Result<Vec<u8>> {
+    let (mut start, mut length) = (vec![0; BUFFER], 0);
+    while length < 4 && !start[..length].contains(&b'\n') {
+        match input.read(&mut start[length..]) {
+            Ok(0) => break,
+            Ok(read) => length += read,
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+    start.truncate(length);
+    Ok(start)
+}
+
+/// Recognises UTF-16 by its byte order mark, or by the zeros in two Latin characters.
+fn utf16(start: &[u8]) -> Option<&'static Encoding> {
+    match start {
+        [0xff, 0xfe, _, _, ..] | [1..=255, 0, 1..=255, 0, ..] => Some(UTF_16LE),
+        [0xfe, 0xff, _, _, ..] | [0, 1..=255, 0, 1..=255, ..] => Some(UTF_16BE),
+        [0xff, 0xfe] => Some(UTF_16LE),
+        _ => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::io::{BufReader, Read};
+    use decury::base::id::Incarnation;
+    use decury::order::Order;
+    use proptest::prelude::*;
 
     use super::*;
+    use crate::session::sample::seeded;
 
-    fn lines(input: &[u8], buffer: usize) -> Vec<Option<Vec<u8>>> {
-        let mut reader = LineReader::new(BufReader::with_capacity(buffer, input));
+    /// Gives out its bytes in pieces of this size.
+    struct Pieces(Cursor<Vec<u8>>, usize);
+
+    impl Read for Pieces {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            let size = self.1.min(buffer.len());
+            self.0.read(&mut buffer[..size])
+        }
+    }
+
+    fn lines(input: &[u8], piece: usize) -> Vec<String> {
+        let mut reader = LineReader::new(Pieces(Cursor::new(input.to_vec()), piece)).unwrap();
         let mut lines = Vec::new();
-        while let Some(line) = reader.next_line().unwrap() {
+        while let Some((number, line)) = reader.next_line().unwrap() {
             lines.push(match line {
-                InputText::Whole(line) => Some(line.to_vec()),
-                InputText::TooLong => None,
+                InputText::Whole(line) => format!("{number} {}", String::from_utf8_lossy(line)),
+                InputText::TooLong(start) => {
+                    format!("{number} long {}", String::from_utf8_lossy(&start[..2]))
+                }
+                InputText::Utf32 => format!("{number} UTF-32"),
             });
         }
         lines
@@ -81,29 +182,65 @@ mod tests {
 
     #[test]
     fn lines_are_cut_alike_however_the_bytes_come() {
-        for buffer in [1, 2, 3, 100] {
-            let expected = [&b"one"[..], b"", b"two\r", b"last"].map(|line| Some(line.to_vec()));
-            assert_eq!(lines(b"one\n\ntwo\r\nlast", buffer), expected);
-            assert_eq!(lines(b"", buffer), []);
-            assert_eq!(lines(b"\n", buffer), [Some(vec![])]);
+        for piece in [1, 2, 3, 100] {
+            assert_eq!(lines(b"one\n\ntwo\r\nlast", piece), ["1 one", "2 ", "3 two\r", "4 last"]);
+            assert_eq!(lines(b"one\r\r!q\r", piece), ["1 one", "2 ", "3 !q"]);
+            assert_eq!(lines(b"10%\r20%\n", piece), ["1 10%\r20%"]);
+            assert!(lines(b"", piece).is_empty());
+            assert_eq!(lines(b"\n", piece), ["1 "]);
+            assert_eq!(lines(b"!\0q\0\n\0", piece), ["1 !q"]);
+            assert_eq!(lines(b"\xff\xfe\0\0!\0\0\0\n\0\0\0a\0\0\0", piece), ["1 UTF-32"]);
         }
     }
 
     #[test]
+    fn a_line_is_returned_without_waiting_for_the_next() {
+        struct Silent;
+        impl Read for Silent {
+            fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+                panic!("the writer waits for an answer");
+            }
+        }
+        for first in [&b"\n"[..], b"a\n", b"!j decury:AIAB\n", b"\xff\xfea\0\n\0"] {
+            assert!(LineReader::new(first.chain(Silent)).unwrap().next_line().unwrap().is_some());
+        }
+    }
+
+    #[test]
+    fn a_wrapped_invitation_is_one_line_and_later_lines_keep_their_numbers() {
+        let group = ("lobby".parse().unwrap(), Order::Total, None);
+        let text = Invitation::new(Incarnation(u64::MAX), group, &[], None).to_string();
+        let wrapped = format!("!j {}\r\n> {}\r\n> {}\r", &text[..12], &text[12..20], &text[20..]);
+        let script = format!("{wrapped}\nhello\n!j {}\nbye\n", &text[..20]);
+        let expected =
+            [format!("1 {wrapped}"), "4 hello".into(), format!("5 !j {}", &text[..20]), "6 bye".into()];
+        assert_eq!(lines(script.as_bytes(), BUFFER), expected);
+    }
+
+    #[test]
     fn a_line_beyond_the_bound_is_refused_whole_and_the_next_one_is_read() {
-        let mut input = vec![b'x'; 70 * 1024];
-        input.extend_from_slice(b"\nnext\n");
-        assert_eq!(lines(&input, 8192), [None, Some(b"next".to_vec())]);
-        assert_eq!(lines(&[b'x'; LINE_MAX], 8192), [Some(vec![b'x'; LINE_MAX])]);
-        assert_eq!(lines(&[b'x'; LINE_MAX + 1], 8192), [None]);
+        let input = format!("!j {}\nnext\n", "x".repeat(70 * 1024));
+        assert_eq!(lines(input.as_bytes(), 8192), ["1 long !j", "2 next"]);
+        assert_eq!(lines(&[b'x'; LINE_MAX], 8192), [format!("1 {}", "x".repeat(LINE_MAX))]);
+        assert_eq!(lines(&[b'x'; LINE_MAX + 1], 8192), ["1 long xx"]);
     }
 
     #[test]
     fn ten_megabytes_without_a_line_feed_take_no_more_memory_than_a_line() {
-        let endless = io::repeat(b'x').take(10_000_000);
-        let mut reader = LineReader::new(BufReader::new(endless));
-        assert_eq!(reader.next_line().unwrap(), Some(InputText::TooLong));
+        let mut reader = LineReader::new(io::repeat(b'x').take(10_000_000)).unwrap();
+        assert!(matches!(reader.next_line().unwrap(), Some((1, InputText::TooLong(_)))));
         assert!(reader.line.capacity() <= 2 * LINE_MAX);
         assert_eq!(reader.next_line().unwrap(), None);
+    }
+
+    proptest! {
+        #![proptest_config(seeded(128))]
+
+        #[test]
+        fn utf16_gives_the_same_lines_as_utf8(text in "(\\PC{0,20}\r?\n){1,5}", is_big: bool, piece in 4..40_usize) {
+            let unit = |unit: u16| if is_big { unit.to_be_bytes() } else { unit.to_le_bytes() };
+            let saved: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(unit).collect();
+            prop_assert_eq!(lines(&saved, piece), lines(text.as_bytes(), BUFFER));
+        }
     }
 }

@@ -10,6 +10,8 @@ mod command_table;
 pub mod complete;
 #[cfg(feature = "io")]
 pub mod editor;
+#[cfg(feature = "io")]
+mod entry;
 mod figures;
 mod file_lines;
 pub mod input;
@@ -18,10 +20,11 @@ pub mod json_mode;
 mod keys;
 #[cfg(feature = "io")]
 pub mod line_history;
+mod line_kind;
 pub mod line_mode;
 pub mod line_reader;
-mod markup;
-mod mentions;
+pub mod markup;
+pub mod mentions;
 pub mod model;
 mod print_notice;
 mod qr_code;
@@ -36,6 +39,7 @@ mod suggest;
 pub mod terminal_modes;
 #[cfg(feature = "io")]
 pub mod threads;
+mod words;
 
 use std::io;
 

@@ -22,6 +22,8 @@ pub struct Model {
     heard_of_groups: BTreeSet<GroupName>,
     known_users: BTreeSet<UserName>,
     answered: u64,
+    /// The latest line that has asked for another current group.
+    chosen_by: Option<u64>,
 }
 
 /// A model that one thread updates and others read.
@@ -68,7 +70,12 @@ impl Model {
                 self.answer(*re);
                 self.current = *group;
             }
-            SessionEvent::Error { re, .. } => self.answer(*re),
+            SessionEvent::Error { re, .. } => {
+                self.answer(*re);
+                if re.is_some() && *re == self.chosen_by {
+                    self.current = None;
+                }
+            }
             SessionEvent::Groups { groups, .. } => {
                 groups.iter().for_each(|group| remember(&mut self.heard_of_groups, group.name));
             }
@@ -83,9 +90,9 @@ impl Model {
         }
     }
 
-    /// Makes a group current because the user has asked to join it. If the join succeeds, the next lines go there.
-    pub fn expect(&mut self, group: GroupName) {
-        self.current = Some(group);
+    /// Makes a group current because the line `re` asks for that. The next lines go there, unless that one is refused.
+    pub fn expect(&mut self, re: Option<u64>, group: Option<GroupName>) {
+        (self.chosen_by, self.current) = (re, group);
     }
 
     /// Returns this node's user, once known.
@@ -154,8 +161,8 @@ impl SharedModel {
     }
 
     /// Makes a group current that is being joined, as [`Model::expect`] does.
-    pub fn expect(&self, group: GroupName) {
-        self.lock().expect(group);
+    pub fn expect(&self, re: Option<u64>, group: Option<GroupName>) {
+        self.lock().expect(re, group);
     }
 
     /// Reads the model.

@@ -3,7 +3,7 @@
 //! Neither can block the main loop, and the main loop can overload neither, because both queues are bounded. Input is
 //! read well ahead, so that its end is found even while the output is not read and no line can be processed.
 
-use std::io::{self, BufRead};
+use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -11,10 +11,9 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
-use decury::base::id::UserName;
 use decury::io::Waker;
 
-use super::line_reader::{InputText, LineReader};
+use super::line_reader::LineReader;
 use super::{FrontEnd, input};
 use crate::session::{Command, InputLine, SessionEvent};
 use crate::wake::LoopWaker;
@@ -67,18 +66,21 @@ pub struct Requests {
     /// The reason for a failure of the input.
     failure: Option<String>,
     loop_waker: Arc<LoopWaker>,
-    lines: u64,
 }
 
 impl InputThread {
     /// Starts a thread that reads lines from the reader that `open` returns.
     ///
     /// The new thread calls `open`. Fails if the system cannot create a thread.
-    pub fn spawn<R: BufRead>(
+    pub fn spawn<R: io::Read + 'static>(
         waker: Waker,
         open: impl FnOnce() -> R + Send + 'static,
     ) -> io::Result<InputThread> {
-        InputThread::spawn_with(waker, move |requests| read(open(), requests))
+        InputThread::spawn_with(waker, move |mut requests| {
+            if let Err(error) = read(open(), &requests) {
+                requests.fail(&error);
+            }
+        })
     }
 
     /// Starts a thread in which `read` reads lines by itself. The input ends when `read` returns.
@@ -86,13 +88,8 @@ impl InputThread {
         let loop_waker = LoopWaker::new(waker);
         let (sender, lines) = unbounded();
         let ahead = Arc::new(ReadAhead::default());
-        let own_end = Requests {
-            sender,
-            ahead: ahead.clone(),
-            failure: None,
-            loop_waker: loop_waker.clone(),
-            lines: 0,
-        };
+        let own_end =
+            Requests { sender, ahead: ahead.clone(), failure: None, loop_waker: loop_waker.clone() };
         thread::Builder::new().name("input".to_owned()).spawn(move || read(own_end))?;
         Ok(InputThread { lines, ahead, loop_waker })
     }
@@ -150,21 +147,6 @@ fn size(read: &Read) -> usize {
 }
 
 impl Requests {
-    /// Counts a line and returns its request, if it contains one.
-    pub fn request(&mut self, line: InputText<'_>) -> Option<InputLine> {
-        self.number(input::parse(line))
-    }
-
-    /// Counts a pasted line, which is text for the current group, or only for `to`.
-    pub fn pasted(&mut self, line: InputText<'_>, to: Option<UserName>) -> Option<InputLine> {
-        self.number(input::parse_pasted(line, to))
-    }
-
-    fn number(&mut self, command: Option<Command>) -> Option<InputLine> {
-        self.lines += 1;
-        command.map(|command| InputLine { re: Some(self.lines), command })
-    }
-
     /// Passes a request on, and blocks while too many are queued. Returns false if no more are wanted.
     pub fn send(&self, request: InputLine) -> bool {
         let quits = request.command == Command::Quit;
@@ -197,18 +179,14 @@ impl Drop for Requests {
     }
 }
 
-fn read(input: impl BufRead, mut requests: Requests) {
-    let mut lines = LineReader::new(input);
-    loop {
-        let request = match lines.next_line() {
-            Ok(Some(line)) => requests.request(line),
-            Ok(None) => return,
-            Err(error) => return requests.fail(&error),
-        };
-        if request.is_some_and(|request| !requests.send(request)) {
-            return;
+fn read(input: impl io::Read + 'static, requests: &Requests) -> io::Result<()> {
+    let mut lines = LineReader::new(input)?;
+    while let Some((number, line)) = lines.next_line()? {
+        if input::parse(line).is_some_and(|command| !requests.send(InputLine { re: Some(number), command })) {
+            break;
         }
     }
+    Ok(())
 }
 
 /// The main loop's end of the thread that shows events.
