@@ -224,6 +224,13 @@ impl Channel {
         self.sessions.is_some()
     }
 
+    /// Forgets the sessions with a node.
+    pub fn forget(&mut self, node: Incarnation) {
+        if let Some(sessions) = &mut self.sessions {
+            sessions.forget(node);
+        }
+    }
+
     /// Forgets the sessions with nodes that are not known any more.
     pub fn retain(&mut self, now: Instant, is_known: impl Fn(Incarnation) -> bool) {
         if let Some(sessions) = &mut self.sessions {

@@ -153,6 +153,10 @@ impl Sessions {
         self.peers.retain(|&node, peer| is_known(node) || now.since(peer.used_at) < UNKNOWN_KEPT);
     }
 
+    pub(super) fn forget(&mut self, node: Incarnation) {
+        self.peers.remove(&node);
+    }
+
     /// Applies the shares after a handshake. Returns the nodes that have lost their sessions.
     pub(super) fn enforce_shares(
         &mut self,

@@ -26,7 +26,7 @@ pub struct Config {
     /// Addresses at which other nodes can reach this one.
     pub addresses: Addresses,
     /// Time without a sign of life after which a peer is suspected. The usual value is
-    /// [`limits::SUSPECT_AFTER`](crate::base::limits::SUSPECT_AFTER).
+    /// [`limits::SUSPECT_AFTER`](crate::base::limits::SUSPECT_AFTER). It counts as at least 10 ms, and at most a day.
     pub suspect_after: Duration,
     /// Number of a group's last messages that newcomers get, at most
     /// [`limits::HISTORY_MAX`](crate::base::limits::HISTORY_MAX).
@@ -70,6 +70,11 @@ impl Config {
             limits: PeerLimits::default(),
             seed,
         }
+    }
+
+    /// Returns the suspicion time within its limits. With less a node would spin, and with more its deadlines overflow.
+    pub(super) fn usable_suspect_after(&self) -> Duration {
+        self.suspect_after.clamp(Duration::from_millis(10), Duration::from_secs(24 * 60 * 60))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
+use super::relay::RelayedDatagram;
 use super::{Correspondent, Endpoint, FoundGroup, KnownGroup, UnreadableDatagram};
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, UserName};
@@ -17,13 +18,28 @@ use crate::order::Order;
 use crate::wire::gossip::GroupInfo;
 use crate::wire::{Frame, Packer};
 
+/// Shortest datagram for a former node that gets a greeting. The greeting is hardly longer.
+const CALL_BACK_BYTES: usize = 64;
+
 impl Endpoint {
     /// Adds an address at which a node may be. Returns false if too many have been added.
     ///
-    /// The address is tried at growing intervals up to two seconds until a node answers there, and again whenever
+    /// The address is tried at growing intervals up to a second until a node answers there, and again whenever
     /// none does. One node of a connected network is enough to find all others.
     pub fn add_peer(&mut self, now: Instant, address: SocketAddr) -> bool {
         self.gossip.add_address(now, address)
+    }
+
+    /// Treats an address from [`Endpoint::add_peer`] like one from [`Endpoint::remember_peer`] from now on.
+    ///
+    /// Call this when a host name no longer has the address, so that there is room for its new ones.
+    pub fn release_peer(&mut self, now: Instant, address: SocketAddr) {
+        self.gossip.release_address(now, address);
+    }
+
+    /// Makes [`Endpoint::join`] wait for peers although there is no address yet, as while host names are looked up.
+    pub fn expect_peers(&mut self) {
+        self.gossip.expect_peers();
     }
 
     /// Adds an address at which a node was met in a former run.
@@ -225,6 +241,9 @@ impl Endpoint {
                 // A session proves the address of its peer, as an echoed heartbeat does.
                 let is_met = self.channel.is_sealed() || self.mesh.has_met(from);
                 self.gossip.handle_info(now, from, is_met, arrival.address(), &info);
+                if info.closing {
+                    self.mesh.handle_end(from);
+                }
             }
             Frame::GroupInfo(listing) => self.gossip.handle_group(from, *listing),
             Frame::PeerHint(of) => self.gossip.handle_hint(now, from, &of),
@@ -281,11 +300,29 @@ impl Endpoint {
         }
     }
 
+    /// Relays a datagram for another node, or greets its sender if that takes this node for a former one.
+    pub(super) fn handle_for_other(&mut self, now: Instant, datagram: RelayedDatagram<'_>) {
+        if self.relay.handle_datagram(&self.mesh, datagram) {
+            self.stats.datagrams_relayed += 1;
+            return;
+        }
+        self.stats.datagrams_refused += 1;
+        let RelayedDatagram { from, to, hops, came_from, bytes } = datagram;
+        if hops == 0 && bytes.len() >= CALL_BACK_BYTES && !self.mesh.knows(from) && !self.mesh.knows(to) {
+            self.gossip.call_back(now, came_from);
+        }
+    }
+
     /// Makes the nodes with new sessions known to the mesh and to the gossip.
     ///
     /// They wait for a datagram, which proves that the session is no repetition of an old one.
-    pub(super) fn meet_opened(&mut self, now: Instant) {
-        self.enforce_shares(now);
+    pub(super) fn meet_opened(&mut self, now: Instant, from: SocketAddr) {
+        self.enforce_shares(now, from);
+        if let Some(node) = self.mesh.departed_in_the_way(now) {
+            self.channel.forget(node);
+            self.mesh.forget_unwanted(node);
+            self.gossip.forget(node);
+        }
         while let Some(opened) = self.channel.poll_opened() {
             let OpenedSession { node, address, is_relayed } = opened;
             let arrival = if is_relayed { Arrival::Relayed(address) } else { Arrival::Direct(address) };
@@ -299,11 +336,14 @@ impl Endpoint {
         self.advance(now, |_| false);
     }
 
-    /// Forgets the nodes for which their user or their network has no room.
-    fn enforce_shares(&mut self, now: Instant) {
+    /// Forgets the nodes for which their user or their network has no room. The last handshake came `from` there.
+    fn enforce_shares(&mut self, now: Instant, from: SocketAddr) {
+        let is_gone =
+            |node| self.mesh.has_departed(now, node) || self.mesh.direct_address(node) == Some(from);
         let need = |node| match self.mesh.wants(node) {
             true if self.mesh.suspects(node) => PeerNeed::Gone,
             true => PeerNeed::Needed,
+            false if is_gone(node) => PeerNeed::Gone,
             false => PeerNeed::Spare,
         };
         for node in self.channel.enforce_shares(now, need) {

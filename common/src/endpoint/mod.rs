@@ -7,6 +7,7 @@ mod api;
 mod app_datagrams;
 mod conversations;
 mod discovery;
+mod flow;
 mod former_groups;
 mod group_history;
 mod group_search;
@@ -142,7 +143,8 @@ pub struct Endpoint {
 
 impl Endpoint {
     /// Creates a node that is in no group yet.
-    pub fn new(config: Config, now: Instant) -> Endpoint {
+    pub fn new(mut config: Config, now: Instant) -> Endpoint {
+        config.suspect_after = config.usable_suspect_after();
         let node = config.protection.incarnation();
         let id = MemberId { incarnation: node, join: 0 };
         let proof = config.protection.proof();
@@ -522,16 +524,10 @@ impl Machine for Endpoint {
         }
         let (header, frames) = match self.channel.open(now, from, bytes) {
             Ok(Opened::Mine(header, frames)) => (header, frames),
-            Ok(Opened::Handshake) => return self.meet_opened(now),
+            Ok(Opened::Handshake) => return self.meet_opened(now, from),
             Ok(Opened::ForOther { from: sender, to, hops }) => {
                 let datagram = RelayedDatagram { from: sender, to, hops, came_from: from, bytes };
-                let passed = self.relay.handle_datagram(&self.mesh, datagram);
-                let count = match passed {
-                    true => &mut self.stats.datagrams_relayed,
-                    false => &mut self.stats.datagrams_refused,
-                };
-                *count += 1;
-                return;
+                return self.handle_for_other(now, datagram);
             }
             Err(error) => {
                 self.stats.datagrams_refused += 1;

@@ -14,6 +14,8 @@ use crate::base::time::Instant;
 const WAIT_FIRST: Duration = Duration::from_millis(50);
 /// Longest wait between two attempts.
 const WAIT_LAST: Duration = Duration::from_secs(2);
+/// Longest wait between two attempts at an address that the user has named.
+const WAIT_NAMED: Duration = Duration::from_secs(1);
 /// How long to look for a node after it was last mentioned. In all it is looked for at most twice as long, to make
 /// room for others.
 const HINT_COUNTS_FOR: Duration = Duration::from_secs(15);
@@ -59,9 +61,9 @@ impl Attempts {
         Attempts { at: now, wait: WAIT_FIRST }
     }
 
-    fn made(&mut self, now: Instant) {
+    fn made(&mut self, now: Instant, longest: Duration) {
         self.at = now + self.wait;
-        self.wait = (self.wait * 2).min(WAIT_LAST);
+        self.wait = (self.wait * 2).min(longest);
     }
 }
 
@@ -76,6 +78,18 @@ impl Dialer {
             self.named.insert(address, DialedAddress { attempts: Attempts::new(now), until: None });
         }
         room
+    }
+
+    /// Treats an address that the user had named like one from a former run.
+    pub(super) fn release_address(&mut self, now: Instant, address: SocketAddr) {
+        if let Some(named) = self.named.get_mut(&address) {
+            named.until.get_or_insert(now + LOST_PEER_FOR);
+        }
+    }
+
+    /// Whether the user has named this address.
+    pub(super) fn is_named(&self, address: SocketAddr) -> bool {
+        self.named.get(&address).is_some_and(|named| named.until.is_none())
     }
 
     /// Adds an address from a former run. It is tried for as long as a former peer.
@@ -97,9 +111,8 @@ impl Dialer {
         addresses: &[SocketAddr],
     ) {
         let of_source = || self.nodes.values().filter(|dialed| dialed.source == source).count();
-        let has_room =
-            self.nodes.len() < SOUGHT_MAX && (source.is_none() || of_source() < SOUGHT_OF_ONE_PEER);
-        if !has_room && !self.nodes.contains_key(&node) {
+        let may_add = source.is_none() || of_source() < SOUGHT_OF_ONE_PEER;
+        if !(self.nodes.contains_key(&node) || (may_add && self.make_room())) {
             return;
         }
         let (attempts, since, until) = (Attempts::new(now), now, now);
@@ -111,6 +124,21 @@ impl Dialer {
                 dialed.attempts = Attempts::new(now);
             }
         }
+    }
+
+    /// Makes room for a node that has just been mentioned. Returns false if there is none.
+    ///
+    /// Former peers stay for long, and most never return. So they give way while they have more than half of the room.
+    fn make_room(&mut self) -> bool {
+        let lost =
+            || self.nodes.iter().filter(|(_, dialed)| dialed.until.since(dialed.since) >= LOST_PEER_FOR);
+        if self.nodes.len() >= SOUGHT_MAX
+            && lost().count() > SOUGHT_MAX / 2
+            && let Some((&oldest, _)) = lost().min_by_key(|(_, dialed)| dialed.since)
+        {
+            self.nodes.remove(&oldest);
+        }
+        self.nodes.len() < SOUGHT_MAX
     }
 
     /// Adds a former peer that stopped responding. If there are too many nodes, the one that would expire
@@ -154,20 +182,21 @@ impl Dialer {
         is_there: impl Fn(&SocketAddr) -> bool,
         answers: impl Fn(&SocketAddr) -> bool,
     ) -> Option<SocketAddr> {
-        for (address, DialedAddress { attempts, .. }) in &mut self.named {
+        for (address, DialedAddress { attempts, until }) in &mut self.named {
             if attempts.at > now {
                 continue;
             }
+            let longest = if until.is_none() { WAIT_NAMED } else { WAIT_LAST };
             if is_there(address) || mine.contains(address) {
-                *attempts = Attempts { at: now + WAIT_LAST, wait: WAIT_FIRST };
+                *attempts = Attempts { at: now + longest, wait: WAIT_FIRST };
                 continue;
             }
-            attempts.made(now);
+            attempts.made(now, longest);
             return Some(*address);
         }
         while self.left.is_empty() {
             let dialed = self.nodes.values_mut().find(|dialed| dialed.attempts.at <= now)?;
-            dialed.attempts.made(now);
+            dialed.attempts.made(now, WAIT_LAST);
             let is_free = |address: &&SocketAddr| !mine.contains(address) && !answers(address);
             self.left.extend(dialed.addresses.iter().filter(is_free));
         }
@@ -203,6 +232,25 @@ mod tests {
         (1..=1_000).for_each(|n| dialer.add_node(at(0), Some(Incarnation(7)), Incarnation(n), &[address(n)]));
         dialer.add_node(at(0), Some(Incarnation(8)), Incarnation(2_000), &[address(2_000)]);
         assert_eq!(dialer.nodes.len(), SOUGHT_OF_ONE_PEER + 1);
+    }
+
+    #[test]
+    fn former_peers_give_up_to_half_of_the_room_to_nodes_that_are_mentioned() {
+        let mut dialer = Dialer::default();
+        (1..=100).for_each(|n| dialer.add_lost_peer(at(n), Incarnation(n), &Addresses::new()));
+        (201..=300).for_each(|n| dialer.add_node(at(200), None, Incarnation(n), &[address(n)]));
+        let sought: Vec<u64> = dialer.nodes.keys().map(|node| node.0).collect();
+        assert_eq!(sought, (69..=100).chain(201..=232).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_released_address_makes_room_for_a_named_one() {
+        let mut dialer = Dialer::default();
+        (1..=SOUGHT_ADDRESSES_MAX as u64).for_each(|n| assert!(dialer.add_address(at(0), address(n))));
+        assert!(!dialer.add_address(at(0), address(100)));
+        dialer.release_address(at(0), address(7));
+        assert!(dialer.add_address(at(0), address(100)));
+        assert!(!dialer.named.contains_key(&address(7)));
     }
 
     #[test]

@@ -35,6 +35,7 @@ use crate::base::order::Order;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
+use crate::mesh::OVERDUE_AFTER;
 use crate::wire::gossip::{GroupInfo, LanAnnouncement, PeerHint, PeerInfo};
 use crate::wire::{Frame, Packer};
 use dialer::Dialer;
@@ -43,14 +44,20 @@ pub use peer::GossipPeer;
 
 /// Longest interval between two [`PeerInfo`]s to a peer.
 const INFO_EVERY: Duration = Duration::from_secs(2);
+/// Shortest such interval if the user has named the peer's address. A restarted node there waits for it.
+const INFO_NAMED: Duration = Duration::from_secs(1);
 /// The same interval until the peer's list of groups has arrived. It may not know this node yet.
 const INFO_AGAIN: Duration = Duration::from_millis(250);
 /// How early a [`PeerInfo`] may leave if it can be added to another datagram.
 const INFO_EARLY: Duration = Duration::from_millis(500);
 /// Time without a [`PeerInfo`] after which a node is no longer a peer.
 const PEER_FOR: Duration = Duration::from_secs(8);
+/// Shortest interval between two greetings of nodes that have taken this one for another.
+const CALL_BACK_EVERY: Duration = Duration::from_millis(100);
 /// Number of peers named with each [`PeerInfo`], besides those that are new to its receiver.
 const HINTS_WITH_INFO: usize = 2;
+
+const _: () = assert!(INFO_EVERY.as_millis() < OVERDUE_AFTER.as_millis());
 
 /// All that one node knows of other nodes through gossip.
 #[derive(Clone, Debug)]
@@ -67,7 +74,11 @@ pub struct Gossip {
     secret: u64,
     /// Addresses of unknown nodes to answer, with the tokens that they have sent.
     greetings: BTreeMap<SocketAddr, u32>,
+    /// When the next node that takes this one for another may be greeted.
+    call_back_at: Instant,
     dialer: Dialer,
+    /// Whether addresses of peers are still to come.
+    expects_peers: bool,
     lan: LanAnnouncer,
     /// Peers whose groups have not been examined yet.
     unread: BTreeSet<Incarnation>,
@@ -90,7 +101,9 @@ impl Gossip {
             groups: Vec::new(),
             version: 1,
             peers: BTreeMap::new(),
+            call_back_at: Instant::ZERO,
             dialer: Dialer::default(),
+            expects_peers: false,
             lan: LanAnnouncer::default(),
             unread: BTreeSet::new(),
             has_changed: false,
@@ -108,6 +121,16 @@ impl Gossip {
     /// It is tried until a node there is a peer, and again whenever none is.
     pub fn add_address(&mut self, now: Instant, address: SocketAddr) -> bool {
         self.dialer.add_address(now, address)
+    }
+
+    /// Tries an address that a user had entered for another hour at most, and only if there is room.
+    pub fn release_address(&mut self, now: Instant, address: SocketAddr) {
+        self.dialer.release_address(now, address);
+    }
+
+    /// Notes that addresses of peers are still to come.
+    pub fn expect_peers(&mut self) {
+        self.expects_peers = true;
     }
 
     /// Adds an address at which a node was met in a former run. It is tried for an hour, if there is room.
@@ -222,6 +245,16 @@ impl Gossip {
         }
     }
 
+    /// Greets the unknown sender of a datagram for another node, probably the one that had this address before.
+    ///
+    /// The sender would take seconds to notice that it is gone. Such a datagram proves nothing, so few get an answer.
+    pub fn call_back(&mut self, now: Instant, address: SocketAddr) {
+        if now >= self.call_back_at {
+            self.call_back_at = now + CALL_BACK_EVERY;
+            self.greet_at(address, 0);
+        }
+    }
+
     /// Answers the [`PeerInfo`] of an unknown node if it asks for that.
     fn greet(&mut self, from: Option<SocketAddr>, info: &PeerInfo) {
         if let Some(from) = from.filter(|_| info.probe) {
@@ -279,8 +312,9 @@ impl Gossip {
             return Some((address, info));
         }
         let peers = &self.peers;
-        let is_there = |address: &SocketAddr| peers.values().any(|peer| peer.is_at(address));
-        let answers = |address: &SocketAddr| peers.values().any(|peer| peer.path() == Some(*address));
+        let alive = || peers.values().filter(|peer| !peer.is_overdue(now));
+        let is_there = |address: &SocketAddr| alive().any(|peer| peer.is_at(address));
+        let answers = |address: &SocketAddr| alive().any(|peer| peer.path() == Some(*address));
         let address = self.dialer.poll(now, &self.addresses, is_there, answers)?;
         Some((address, self.info(Some(address), 0, true)))
     }
@@ -302,8 +336,12 @@ impl Gossip {
             self.peers.remove(&node);
             return false;
         }
+        let is_named = peer.path().is_some_and(|path| self.dialer.is_named(path));
         let mut unsent_hints = if due { self.others_than(node) } else { BTreeSet::new() };
-        let pause = self.rng.between(INFO_EVERY * 3 / 4, INFO_EVERY);
+        let pause = match is_named {
+            true => self.rng.between(INFO_NAMED, INFO_NAMED * 5 / 4),
+            false => self.rng.between(INFO_EVERY * 3 / 4, INFO_EVERY),
+        };
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         let pause = if peer.has() == 0 { INFO_AGAIN } else { pause };
         if due {
@@ -314,7 +352,7 @@ impl Gossip {
         }
         unsent_hints.append(peer.unsent_hints());
         unsent_hints.retain(|other| {
-            self.peers.get(other).is_some_and(|peer| {
+            self.peers.get(other).filter(|peer| !peer.is_overdue(now)).is_some_and(|peer| {
                 let (incarnation, addresses) = (*other, peer.addresses());
                 !packer.push(&Frame::PeerHint(Box::new(PeerHint { incarnation, addresses })))
             })
@@ -386,7 +424,7 @@ impl Gossip {
 
     /// Whether there may be nodes that have not been found yet.
     pub fn is_searching(&self) -> bool {
-        !self.peers.is_empty() || self.dialer.is_searching() || self.lan.is_on()
+        !self.peers.is_empty() || self.dialer.is_searching() || self.expects_peers || self.lan.is_on()
     }
 
     /// Adds a peer. Returns false if there is no room.

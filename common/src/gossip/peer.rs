@@ -8,6 +8,7 @@ use crate::base::address::Addresses;
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::limits::GROUPS_MAX;
 use crate::base::time::Instant;
+use crate::mesh::OVERDUE_AFTER;
 use crate::wire::gossip::{GroupInfo, PeerInfo};
 use crate::wire::{Frame, Packer};
 
@@ -100,6 +101,11 @@ impl GossipPeer {
 
     pub(super) fn heard_at(&self) -> Instant {
         self.heard_at
+    }
+
+    /// Whether a [`PeerInfo`] is missing. Then the peer is not introduced, and another node may have its address.
+    pub(super) fn is_overdue(&self, now: Instant) -> bool {
+        now.since(self.heard_at) >= OVERDUE_AFTER
     }
 
     /// The address that its newest [`PeerInfo`] came from, if it came directly.

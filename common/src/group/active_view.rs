@@ -252,9 +252,9 @@ impl ActiveView {
         behind.into_iter().chain(lacks.map(|rank| self.names[rank])).collect()
     }
 
-    /// Returns the members that keep this one from sending its first message.
-    pub(super) fn not_ready(&self) -> impl Iterator<Item = UserName> + '_ {
-        self.multicast.not_ready().map(|rank| self.names[rank])
+    /// Returns the members that keep this one from sending a message of `len` bytes.
+    pub(super) fn holding_back(&self, len: usize) -> Vec<UserName> {
+        self.multicast.holding_back(len).map(|rank| self.names[rank]).collect()
     }
 
     /// Returns the id of a message that has not arrived, if its sender's count can be known.

@@ -132,8 +132,8 @@ pub enum Event {
     /// The group has been waiting for a member for a while.
     ///
     /// That is half a second, or half the suspicion time if that is less. In `total` and `safe` it may wait for
-    /// the member's part in ordering a message, in every order for its part in a view change. There is one event
-    /// for each wait.
+    /// the member's part in ordering a message, in every order for its part in a view change. A sender also waits
+    /// for a member that has stopped reading or acknowledging. There is one event for each wait.
     WaitingFor {
         /// The group.
         group: GroupName,

@@ -9,6 +9,7 @@ mod catch_up;
 mod conversation;
 mod deliveries;
 mod event;
+mod flow;
 mod history;
 mod history_answers;
 mod history_check;
@@ -52,6 +53,7 @@ pub use event::{
     Cause, Event, HeldMessage, MemberStatus, MissingNumber, Reached, SendError, ViewInfo, ViewMember,
     WaitsFor,
 };
+pub use flow::Outstanding;
 use history::History;
 pub use history::{Former, StoredMessage};
 use leaving::Departure;

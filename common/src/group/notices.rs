@@ -2,8 +2,8 @@
 //!
 //! They say who is not responding, who is back, that no other member is left, and whom the group waits for. Each
 //! notice is given once: one about an unresponsive member until that member is back, one about a wait until the wait
-//! is over, at the latest at the next view. A message may wait for a member's history, for a member that has not begun
-//! the view, or as the first in the queue of `total` or `safe`. A view change waits for a member that has not done its
+//! is over, at the latest at the next view. A message may wait for a member's history, for a member that has no room
+//! for it, or as the first in the queue of `total` or `safe`. A view change waits for a member that has not done its
 //! part. While there is something to wait for, the group is checked a few times within the shortest wait that is
 //! reported.
 
@@ -41,10 +41,19 @@ pub(super) struct GroupNotices {
     check_at: Option<Instant>,
 }
 
+/// What a message waits for. While this changes, the group moves, and there is nothing to report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Awaited {
+    /// Its place in the order. It is this sender's message with this index.
+    Order(Rank, u64),
+    /// Room in the window, at this progress of the slowest members.
+    Room(u64),
+}
+
 #[derive(Clone, Copy, Debug)]
 struct Wait {
-    /// The waiting message, or `None` for the view change or the history.
-    what: Option<(Rank, u64)>,
+    /// `None` for the view change or the history.
+    what: Option<Awaited>,
     since: Instant,
     is_reported: bool,
 }
@@ -111,7 +120,7 @@ impl GroupNotices {
     /// Updates the members that the group waits for.
     ///
     /// Returns those that have kept it waiting long enough to be reported.
-    fn check(&mut self, now: Instant, late: Vec<UserName>, what: Option<(Rank, u64)>) -> Vec<UserName> {
+    fn check(&mut self, now: Instant, late: Vec<UserName>, what: Option<Awaited>) -> Vec<UserName> {
         self.check_at = (!late.is_empty() || what.is_some()).then(|| now + self.limit / CHECKS);
         self.waits.retain(|name, _| late.contains(name));
         let mut long = Vec::new();
@@ -138,9 +147,9 @@ impl GroupNotices {
 impl Group {
     /// Schedules a check if something waits.
     pub(super) fn watch(&mut self, now: Instant) {
-        let is_held_back = |live: &ActiveView| !self.outbox.is_empty() && live.not_ready().next().is_some();
-        let waits_in =
-            |live: &ActiveView| live.multicast.is_frozen() || live.first().is_some() || is_held_back(live);
+        let waits_in = |live: &ActiveView| {
+            live.multicast.is_frozen() || live.first().is_some() || !self.outbox.is_empty()
+        };
         let waits = || self.live.as_ref().is_some_and(waits_in);
         if self.notices.check_at.is_none() && (waits() || self.deliveries.late_source().is_some()) {
             self.notices.check_at = Some(now + self.notices.limit / CHECKS);
@@ -162,12 +171,13 @@ impl Group {
             Some(live) if live.multicast.is_frozen() => (self.membership.awaited(), None),
             Some(_) if source.is_some() => (Vec::new(), None),
             Some(live) if live.first().is_none() && !self.outbox.is_empty() => {
-                (live.not_ready().collect(), None)
+                let late = self.outbox.next_len().map(|len| live.holding_back(len)).unwrap_or_default();
+                (late, Some(Awaited::Room(live.multicast.own_progress())))
             }
             Some(live) => {
                 let first = live.first().map(|first| self.notices.checked(first));
                 let late = first.map(|first| live.late(first)).unwrap_or_default();
-                (late, first.map(|first| (first.sender, first.index)))
+                (late, first.map(|first| Awaited::Order(first.sender, first.index)))
             }
             None => (Vec::new(), None),
         };
@@ -199,7 +209,7 @@ mod tests {
     /// Checks a group ten times, 125 ms apart, with the members `late` each time. Returns the number of notices.
     fn reported(
         notices: &mut GroupNotices,
-        state: impl Fn(u32) -> (Vec<UserName>, Option<(Rank, u64)>),
+        state: impl Fn(u32) -> (Vec<UserName>, Option<Awaited>),
     ) -> Vec<(u32, UserName)> {
         let mut reported = Vec::new();
         for check in 0..10 {
@@ -213,7 +223,7 @@ mod tests {
     #[test]
     fn a_long_wait_for_one_member_is_reported_once() {
         let cid = name("cid");
-        assert_eq!(reported(&mut notices(), |_| (vec![cid], Some((1, 7)))), [(4, cid)]);
+        assert_eq!(reported(&mut notices(), |_| (vec![cid], Some(Awaited::Order(1, 7)))), [(4, cid)]);
         assert_eq!(reported(&mut notices(), |_| (vec![cid], None)), [(4, cid)]);
         assert_eq!(GroupNotices::new(200 * MS).limit, 100 * MS);
     }
@@ -221,14 +231,17 @@ mod tests {
     #[test]
     fn short_waits_for_one_message_after_the_other_are_not_reported() {
         let cid = name("cid");
-        assert_eq!(reported(&mut notices(), |check| (vec![cid], Some((1, u64::from(check) / 2)))), []);
+        assert_eq!(
+            reported(&mut notices(), |check| (vec![cid], Some(Awaited::Order(1, u64::from(check) / 2)))),
+            []
+        );
         assert_eq!(reported(&mut notices(), |check| (vec![cid; usize::from(check % 3 > 0)], None)), []);
     }
 
     #[test]
     fn a_reported_wait_continues_when_the_next_message_waits_for_the_same_member() {
         let cid = name("cid");
-        let what = |check| (check < 6).then_some((1, 7));
+        let what = |check| (check < 6).then_some(Awaited::Order(1, 7));
         assert_eq!(reported(&mut notices(), |check| (vec![cid], what(check))), [(4, cid)]);
     }
 
@@ -252,7 +265,7 @@ mod tests {
             out: false,
         };
         assert_eq!(notices.installed("lobby".parse().unwrap(), &installed), []);
-        assert_eq!(reported(&mut notices, |_| (vec![cid], Some((1, 7)))), [(4, cid)]);
+        assert_eq!(reported(&mut notices, |_| (vec![cid], Some(Awaited::Order(1, 7)))), [(4, cid)]);
     }
 
     #[test]

@@ -84,6 +84,15 @@ impl Outbox {
         self.messages.is_empty()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.messages.len()
+    }
+
+    /// Returns the length of the next message.
+    pub(super) fn next_len(&self) -> Option<usize> {
+        self.messages.front().map(|queued| queued.payload.len())
+    }
+
     /// Drops all queued messages and returns their numbers.
     pub(super) fn clear(&mut self) -> impl Iterator<Item = u64> + use<> {
         self.bytes = 0;

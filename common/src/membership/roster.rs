@@ -158,7 +158,7 @@ impl Roster {
     pub(super) fn handle_beacon(&mut self, now: Instant, view: Option<ViewId>, beacon: Beacon) -> BeaconNews {
         let place = |view: Option<ViewId>, b: &Beacon| (b.member, view, b.promised, b.frozen, b.leaving);
         let node = beacon.member.incarnation;
-        let has_room = self.nodes.len() < CANDIDATES_MAX;
+        let has_room = self.nodes.contains_key(&node) || self.make_room(now);
         let (news, frozen_at) = match self.nodes.get_mut(&node) {
             None if !has_room => return BeaconNews::None,
             None => (BeaconNews::First, None),
@@ -177,6 +177,18 @@ impl Roster {
         let frozen_at = beacon.frozen.then_some(frozen_at.unwrap_or(now));
         self.nodes.insert(node, RosterNode { view, beacon, frozen_at, at: now });
         news
+    }
+
+    /// Makes room for the beacon of another node, if one has left or no longer repeats its own. Returns false otherwise.
+    fn make_room(&mut self, now: Instant) -> bool {
+        let is_over = |known: &RosterNode| known.beacon.leaving || now.since(known.at) >= BEACON_HOLDS;
+        if self.nodes.len() >= CANDIDATES_MAX
+            && let Some((&oldest, _)) =
+                self.nodes.iter().filter(|(_, known)| is_over(known)).min_by_key(|(_, known)| known.at)
+        {
+            self.nodes.remove(&oldest);
+        }
+        self.nodes.len() < CANDIDATES_MAX
     }
 
     /// The newest state of a node.

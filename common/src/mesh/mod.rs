@@ -14,6 +14,7 @@
 //! again, only travel directly.
 
 mod clock_offset;
+mod departed;
 mod link;
 mod link_state;
 mod path_validation;
@@ -29,6 +30,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 pub use clock_offset::{ClockOffset, Latency};
+pub use departed::OVERDUE_AFTER;
 pub use rtt::Rtt;
 
 use crate::base::address::{outside_address, outside_node};

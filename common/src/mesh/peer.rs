@@ -68,6 +68,8 @@ pub(super) struct Peer {
     /// Whether both have ever reached each other.
     pub(super) met: bool,
     pub(super) suspected: bool,
+    /// Whether it has announced its end.
+    pub(super) has_ended: bool,
     /// Whether there has been no proof for so long that other relays are preferred.
     pub(super) doubted: bool,
     pub(super) rtt: Option<Rtt>,
@@ -121,6 +123,7 @@ impl Peer {
             mutual_at: now,
             met: false,
             suspected: false,
+            has_ended: false,
             doubted: false,
             rtt: None,
             clock: ClockFilter::default(),

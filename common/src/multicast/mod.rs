@@ -17,6 +17,7 @@
 mod acks;
 mod blocks;
 mod congestion;
+mod flow;
 mod flush;
 mod fragments;
 mod loss_detection;
@@ -152,6 +153,8 @@ pub struct Multicast {
     stability: StabilityMatrix,
     /// Fragments of former views that wait for the application.
     backlog: u64,
+    /// Fragments that are delivered, but that the other members are to count as unread.
+    withheld: u64,
     acks: AckSchedule,
     fetch: Option<Fetch>,
     counters: Counters,
@@ -177,6 +180,7 @@ impl Multicast {
             blocks: Blocks::default(),
             stability: StabilityMatrix::new(me, members),
             backlog: 0,
+            withheld: 0,
             acks: AckSchedule::new(me, members),
             fetch: None,
             counters: Counters::default(),
@@ -226,11 +230,6 @@ impl Multicast {
     pub fn behind(&self, sender: Rank, upto: u64) -> impl Iterator<Item = Rank> + '_ {
         let others = (0..self.windows.len()).filter(move |&rank| rank != self.me && rank != sender);
         others.filter(move |&rank| self.stability.contiguous(rank, sender) < upto)
-    }
-
-    /// Returns the members that keep this one from sending its first message in this view.
-    pub(crate) fn not_ready(&self) -> impl Iterator<Item = Rank> + '_ {
-        self.stability.without_credit()
     }
 
     /// Returns how far a sender's message has come at the others, by rank. This member and the sender are left out.

@@ -13,6 +13,10 @@ struct VectorEntry {
     delivered: u64,
     /// The last fragment that the member has room for.
     credit: u64,
+    /// The number of unread fragments in the last report.
+    undelivered: u64,
+    /// The number of reports in which more was read than in the one before.
+    reads: u64,
 }
 
 /// The newest receive vectors of the other members.
@@ -59,7 +63,9 @@ impl StabilityMatrix {
             return;
         }
         let moved = ack.contiguous > entry.contiguous;
-        entry.contiguous = ack.contiguous;
+        let unread = entry.undelivered.saturating_add(ack.contiguous - entry.contiguous);
+        entry.reads += u64::from(ack.undelivered < unread);
+        (entry.contiguous, entry.undelivered) = (ack.contiguous, ack.undelivered);
         entry.delivered = entry.delivered.max(ack.contiguous.saturating_sub(ack.undelivered));
         entry.credit = entry.credit.max(credit(ack.contiguous, ack.undelivered));
         if !(ack.beyond.is_empty() && entry.beyond.is_empty()) {
@@ -106,9 +112,14 @@ impl StabilityMatrix {
         others.map(|member| self.entry(member, self.me).credit).min().unwrap_or(u64::MAX)
     }
 
-    /// Returns the other members that have not yet given this one room for anything.
-    pub(super) fn without_credit(&self) -> impl Iterator<Item = Rank> + '_ {
-        (0..self.members).filter(|&member| member != self.me && self.entry(member, self.me).credit == 0)
+    /// Returns the last fragment of this member that another one has room for.
+    pub(super) fn credit_of(&self, member: Rank) -> u64 {
+        self.entry(member, self.me).credit
+    }
+
+    /// Returns how often a member has reported that its application has read more.
+    pub(super) fn reads(&self, member: Rank) -> u64 {
+        (0..self.members).map(|sender| self.entry(member, sender).reads).sum()
     }
 
     /// Returns the fragment up to which a member is known to hold all of a sender's.

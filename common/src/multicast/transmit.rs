@@ -89,7 +89,10 @@ impl Multicast {
         }
         let of = self.windows.iter().map(|window| {
             let ack = window.ack();
-            Ack { undelivered: ack.undelivered.saturating_add(self.backlog), ..ack }
+            Ack {
+                undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(self.withheld),
+                ..ack
+            }
         });
         let newest = self.peers[to].newest.map(|(number, at)| Newest {
             number,

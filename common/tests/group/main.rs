@@ -5,6 +5,7 @@
 mod authorship;
 mod crowd;
 mod flood;
+mod flow;
 mod forged;
 mod held_messages;
 mod history;
@@ -16,4 +17,5 @@ mod private;
 mod regressions;
 mod sealed;
 mod secret;
+mod stale_peers;
 mod stalled;

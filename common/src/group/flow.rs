@@ -1,0 +1,46 @@
+//! How far this member's messages have come, and how much room it gives the others.
+
+use bytes::Bytes;
+
+use super::Group;
+use crate::base::id::ViewId;
+use crate::base::time::Instant;
+
+/// This member's messages that not all members hold yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Outstanding {
+    /// Messages that wait for room in the window.
+    pub queued: usize,
+    /// Messages that are sent, but not acknowledged by all members.
+    pub unconfirmed: usize,
+    /// The current view.
+    pub view: ViewId,
+    /// A number that changes within the view while the slowest members receive or read.
+    pub progress: u64,
+}
+
+impl Group {
+    /// Returns how far this member's messages have come, or `None` without a view.
+    pub fn outstanding(&self) -> Option<Outstanding> {
+        let live = self.live.as_ref()?;
+        Some(Outstanding {
+            queued: self.outbox.len(),
+            unconfirmed: live.multicast.unconfirmed(),
+            view: live.view,
+            progress: live.multicast.own_progress(),
+        })
+    }
+
+    /// Takes back the messages that wait for room. Their numbers are lost, so this member must leave next.
+    pub fn take_unsent(&mut self) -> Vec<Bytes> {
+        std::iter::from_fn(|| self.outbox.pop_if(|_| true)).map(|queued| queued.payload).collect()
+    }
+
+    /// Sets how many polled fragments the application has not read, for the current view.
+    pub fn withhold(&mut self, now: Instant, fragments: usize) {
+        if let Some(live) = &mut self.live {
+            live.multicast.withhold(now, fragments as u64);
+        }
+    }
+}
