@@ -1,70 +1,29 @@
 //! Requests to an etcd cluster over HTTP, each to one of its members.
 
-use std::io::{BufRead as _, BufReader};
-use std::path::PathBuf;
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use thiserror::Error;
-use ureq::tls::{Certificate, ClientCert, PrivateKey, RootCerts, TlsConfig};
-use ureq::{Agent, Body, http};
+use ureq::http::StatusCode;
+use ureq::{Agent, Body, BodyReader};
 
-use super::messages::{Failure, LogIn, Token};
+use super::error::EtcdError;
+use super::messages::{LogIn, Streamed, Token, Watch, WatchAnswer};
+use super::options::EtcdOptions;
 
 /// Time for an answer, after which the next member is asked. An election takes about as long.
 const ANSWER_WITHIN: Duration = Duration::from_millis(1_000);
+/// Time for the check of a password, which is slow on purpose.
+const LOG_IN_WITHIN: Duration = Duration::from_secs(3);
 /// Time after which a silent stream is opened again, in case its member's machine is gone.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(3);
-/// Largest answer, in bytes. etcd's own limit for a page of entries is lower.
+/// Largest answer, or line of a stream, in bytes.
 const ANSWER_MAX: u64 = 16 << 20;
-
-/// The cluster and how to reach it.
-#[derive(Clone, Default)]
-pub struct EtcdOptions {
-    /// The members' addresses, such as `http://10.0.0.1:2379`.
-    pub endpoints: Vec<String>,
-    /// The name and the password, separated by a colon, if the cluster asks for them.
-    pub user: Option<String>,
-    /// A file with the certificates of the authorities to trust.
-    pub ca: Option<PathBuf>,
-    /// Files with the client's certificate and key.
-    pub certificate: Option<(PathBuf, PathBuf)>,
-}
-
-impl std::fmt::Debug for EtcdOptions {
-    /// Leaves out the password.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("EtcdOptions").field("endpoints", &self.endpoints).finish_non_exhaustive()
-    }
-}
-
-/// The reason why the cluster did not do what it was asked to.
-#[derive(Debug, Error)]
-pub enum EtcdError {
-    /// A file of the options cannot be used.
-    #[error("cannot use {0}: {1}")]
-    File(PathBuf, String),
-    /// No answer came, so it is unknown whether the request has had an effect.
-    #[error("{0} does not answer: {1}")]
-    Unreachable(String, String),
-    /// The member refuses.
-    #[error("{0} refuses: {1}")]
-    Refused(String, String),
-    /// The cluster has reached its quota. It still deletes entries.
-    #[error("{0} has reached its quota; docs/cluster.md says how to make room")]
-    Full(String),
-    /// The member does not accept the name and the password.
-    #[error("{0} refuses the name or the password; check --etcd-user")]
-    Password(String),
-    /// The entry with the trackers' key has no key in it.
-    #[error(
-        "the entry decury/tracker-key is damaged; delete it, and first start a tracker that has the key in its --data"
-    )]
-    DamagedKey,
-}
+/// Bytes of a refusal that are read.
+const REFUSAL_MAX: u64 = 16 << 10;
 
 /// A client of one cluster.
 ///
@@ -77,7 +36,22 @@ pub(super) struct EtcdClient {
     current: usize,
     /// The member to ask next. It differs from `current` after a failure here or in a clone.
     next: Arc<AtomicUsize>,
-    token: Option<String>,
+    login: EtcdLogin,
+}
+
+/// The state of the login at the current member.
+#[derive(Clone, Debug)]
+enum EtcdLogin {
+    Due,
+    /// There is no user, or the cluster has not enabled authentication yet.
+    Needless,
+    Done(String),
+}
+
+/// The open stream of a watch.
+pub(super) struct WatchStream {
+    member: String,
+    lines: BufReader<BodyReader<'static>>,
 }
 
 impl EtcdClient {
@@ -86,20 +60,30 @@ impl EtcdClient {
         let agent = Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None)
+            .max_redirects(0)
+            .timeout_resolve(Some(SILENCE_MAX))
             .timeout_connect(Some(ANSWER_WITHIN))
-            .tls_config(tls(&options)?)
+            .tls_config(options.tls()?)
             .build()
             .into();
-        Ok(EtcdClient { agent, options, current: 0, next: Arc::default(), token: None })
+        Ok(EtcdClient { agent, options, current: 0, next: Arc::default(), login: EtcdLogin::Due })
+    }
+
+    /// The number of members that it knows.
+    pub(super) fn members(&self) -> usize {
+        self.options.endpoints.len()
     }
 
     /// Turns to the next member.
     pub(super) fn next_member(&mut self) {
-        let next = (self.current + 1) % self.options.endpoints.len().max(1);
+        let next = (self.current + 1) % self.members().max(1);
         // A clone may have left this member already.
         _ = self.next.compare_exchange(self.current, next, Ordering::Relaxed, Ordering::Relaxed);
-        // The token may have expired.
-        self.token = None;
+    }
+
+    /// Whether this client or a clone has turned away from the member of the last request.
+    pub(super) fn has_left_member(&self) -> bool {
+        self.next.load(Ordering::Relaxed) != self.current
     }
 
     /// Sends a request and returns the answer. After a failure, the next request goes to the next member.
@@ -108,133 +92,149 @@ impl EtcdClient {
         path: &str,
         question: &impl Serialize,
     ) -> Result<A, EtcdError> {
-        let answer = self.post(path, question, Some(ANSWER_WITHIN)).and_then(|body| self.read(body));
-        answer.inspect_err(|_| self.next_member())
+        self.ask_within(ANSWER_WITHIN, path, question)
     }
 
-    /// Sends a request whose answers come one by one, and passes them on.
-    ///
-    /// Returns when `handle` returns false, the stream ends, or a clone has left the member.
-    pub(super) fn stream<A: DeserializeOwned>(
+    /// Like [`EtcdClient::ask`], for a request that takes the member longer.
+    pub(super) fn ask_within<A: DeserializeOwned>(
         &mut self,
+        within: Duration,
         path: &str,
         question: &impl Serialize,
-        mut handle: impl FnMut(A) -> bool,
-    ) -> Result<(), EtcdError> {
-        let body = self.post(path, question, None)?;
-        for line in BufReader::new(body.into_reader()).lines() {
-            let line = line.map_err(|error| self.unreachable(error))?;
-            let answer = serde_json::from_str(&line).map_err(|error| self.unreachable(error))?;
-            if !handle(answer) || self.next.load(Ordering::Relaxed) != self.current {
-                break;
+    ) -> Result<A, EtcdError> {
+        let answer = self.logged_in(|client| client.call(within, path, question));
+        // The quota is that of all members.
+        if !matches!(answer, Ok(_) | Err(EtcdError::Full(_))) {
+            self.next_member();
+        }
+        answer
+    }
+
+    /// Begins a watch. Also returns its first answer, with which the member has accepted it.
+    pub(super) fn watch(&mut self, watch: &Watch) -> Result<(WatchStream, WatchAnswer), EtcdError> {
+        self.logged_in(|client| {
+            // Even a stream begins at once. A member that hangs still accepts connections, but sends nothing.
+            let body = client.send("/v3/watch", watch, ANSWER_WITHIN, None)?;
+            let mut stream =
+                WatchStream { member: client.member().to_owned(), lines: BufReader::new(body.into_reader()) };
+            let first = stream.next_answer()?;
+            Ok((stream, first))
+        })
+    }
+
+    /// Makes a request with a token. If the member no longer accepts that, logs in and repeats the request at once.
+    fn logged_in<T>(
+        &mut self,
+        request: impl Fn(&EtcdClient) -> Result<T, EtcdError>,
+    ) -> Result<T, EtcdError> {
+        if self.has_left_member() {
+            // A token may be known to one member only.
+            (self.current, self.login) = (self.next.load(Ordering::Relaxed), EtcdLogin::Due);
+        }
+        // Each change of the cluster's users or roles outdates a token, and operators make several in a row.
+        let mut repeats = 2;
+        loop {
+            if matches!(self.login, EtcdLogin::Due) {
+                self.login = self.log_in()?;
+            }
+            match request(self) {
+                Err(EtcdError::LogIn(member, reason)) if self.options.user.is_some() => {
+                    self.login = EtcdLogin::Due;
+                    if repeats == 0 {
+                        return Err(EtcdError::Refused(member, reason));
+                    }
+                    log::debug!("logging in again at {member}: {reason}");
+                    repeats -= 1;
+                }
+                result => return result,
             }
         }
-        Ok(())
     }
 
-    fn post(
-        &mut self,
+    fn log_in(&self) -> Result<EtcdLogin, EtcdError> {
+        let Some((name, password)) = self.options.user.as_ref().and_then(|user| user.split_once(':')) else {
+            return Ok(EtcdLogin::Needless);
+        };
+        match self.call(LOG_IN_WITHIN, "/v3/auth/authenticate", &LogIn { name, password }) {
+            Ok(Token { token }) => Ok(EtcdLogin::Done(token)),
+            Err(EtcdError::Refused(member, reason)) if reason.contains("authentication is not enabled") => {
+                log::info!("{member} asks for no password yet");
+                Ok(EtcdLogin::Needless)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    fn call<A: DeserializeOwned>(
+        &self,
+        within: Duration,
         path: &str,
         question: &impl Serialize,
-        within: Option<Duration>,
-    ) -> Result<Body, EtcdError> {
-        let next = self.next.load(Ordering::Relaxed);
-        if next != self.current {
-            // A token may be known to one member only.
-            (self.current, self.token) = (next, None);
-        }
-        if self.token.is_none()
-            && let Some((name, password)) = self.options.user.as_ref().and_then(|user| user.split_once(':'))
-        {
-            let body = self.send("/v3/auth/authenticate", &LogIn { name, password }, Some(ANSWER_WITHIN))?;
-            let Token { token } = self.read(body)?;
-            self.token = Some(token);
-        }
-        self.send(path, question, within)
+    ) -> Result<A, EtcdError> {
+        let mut body = self.send(path, question, within, Some(within))?;
+        let bytes = body.with_config().limit(ANSWER_MAX).read_to_vec();
+        decode(self.member(), &bytes.map_err(|error| EtcdError::of_transport(self.member(), &error))?)
     }
 
+    /// Sends a request whose answer must begin, and possibly end, within these times.
     fn send(
         &self,
         path: &str,
         question: &impl Serialize,
-        within: Option<Duration>,
+        begins_within: Duration,
+        ends_within: Option<Duration>,
     ) -> Result<Body, EtcdError> {
         let bytes = serde_json::to_vec(question).unwrap_or_default();
         // A member without a leader refuses, so that the next one is asked.
-        let request = self.agent.post(format!("{}{path}", self.endpoint()));
+        let request = self.agent.post(format!("{}{path}", self.member()));
         let mut request = request.header("grpc-metadata-hasleader", "true");
-        if let Some(token) = &self.token {
+        if let EtcdLogin::Done(token) = &self.login {
             request = request.header("authorization", token);
         }
-        // Even a stream begins at once. A member that hangs still accepts connections, but sends nothing.
-        let request = request.config().timeout_global(within).timeout_recv_response(Some(ANSWER_WITHIN));
-        let request = request.timeout_per_read(Some(SILENCE_MAX)).build();
-        let response = request.send(&bytes[..]).map_err(|error| self.unreachable(error))?;
-        let (parts, mut body) = response.into_parts();
-        if parts.status == http::StatusCode::OK {
+        let request = request.config().timeout_global(ends_within).timeout_recv_response(Some(begins_within));
+        let request = request.timeout_per_read(Some(ends_within.unwrap_or(SILENCE_MAX))).build();
+        let response = request.send(&bytes[..]);
+        let (parts, body) =
+            response.map_err(|error| EtcdError::of_transport(self.member(), &error))?.into_parts();
+        if parts.status == StatusCode::OK {
             return Ok(body);
         }
-        let bytes = body.read_to_vec().unwrap_or_default();
-        let failure: Failure = serde_json::from_slice(&bytes).unwrap_or_default();
-        if failure.message.contains("database space exceeded") {
-            return Err(EtcdError::Full(self.endpoint().to_owned()));
-        }
-        if failure.message.contains("authentication failed") {
-            return Err(EtcdError::Password(self.endpoint().to_owned()));
-        }
-        Err(EtcdError::Refused(self.endpoint().to_owned(), format!("{} ({})", failure.message, parts.status)))
+        let mut refusal = Vec::new();
+        // If the rest is lost, the status still says something.
+        _ = body.into_reader().take(REFUSAL_MAX).read_to_end(&mut refusal);
+        Err(EtcdError::of_answer(self.member(), parts.status, &refusal))
     }
 
-    fn read<A: DeserializeOwned>(&self, mut body: Body) -> Result<A, EtcdError> {
-        let bytes = body.with_config().limit(ANSWER_MAX).read_to_vec();
-        let bytes = bytes.map_err(|error| self.unreachable(error))?;
-        serde_json::from_slice(&bytes).map_err(|error| self.unreachable(error))
-    }
-
-    fn endpoint(&self) -> &str {
+    fn member(&self) -> &str {
         self.options.endpoints.get(self.current).map_or("", String::as_str)
     }
-
-    fn unreachable(&self, error: impl ToString) -> EtcdError {
-        EtcdError::Unreachable(self.endpoint().to_owned(), error.to_string())
-    }
 }
 
-#[expect(
-    deprecated,
-    reason = "ring is a part of this program anyway, and aws-lc-rs would be a second such library"
-)]
-fn tls(options: &EtcdOptions) -> Result<TlsConfig, EtcdError> {
-    let mut tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    if let Some(path) = &options.ca {
-        tls = tls.root_certs(RootCerts::new_with_certs(&certificates(path)?));
-    }
-    if let Some((certificate, key)) = &options.certificate {
-        let secret = PrivateKey::from_pem(&read(key)?);
-        let secret = secret.map_err(|error| EtcdError::File(key.clone(), error.to_string()))?;
-        tls = tls.client_cert(Some(ClientCert::new_with_certs(&certificates(certificate)?, secret)));
-    }
-    Ok(tls.build())
-}
-
-fn certificates(path: &PathBuf) -> Result<Vec<Certificate<'static>>, EtcdError> {
-    let pem = read(path)?;
-    let items = ureq::tls::parse_pem(&pem);
-    let unusable = |why: String| EtcdError::File(path.clone(), why);
-    let mut found = Vec::new();
-    for item in items {
-        if let ureq::tls::PemItem::Certificate(certificate) =
-            item.map_err(|error| unusable(error.to_string()))?
-        {
-            found.push(certificate);
+impl WatchStream {
+    /// Waits for the next answer. A watch that is cancelled for another reason than compaction is an error.
+    pub(super) fn next_answer(&mut self) -> Result<WatchAnswer, EtcdError> {
+        let broken = |why: String| EtcdError::Unreachable(self.member.clone(), why);
+        let mut line = Vec::new();
+        let read = self.lines.by_ref().take(ANSWER_MAX).read_until(b'\n', &mut line);
+        match read.map_err(|error| broken(error.to_string()))? as u64 {
+            0 => return Err(broken("the stream has ended".to_owned())),
+            ANSWER_MAX => return Err(broken(format!("an answer exceeds {ANSWER_MAX} bytes"))),
+            _ => {}
         }
+        let Streamed::<WatchAnswer> { result } = decode(&self.member, &line)?;
+        if result.canceled && !result.is_compacted() {
+            return Err(EtcdError::of_reason(&self.member, &result.cancel_reason));
+        }
+        Ok(result)
     }
-    if found.is_empty() { Err(unusable("it has no certificate".to_owned())) } else { Ok(found) }
 }
 
-fn read(path: &PathBuf) -> Result<Vec<u8>, EtcdError> {
-    std::fs::read(path).map_err(|error| EtcdError::File(path.clone(), error.to_string()))
+fn decode<A: DeserializeOwned>(member: &str, answer: &[u8]) -> Result<A, EtcdError> {
+    serde_json::from_slice(answer).map_err(|_| match answer.starts_with(br#"{"error""#) {
+        true => EtcdError::of_answer(member, StatusCode::OK, answer),
+        // The answer may contain entries, so it stays out of the log.
+        false => EtcdError::NoGateway(member.to_owned(), "its answer has another form".to_owned()),
+    })
 }
 
 #[cfg(test)]

@@ -44,6 +44,8 @@ pub(super) enum Condition {
     Value { key: Base64, value: Base64 },
     /// The key has had so many values since it was created; 0 if it is missing.
     Version { key: Base64, version: Number },
+    /// The key has last changed with this revision; 0 if it is missing.
+    Mod { key: Base64, mod_revision: Number },
 }
 
 /// A step of a transaction.
@@ -102,12 +104,14 @@ pub(super) struct OperationAnswer {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(super) struct RangeAnswer {
-    #[serde(default)]
     pub(super) header: EtcdHeader,
     #[serde(default)]
     pub(super) kvs: Vec<Entry>,
     #[serde(default)]
     pub(super) more: bool,
+    /// All keys in the range, whatever the limit. etcd visits each of them.
+    #[serde(default)]
+    pub(super) count: Number,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -152,6 +156,10 @@ pub(super) struct WatchedRange {
     pub(super) key: Base64,
     pub(super) range_end: Base64,
     pub(super) start_revision: Number,
+    /// Asks for answers without events, which say how far a quiet watch has come.
+    pub(super) progress_notify: bool,
+    /// Lets etcd split a long answer.
+    pub(super) fragment: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -161,7 +169,23 @@ pub(super) struct WatchAnswer {
     #[serde(default)]
     pub(super) events: Vec<WatchedChange>,
     #[serde(default)]
+    pub(super) created: bool,
+    /// Whether the next answer continues this one.
+    #[serde(default)]
+    pub(super) fragment: bool,
+    #[serde(default)]
     pub(super) canceled: bool,
+    #[serde(default)]
+    pub(super) cancel_reason: String,
+    #[serde(default)]
+    pub(super) compact_revision: Number,
+}
+
+impl WatchAnswer {
+    /// Whether the watch has ended because the cluster has forgotten the changes that it asks for.
+    pub(super) fn is_compacted(&self) -> bool {
+        self.compact_revision > Number(0)
+    }
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -182,11 +206,4 @@ pub(super) struct LogIn<'a> {
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Token {
     pub(super) token: String,
-}
-
-/// etcd's reason for a refusal.
-#[derive(Clone, Debug, Default, Deserialize)]
-pub(super) struct Failure {
-    #[serde(default)]
-    pub(super) message: String,
 }

@@ -6,16 +6,24 @@
 //! **Each transaction raises the tracker's own number** in the cluster, and has its former value as a condition. So if
 //! the answer to a transaction is lost, it can be sent again, to any member: it happens once. The number has the
 //! tracker's lease. When that has ended, nothing is written before the others know that this tracker is back.
+//!
+//! **Each change has the format of the keys as a condition**, so none is written after a later release has raised it.
 
 mod client;
+mod error;
+mod format;
 mod messages;
+mod options;
+mod pager;
 mod shared_key;
 mod snapshot;
 mod transaction;
 mod watcher;
 mod worker;
 
-pub use client::{EtcdError, EtcdOptions};
+pub use error::EtcdError;
+pub use format::ETCD_FORMAT;
+pub use options::EtcdOptions;
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::{self, JoinHandle};
@@ -25,6 +33,7 @@ use decury::io::Waker;
 
 use super::{ChangeResult, DirectoryStore, KeyValue, StoreChange, StoreEvent, TrackerNumber};
 use client::EtcdClient;
+use watcher::WatchHandle;
 use worker::{EtcdWorker, WorkerInput};
 
 /// The store. Dropping it waits for the last changes.
@@ -36,6 +45,7 @@ pub struct EtcdStore {
     /// Number of changes without a result.
     open: usize,
     thread: Option<JoinHandle<()>>,
+    _watch: WatchHandle,
 }
 
 impl EtcdStore {
@@ -53,11 +63,10 @@ impl EtcdStore {
         let client = EtcdClient::new(options)?;
         let (worker, entries, revision) =
             EtcdWorker::start(client.clone(), me, keys, receiver, sender, waker)?;
-        watcher::start(client, revision, inputs.clone())?;
+        let watch = watcher::start(client, revision, inputs.clone())?;
         let thread = thread::Builder::new().name("etcd".to_owned()).spawn(move || worker.run());
-        let thread =
-            thread.map_err(|error| EtcdError::Unreachable("the system".to_owned(), error.to_string()))?;
-        Ok((EtcdStore { me, inputs: Some(inputs), events, open: 0, thread: Some(thread) }, entries))
+        let thread = Some(thread.map_err(EtcdError::Thread)?);
+        Ok((EtcdStore { me, inputs: Some(inputs), events, open: 0, thread, _watch: watch }, entries))
     }
 }
 

@@ -2,7 +2,8 @@
 
 use decury::identity::KeyPair;
 
-use super::client::{EtcdClient, EtcdError};
+use super::client::EtcdClient;
+use super::error::EtcdError;
 use super::messages::{Number, Range, RangeAnswer, Transaction, TransactionAnswer};
 use super::transaction::{key, read, steps, values};
 use crate::store::StoreChange;

@@ -6,10 +6,12 @@ use super::messages::{
     Base64, Condition, Number, Operation, OperationAnswer, Put, Range, RangeAnswer, Transaction,
     TransactionAnswer,
 };
-use crate::store::{ChangeResult, KeyValue, LIVE, StoreChange};
+use crate::store::{ChangeResult, KeyValue, LIVE, SEALED, StoreChange};
 
 /// The beginning of all of Decury's keys in the cluster.
 const ROOT: &str = "decury/";
+/// The name of the entry that keeps watches current. It is the first key behind those that release 0.1.0 watches.
+pub(super) const PULSE: &str = SEALED;
 /// Steps that etcd allows in a transaction and the transactions in it.
 const ALL_STEPS_MAX: usize = 128;
 /// Changes in one transaction. The other steps are for those within a change.
@@ -105,6 +107,11 @@ pub(super) fn steps(change: &StoreChange, lease: Number) -> Operation {
 /// Returns the step that reads a key.
 pub(super) fn read(name: &str) -> Operation {
     Operation::Read(Range { key: key(name), ..Range::default() })
+}
+
+/// Returns the step that gives every watch an event.
+pub(super) fn pulse() -> Operation {
+    Operation::Put(Put { key: key(PULSE), value: Base64::default(), lease: Number(0) })
 }
 
 /// Returns the result of a change from the answer to its steps.

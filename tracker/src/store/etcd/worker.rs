@@ -1,6 +1,7 @@
 //! Sends changes to the cluster, and keeps the tracker's lease.
 
 use std::collections::VecDeque;
+use std::mem::{Discriminant, discriminant};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -8,17 +9,24 @@ use std::time::{Duration, Instant};
 use decury::identity::KeyPair;
 use decury::io::Waker;
 
-use super::client::{EtcdClient, EtcdError};
+use super::client::{EtcdClient, SILENCE_MAX};
+use super::error::EtcdError;
+use super::format::FormatGuard;
 use super::messages::{
     Base64, Condition, EtcdLease, Number, Operation, Put, Streamed, Transaction, TransactionAnswer,
 };
 use super::shared_key;
 use super::snapshot::entries;
-use super::transaction::{adds_nothing, key, read, result, split_off_deletions, steps, take_batch, values};
+use super::transaction::{
+    adds_nothing, key, pulse, read, result, split_off_deletions, steps, take_batch, values,
+};
 use crate::store::{ChangeResult, KeyValue, StoreChange, StoreEvent, TrackerNumber};
 
 /// Time after which the others take a silent tracker for gone.
 const LEASE: Duration = Duration::from_secs(10);
+/// Time between two renewals of the lease. Each also keeps the watch from falling silent.
+const RENEW_EVERY: Duration = Duration::from_secs(2);
+const _: () = assert!(RENEW_EVERY.as_millis() < SILENCE_MAX.as_millis());
 /// Time for which changes wait for a cluster that does not answer. Then they fail until it is back.
 const FAILED_AFTER: Duration = Duration::from_secs(5);
 /// Time for the cluster to answer when the tracker starts. The machines may have been switched on together.
@@ -40,6 +48,7 @@ pub(super) enum WorkerInput {
 pub(super) struct EtcdWorker {
     client: EtcdClient,
     me: TrackerNumber,
+    format: FormatGuard,
     lease: Number,
     /// When to renew the lease.
     renew_at: Instant,
@@ -49,7 +58,8 @@ pub(super) struct EtcdWorker {
     inputs: Receiver<WorkerInput>,
     events: Sender<StoreEvent>,
     waker: Waker,
-    is_reached: bool,
+    /// The kinds of failures that have been logged since the cluster last accepted a change.
+    failures: Vec<Discriminant<EtcdError>>,
     /// The start of the first failed attempt since the cluster last answered.
     down_since: Option<Instant>,
 }
@@ -68,6 +78,7 @@ impl EtcdWorker {
         let mut worker = EtcdWorker {
             client,
             me,
+            format: FormatGuard::default(),
             lease: Number(0),
             renew_at: now,
             last: 0,
@@ -75,29 +86,34 @@ impl EtcdWorker {
             inputs,
             events,
             waker,
-            is_reached: true,
+            failures: Vec::new(),
             down_since: None,
         };
-        let mut has_warned = false;
+        let (mut warned_of, mut misconfigured) = (Vec::new(), 0);
         loop {
-            match worker.connect(keys) {
+            let error = match worker.connect(keys) {
                 Ok((entries, revision)) => return Ok((worker, entries, revision)),
-                Err(error @ (EtcdError::Password(_) | EtcdError::DamagedKey)) => return Err(error),
-                Err(error) if now.elapsed() >= START_WITHIN => return Err(error),
-                Err(error) if has_warned => log::info!("waiting for etcd: {error}"),
-                Err(error) => {
-                    has_warned = true;
-                    log::warn!(
-                        "waiting up to {START_WITHIN:?} for etcd: {error}. Check --etcd, and that most of its members run"
-                    );
-                }
+                Err(error) => error,
+            };
+            // Each attempt goes to the next member.
+            misconfigured = if error.is_misconfiguration() { misconfigured + 1 } else { 0 };
+            if error.is_final() || misconfigured >= worker.client.members() || now.elapsed() >= START_WITHIN {
+                return Err(error);
+            }
+            if warned_of.contains(&discriminant(&error)) {
+                log::info!("waiting for etcd: {error}");
+            } else {
+                warned_of.push(discriminant(&error));
+                let advice =
+                    if error.is_outage() { ". Check --etcd, and that most of its members run" } else { "" };
+                log::warn!("waiting up to {START_WITHIN:?} for etcd: {error}{advice}");
             }
             thread::sleep(AGAIN_AFTER);
         }
     }
 
     fn connect(&mut self, keys: &mut KeyPair) -> Result<(Vec<KeyValue>, Number), EtcdError> {
-        match self.begin() {
+        match self.format.check(&mut self.client).and_then(|()| self.begin()) {
             // A full cluster grants no lease, but answers reads. `renew` begins the lease once there is room.
             Err(error @ EtcdError::Full(_)) => self.reached(Instant::now(), Some(&error)),
             begun => begun?,
@@ -157,21 +173,24 @@ impl EtcdWorker {
     fn reached(&mut self, began: Instant, error: Option<&EtcdError>) {
         let is_down = !matches!(error, None | Some(EtcdError::Full(_)));
         self.down_since = is_down.then(|| self.down_since.unwrap_or(began));
+        let was_reached = self.failures.is_empty();
         match error {
-            Some(error) if self.is_reached => {
-                let advice = match error {
-                    EtcdError::Full(_) | EtcdError::Password(_) => "",
-                    _ => ". Check that most of its members run",
-                };
+            Some(error) if !self.failures.contains(&discriminant(error)) => {
+                self.failures.push(discriminant(error));
+                let advice = if error.is_outage() { ". Check that most of its members run" } else { "" };
                 log::error!(
                     "etcd accepts no changes: {error}{advice}. Until then, no new accounts or letters are saved"
                 );
             }
-            None if !self.is_reached => log::warn!("etcd accepts changes again"),
-            _ => return,
+            None if !was_reached => {
+                self.failures.clear();
+                log::warn!("etcd accepts changes again");
+            }
+            _ => {}
         }
-        self.is_reached = error.is_none();
-        self.emit(StoreEvent::Reached(self.is_reached));
+        if was_reached != error.is_none() {
+            self.emit(StoreEvent::Reached(error.is_none()));
+        }
     }
 
     /// Begins a lease, and writes this tracker's number with it.
@@ -179,14 +198,14 @@ impl EtcdWorker {
         let ttl = Number(i64::try_from(LEASE.as_secs()).unwrap_or(i64::MAX));
         let lease: EtcdLease = self.client.ask("/v3/lease/grant", &EtcdLease { id: Number(0), ttl })?;
         self.lease = lease.id;
-        self.renew_at = Instant::now() + LEASE / 3;
+        self.renew_at = Instant::now() + RENEW_EVERY;
         self.write_number()
     }
 
     /// Writes a new number of this tracker, after which no transaction that was sent before can succeed.
     fn write_number(&mut self) -> Result<(), EtcdError> {
         self.last += 1;
-        let number = Transaction { success: vec![self.number()], ..Transaction::default() };
+        let number = Transaction { success: vec![self.number(), pulse()], ..Transaction::default() };
         let written = self.client.ask::<TransactionAnswer>("/v3/kv/txn", &number);
         // If it is unknown whether it was written, no transaction may rely on it.
         written.map(drop).inspect_err(|_| self.last += 1)
@@ -195,9 +214,18 @@ impl EtcdWorker {
     /// Renews the lease, and tries whether the cluster accepts changes.
     fn renew(&mut self) {
         let began = Instant::now();
-        let renewed = self.keep_alive().and_then(|()| self.write_number());
-        self.renew_at = Instant::now() + if renewed.is_ok() { LEASE / 3 } else { AGAIN_AFTER * 4 };
+        let renewed = self.refresh();
+        // Asking often does not help against a wrong password, and each check of it costs the cluster much.
+        let is_passing = renewed.as_ref().is_err_and(|error| !error.is_final());
+        self.renew_at = Instant::now() + if is_passing { AGAIN_AFTER * 4 } else { RENEW_EVERY };
         self.reached(began, renewed.err().as_ref());
+    }
+
+    /// Brings up to date all that a transaction has as its conditions.
+    fn refresh(&mut self) -> Result<(), EtcdError> {
+        self.format.check(&mut self.client)?;
+        self.keep_alive()?;
+        self.write_number()
     }
 
     /// Renews the lease. If it has ended, begins another one: the news that this tracker's entries are gone will make the
@@ -213,7 +241,7 @@ impl EtcdWorker {
 
     /// Writes the last changes. The lease ends by itself, after this tracker's users have had time to move.
     fn end(mut self) {
-        while !self.waiting.is_empty() && self.is_reached {
+        while !self.waiting.is_empty() && self.failures.is_empty() {
             let batch = take_batch(&mut self.waiting);
             self.write(&batch);
         }
@@ -281,7 +309,7 @@ impl EtcdWorker {
     /// The tracker's number shows whether an earlier attempt has succeeded. Changes that add nothing don't need it, and with
     /// it, a full cluster would refuse them.
     fn write_until(&mut self, end: Instant, batch: &[StoreChange]) -> Result<Vec<ChangeResult>, EtcdError> {
-        let (mut compare, mut success) = (Vec::new(), Vec::new());
+        let (mut compare, mut success) = (vec![self.format.condition()], Vec::new());
         if !batch.iter().all(adds_nothing) {
             let former = Base64(self.last.to_string().into_bytes());
             compare.push(Condition::Value { key: key(&self.name()), value: former });
@@ -303,7 +331,7 @@ impl EtcdWorker {
                 }
                 Ok(_) => return self.look_up(end, batch),
                 Err(error @ EtcdError::Full(_)) => return Err(error),
-                Err(error) if Instant::now() >= end => return Err(error),
+                Err(error) if error.is_final() || Instant::now() >= end => return Err(error),
                 Err(error) => log::debug!("asking the next member of etcd: {error}"),
             }
             thread::sleep(AGAIN_AFTER);
@@ -312,13 +340,14 @@ impl EtcdWorker {
 
     /// Reads the values that changes expect, because it is unknown whether they have been applied.
     ///
-    /// Either the lease had ended, or an earlier attempt has succeeded without an answer. The server then goes on from
-    /// what is there. An attempt that is still on its way fails, because this tracker's number changes first.
+    /// The lease had ended, the format's entry has changed, or an earlier attempt has succeeded without an answer. The
+    /// server then goes on from what is there. An attempt that is still on its way fails, because this tracker's number changes first.
     fn look_up(&mut self, end: Instant, batch: &[StoreChange]) -> Result<Vec<ChangeResult>, EtcdError> {
         loop {
-            let renewed = self.keep_alive().and_then(|()| self.write_number());
-            match renewed.and_then(|()| batch.iter().map(|change| self.current(change)).collect()) {
-                Err(error) if Instant::now() < end => log::debug!("asking the next member of etcd: {error}"),
+            match self.refresh().and_then(|()| batch.iter().map(|change| self.current(change)).collect()) {
+                Err(error) if !error.is_final() && Instant::now() < end => {
+                    log::debug!("asking the next member of etcd: {error}")
+                }
                 results => return results,
             }
             thread::sleep(AGAIN_AFTER);
