@@ -86,22 +86,26 @@ test('text from others never becomes a part of the page', async () => {
 });
 
 test('markup looks as in the terminal, and a message has several lines', async () => {
-  const [, [ann, bob]] = await lobby('ann', 'bob');
+  const [[node], [ann, bob]] = await lobby('ann', 'bob');
   await write(ann, '*one*\n_two_');
   await bob.locator('#log b').getByText('one', { exact: true }).waitFor();
   assert.deepEqual(await log(bob), ['one\ntwo']);
   const examples = JSON.parse(readFileSync(new URL('../markup.json', import.meta.url), 'utf8'));
-  const shown = await bob.evaluate(async (texts) => {
-    const { markup } = await import('/markup.js');
+  examples.forEach(([typed]) => node.types(`!text ${JSON.stringify(typed)}`));
+  await bob.locator('#log .text').nth(examples.length).waitFor();
+  const shown = await bob.locator('#log .text').evaluateAll((texts) => {
     const hex = (color) => color.match(/\d+/g).map((part) => Number(part).toString(16).padStart(2, '0')).join('');
-    const style = ({ tagName, style }) => (tagName !== 'SPAN' ? tagName.toLowerCase() : style.color ? hex(style.color) : 'size');
-    const flat = (node, tags) => {
-      if (node.nodeType === 3) return tags.length && node.data ? `<${tags.join(' ')}:${node.data}>` : node.data;
-      return [...node.childNodes].map((child) => flat(child, [...tags, style(node)])).join('');
+    const name = ({ localName, className, style, textContent, attributes }) => {
+      if (localName === 'a') return attributes.href.value === textContent ? 'link' : 'wrong link';
+      return className || (localName !== 'span' ? localName : style.color ? `color=${hex(style.color)}` : `size=${parseInt(style.fontSize)}`);
     };
-    return texts.map((text) => markup(text).map((part) => (typeof part === 'string' ? part : flat(part, []))).join(''));
-  }, examples.map(([typed]) => typed).filter((text) => !text.includes('https')));
-  assert.deepEqual(shown, examples.filter(([typed]) => !typed.includes('https')).map(([, expected]) => expected));
+    const flat = (node, names) => {
+      if (node.nodeType === 3) return names.length ? `<${names.join(' ')}:${node.data}>` : node.data;
+      return [...node.childNodes].map((child) => flat(child, [...names, name(node)])).join('');
+    };
+    return texts.map((text) => [...text.childNodes].map((node) => flat(node, [])).join(''));
+  });
+  assert.deepEqual(shown.slice(1), examples.map((example) => example.at(-1)));
 });
 
 test('a message with thousands of links does not stop the conversation', async () => {
@@ -146,16 +150,16 @@ test('search finds a message and shows it where it was said', async () => {
   await says(page, 'line 250');
 });
 
-test('a hidden page notifies of mentions and private messages, and one switch turns this off', async () => {
+test('a page without the focus notifies of mentions and private messages, and one switch turns this off', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
-  // Chromium without a screen shows no notifications, and hides no page.
+  // Chromium without a screen shows no notifications, and all its pages have the focus.
   const prepare = (page) => page.addInitScript(() => {
     window.notified = [];
     window.Notification = class {
       static requestPermission = async () => 'granted';
       constructor(title, { body }) { window.notified.push(`${title}: ${body}`); }
     };
-    Object.defineProperty(document, 'hidden', { get: () => window.isAway });
+    document.hasFocus = () => !window.isAway;
   });
   const page = await world.page(ann, { prepare });
   await sees(page, 'ann', 'bob');
@@ -177,6 +181,8 @@ test('a hidden page notifies of mentions and private messages, and one switch tu
   assert.deepEqual(await page.evaluate('notified'), all);
   assert.match(await page.title(), /^\(4\)/);
   await page.locator('.mention').getByText('tea, Ann?').waitFor();
+  await page.evaluate(() => { window.isAway = false; dispatchEvent(new Event('focus')); });
+  await page.waitForFunction(() => document.title.startsWith('(2)'));
 });
 
 test('a file is offered, fetched and shown', async () => {

@@ -21,7 +21,8 @@ export function startBrowser() {
   if (!BROWSER) throw new Error('Chromium is missing; on Debian: apt-get install chromium');
   // The tests may run as root, where Chromium has no sandbox of its own.
   // A page whose files do not come from the node counts as foreign to this computer.
-  const args = ['--no-sandbox', ...(FILES ? ['--disable-features=LocalNetworkAccessChecks,LocalNetworkAccessChecksWebSockets'] : [])];
+  // The name `elsewhere.test` makes this computer look like another one.
+  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', ...(FILES ? ['--disable-features=LocalNetworkAccessChecks,LocalNetworkAccessChecksWebSockets'] : [])];
   return chromium.launch({ executablePath: BROWSER, args });
 }
 
@@ -56,9 +57,9 @@ export class World {
     return node;
   }
 
-  /** Opens a node's page. `prepare` may change the browser's page before it loads. */
-  async page(node, { prepare, ...options } = {}) {
-    const context = await this.#browser.newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', ...options });
+  /** Opens a node's page. `prepare` may change the browser's page before it loads. `beside` is another tab of the same browser. */
+  async page(node, { prepare, beside, ...options } = {}) {
+    const context = beside?.context() ?? await this.#browser.newContext({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', ...options });
     context.setDefaultTimeout(PATIENCE_MS);
     const page = await context.newPage();
     page.errors = [];
@@ -105,7 +106,7 @@ class Running {
   constructor(path, options, { cwd, signal }) {
     this.#signal = signal;
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('DECURY_')));
-    this.#child = spawn(path, options, { cwd, env: { ...env, XDG_CONFIG_HOME: '/dev/null', XDG_STATE_HOME: cwd } });
+    this.#child = spawn(path, options, { cwd, env: { ...env, HOME: cwd, XDG_DOWNLOAD_DIR: '', XDG_CONFIG_HOME: '/dev/null', XDG_STATE_HOME: cwd } });
     this.#ended = new Promise((resolve) => this.#child.on('exit', resolve).on('error', resolve));
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface(stream).on('line', (line) => {

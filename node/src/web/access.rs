@@ -9,41 +9,58 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use data_encoding::BASE64URL_NOPAD;
 use decury::io::reachable_at;
 
+use super::public_url::{PublicUrl, WebOrigin};
+
 /// The hosts and the secret of a page.
 #[derive(Debug)]
 pub(super) struct Access {
-    /// The hosts that requests may name, the best one first.
-    hosts: Vec<String>,
+    /// The addresses at which this server listens, the best one first.
+    own: Vec<WebOrigin>,
+    public: Option<PublicUrl>,
     secret: String,
 }
 
 impl Access {
-    /// Creates the rules for a server that is bound to this address.
-    pub(super) fn new(bound: SocketAddr, secret: &[u8; 32]) -> Access {
+    /// Creates the rules for a server that is bound to this address, and perhaps has a public one.
+    pub(super) fn new(bound: SocketAddr, public: Option<PublicUrl>, secret: &[u8; 32]) -> Access {
         let port = bound.port();
-        let mut hosts: Vec<String> = reachable_at(bound).iter().map(SocketAddr::to_string).collect();
+        let without_scope = |at: &SocketAddr| SocketAddr::new(at.ip(), port).to_string();
+        let mut hosts: Vec<String> = reachable_at(bound).iter().map(without_scope).collect();
         if bound.ip().is_loopback() || bound.ip().is_unspecified() {
             let loopback = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port).to_string();
             hosts.extend([loopback, format!("localhost:{port}"), format!("[::1]:{port}")]);
         }
-        Access { hosts, secret: BASE64URL_NOPAD.encode(secret) }
+        let own = hosts.iter().filter_map(|host| WebOrigin::new(false, host)).collect();
+        Access { own, public, secret: BASE64URL_NOPAD.encode(secret) }
     }
 
     /// Returns the page's address with its secret. A browser never sends the part after `#`.
     pub(super) fn url(&self) -> String {
-        let host = self.hosts.first().map_or("", String::as_str);
-        format!("http://{host}/#{}", self.secret)
+        let own = || self.own.first().map(|own| format!("{own}/")).unwrap_or_default();
+        format!("{}#{}", self.public.as_ref().map_or_else(own, PublicUrl::to_string), self.secret)
     }
 
     /// Whether the header `Host` names this server.
     pub(super) fn allows_host(&self, host: &str) -> bool {
-        self.hosts.iter().any(|known| known.eq_ignore_ascii_case(host))
+        let public = self.public.as_ref().map(|public| &public.origin);
+        self.own.iter().chain(public).any(|known| known.has_host(host))
     }
 
-    /// Whether the header `Origin` names the page at this host.
+    /// Whether the header `Origin` names the page at this host, or at its public address.
+    ///
+    /// A proxy passes on the public host, or puts this server's own in its place.
     pub(super) fn allows_origin(&self, origin: &str, host: &str) -> bool {
-        self.allows_host(host)
-            && origin.strip_prefix("http://").is_some_and(|from| from.eq_ignore_ascii_case(host))
+        let Some(origin) = WebOrigin::of_header(origin).filter(|_| self.allows_host(host)) else {
+            return false;
+        };
+        let is_public = self.public.as_ref().is_some_and(|public| public.origin == origin);
+        is_public || (self.own.contains(&origin) && origin.has_host(host))
+    }
+
+    /// Returns the paths that a request may mean. Some proxies remove the public address's path, and others do not.
+    pub(super) fn paths<'a>(&self, path: &'a str) -> impl Iterator<Item = &'a str> {
+        let below = self.public.as_ref().and_then(|public| path.strip_prefix(&public.path));
+        [path].into_iter().chain(below)
     }
 
     /// Whether this is the secret. The time that the answer takes does not depend on the guess.
@@ -59,7 +76,7 @@ mod tests {
     use super::*;
 
     fn at(bound: &str) -> Access {
-        Access::new(bound.parse().unwrap(), &[7; 32])
+        Access::new(bound.parse().unwrap(), None, &[7; 32])
     }
 
     #[test]
@@ -86,6 +103,33 @@ mod tests {
         let everywhere = at("0.0.0.0:8000");
         assert!(everywhere.allows_host("localhost:8000") && !everywhere.allows_host("0.0.0.0:8000"));
         assert!(!at("192.0.2.7:8000").allows_host("localhost:8000"));
+    }
+
+    #[test]
+    fn browsers_leave_out_port_80() {
+        let access = at("127.0.0.1:80");
+        assert!(access.url().starts_with("http://127.0.0.1/#"));
+        for host in ["127.0.0.1", "127.0.0.1:80", "localhost", "[::1]", "[0:0::1]:80"] {
+            assert!(access.allows_origin(&format!("http://{host}"), host), "{host}");
+        }
+        assert!(access.allows_origin("http://localhost", "localhost:80"));
+        assert!(!access.allows_origin("https://localhost", "localhost"));
+    }
+
+    #[test]
+    fn a_public_address_is_the_page_itself() {
+        let public = "https://chat.example.org/ann".parse().ok();
+        let access = Access::new("127.0.0.1:8000".parse().unwrap(), public, &[7; 32]);
+        assert!(access.url().starts_with("https://chat.example.org/ann/#"));
+        for host in ["chat.example.org", "chat.example.org:443", "127.0.0.1:8000"] {
+            assert!(access.allows_origin("https://chat.example.org", host), "{host}");
+            for origin in ["http://chat.example.org", "https://chat.example.org:8443", "https://example.org"]
+            {
+                assert!(!access.allows_origin(origin, host), "{origin}");
+            }
+        }
+        assert!(access.allows_origin("http://localhost:8000", "localhost:8000"));
+        assert!(!access.allows_origin("https://chat.example.org", "other.example.org"));
     }
 
     #[test]

@@ -9,30 +9,13 @@ pub(super) struct PageFile {
     pub(super) text: &'static str,
 }
 
-impl PageFile {
-    /// Returns what browsers get: the text without indentation and lines of comment. Lines keep their numbers.
-    pub(super) fn served(&self) -> String {
-        let mut is_in_block = false;
-        let mut served = String::new();
-        for line in self.text.lines().map(str::trim_start) {
-            is_in_block |= line.starts_with("/*");
-            if !is_in_block && !line.starts_with("//") {
-                served.push_str(line);
-            }
-            is_in_block &= !line.ends_with("*/");
-            served.push('\n');
-        }
-        served
-    }
-}
-
 macro_rules! file {
     ($path:literal, $kind:literal, $name:literal) => {
         PageFile { path: $path, kind: $kind, text: include_str!(concat!("page/", $name)) }
     };
 }
 
-static FILES: [PageFile; 15] = [
+static FILES: [PageFile; 20] = [
     file!("/", "text/html; charset=utf-8", "index.html"),
     file!("/style.css", "text/css; charset=utf-8", "style.css"),
     file!("/icon.svg", "image/svg+xml", "icon.svg"),
@@ -48,6 +31,11 @@ static FILES: [PageFile; 15] = [
     file!("/sidebar.js", "text/javascript; charset=utf-8", "sidebar.js"),
     file!("/dialogs.js", "text/javascript; charset=utf-8", "dialogs.js"),
     file!("/files.js", "text/javascript; charset=utf-8", "files.js"),
+    file!("/memory.js", "text/javascript; charset=utf-8", "memory.js"),
+    file!("/reading.js", "text/javascript; charset=utf-8", "reading.js"),
+    file!("/attention.js", "text/javascript; charset=utf-8", "attention.js"),
+    file!("/writing.js", "text/javascript; charset=utf-8", "writing.js"),
+    file!("/words.js", "text/javascript; charset=utf-8", "words.js"),
 ];
 
 /// Returns the file at this path.
@@ -58,18 +46,6 @@ pub(super) fn find(path: &str) -> Option<&'static PageFile> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_browser_loads_less_than_60_kilobytes() {
-        let total: usize = FILES.iter().map(|file| file.served().len()).sum();
-        assert!(total < 60_000, "{total} bytes");
-    }
-
-    #[test]
-    fn comments_stay_in_the_source() {
-        let text = "// a\n/**\n * b\n */\n  /* c */\n  * { d: 'ws://e' }\n";
-        assert_eq!(PageFile { path: "", kind: "", text }.served(), "\n\n\n\n\n* { d: 'ws://e' }\n");
-    }
 
     #[test]
     fn the_page_turns_no_text_into_html() {

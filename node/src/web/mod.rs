@@ -2,8 +2,9 @@
 //!
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs [`server`], a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, `page_socket` speaks
-//! WebSocket, `access` decides who may come in, and `routing` which front end gets an answer. The page itself is in
-//! the directory `page`.
+//! WebSocket, `access` decides who may come in, and `routing` which front end gets an answer. `page_lines` turns a
+//! page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
+//! begins with. The page itself is in the directory `page`.
 //!
 //! Events cross to the thread in a queue. If it is full, the node does not wait: all pages are disconnected, connect
 //! again, and read the history.
@@ -11,11 +12,16 @@
 mod access;
 mod files;
 mod page_files;
+mod page_json;
+mod page_lines;
 mod page_socket;
+#[allow(unreachable_pub)]
+mod public_url;
 mod request;
 mod routing;
 mod server;
 mod snapshot;
+mod standing_notices;
 
 use std::io;
 use std::net::SocketAddr;
@@ -25,20 +31,26 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, Sender, TrySendError, bounded};
+use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury::machine::Wakeup;
 use decury_tracker::tcp::Streams;
 
-use crate::session::{FileReport, InputLine, SessionEvent};
+use crate::session::{FileReport, InputLine, Restored, SessionEvent};
+use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 use access::Access;
 pub(crate) use page_files::delete_unused_uploads;
+#[allow(unreachable_pub)]
+pub use public_url::PublicUrl;
 use routing::PageEvent;
 use server::{PageDirectories, PageServer};
+use snapshot::Snapshot;
 
 /// The number of events that wait for the thread. Their texts may take 64 KiB each.
 const EVENTS: usize = 2_048;
+/// The same for events that change the state, which no page could read from the history.
+const CHANGES: usize = 16 * EVENTS;
 /// The number of typed lines that wait for the main loop. Further ones wait in the thread.
 const LINES: usize = 256;
 /// Unwritten bytes of one page, above which it is disconnected: more than the largest answer to `!h` takes.
@@ -50,6 +62,7 @@ const FLUSH_WITHIN: Duration = Duration::from_millis(300);
 #[derive(Debug)]
 pub(crate) struct Pages {
     url: String,
+    greeting: Vec<String>,
     events: Sender<PageEvent>,
     lines: Receiver<InputLine>,
     shared: Arc<PageFlags>,
@@ -69,17 +82,30 @@ struct PageFlags {
 }
 
 impl Pages {
-    /// Starts to serve the page at `addr`.
-    ///
-    /// For port 0, `port` is tried first, so that the page has the same address at each start. A browser keeps what
-    /// it remembers about a page by address.
-    ///
-    /// Pages upload files into the directory `uploads`, and show these `files` of former sessions.
+    /// Starts to serve the page at `addr`, without a public address.
     pub(crate) fn start(
         addr: SocketAddr,
         port: u16,
         uploads: &Path,
         files: Vec<FileReport>,
+        waker: Waker,
+    ) -> io::Result<Pages> {
+        let nothing = Restored::nothing(decury::identity::UserSecret::from_bytes(&[0; 32]));
+        Pages::serve(addr, None, port, uploads, &Restored { files, ..nothing }, waker)
+    }
+
+    /// Starts to serve the page at `addr`. Browsers open it there, or at the `public` address.
+    ///
+    /// For port 0, `port` is tried first, so that the page has the same address at each start. A browser keeps what
+    /// it remembers about a page by address.
+    ///
+    /// Pages upload files into the directory `uploads`.
+    pub(crate) fn serve(
+        addr: SocketAddr,
+        public: Option<PublicUrl>,
+        port: u16,
+        uploads: &Path,
+        restored: &Restored,
         waker: Waker,
     ) -> io::Result<Pages> {
         let driver = Driver::new()?;
@@ -92,19 +118,18 @@ impl Pages {
             }
             bound => bound?,
         };
-        let access = Access::new(bound, &random_bytes().map_err(io::Error::other)?);
+        let access = Access::new(bound, public.clone(), &random_bytes().map_err(io::Error::other)?);
         let url = access.url();
-        let (events, arriving) = bounded(EVENTS);
+        let greeting = greeting(&url, bound, public.as_ref());
+        let (events, arriving) = unbounded();
         let (typed, lines) = bounded(LINES);
         let (shared, loop_waker) = (Arc::new(PageFlags::default()), LoopWaker::new(waker));
         let thread_waker = LoopWaker::new(driver.waker());
         // Former sessions may have left files there, which this session still offers.
         let session = random_u64().map_err(io::Error::other)?;
-        let directories = PageDirectories {
-            uploads: uploads.join(format!("{session:x}-")),
-            downloads: std::env::home_dir().map(|home| home.join("Downloads")).filter(|path| path.is_dir()),
-        };
-        let server = PageServer::new(access, directories, files);
+        let directories =
+            PageDirectories { uploads: uploads.join(format!("{session:x}-")), downloads: download_dir };
+        let server = PageServer::new(access, directories, Snapshot::restore(restored));
         let thread = PageThread {
             driver,
             streams,
@@ -116,12 +141,18 @@ impl Pages {
             thread_waker: thread_waker.clone(),
         };
         let thread = thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
-        Ok(Pages { url, events, lines, shared, loop_waker, thread_waker, thread: Some(thread) })
+        Ok(Pages { url, greeting, events, lines, shared, loop_waker, thread_waker, thread: Some(thread) })
     }
 
     /// Returns the address to open in a browser, with the secret that opens the page.
     pub(crate) fn url(&self) -> &str {
         &self.url
+    }
+
+    /// Returns the lines that tell the user how to open the page.
+    #[allow(dead_code)]
+    pub(crate) fn greeting(&self) -> &[String] {
+        &self.greeting
     }
 
     /// Returns the next line that was typed in a page.
@@ -141,13 +172,31 @@ impl Pages {
     pub(crate) fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
         let (own, for_pages) = routing::split(at, event);
         if let Some(event) = for_pages {
-            if let Err(TrySendError::Full(_)) = self.events.try_send(event) {
+            let room = if Snapshot::depends_on(&event.event) { CHANGES } else { EVENTS };
+            if self.events.len() >= room || self.events.send(event).is_err() {
                 self.shared.has_lost.store(true, Ordering::Release);
             }
             self.thread_waker.wake();
         }
         own
     }
+}
+
+/// Says where the page is, and which part of the way to it others can read.
+fn greeting(url: &str, bound: SocketAddr, public: Option<&PublicUrl>) -> Vec<String> {
+    let mut lines = vec![format!("open {url} in your browser")];
+    lines.extend(public.map(|_| format!("the proxy must pass requests and WebSockets on to {bound}")));
+    let reader = match public {
+        Some(public) if public.origin.is_secure => (!bound.ip().is_loopback()).then_some("the proxy"),
+        Some(_) => Some("your browser"),
+        None => (!bound.ip().is_loopback()).then_some("your browser"),
+    };
+    lines.extend(reader.map(|reader| {
+        format!(
+            "what the page and {reader} send each other is not encrypted; use this only in a trusted network"
+        )
+    }));
+    lines
 }
 
 impl Drop for Pages {
@@ -204,6 +253,7 @@ impl PageThread {
             self.driver.stay_awake();
         }
         self.driver.wait(self.streams.poll_timeout(&self.server))?;
+        self.server.set_time(self.driver.clock().unix_micros(self.driver.now()));
         if self.shared.has_lost.swap(false, Ordering::AcqRel) {
             log::debug!("pages start anew, because events came faster than they could be passed on");
             self.server.disconnect();

@@ -8,6 +8,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
+use decury_cli::private_file;
 use serde::{Deserialize, Serialize};
 
 use crate::session::{FileReport, file_name};
@@ -26,6 +27,10 @@ enum PageRequest {
     Upload { name: String, at: u64 },
     /// Read a part of the file with this number.
     Read { file: u32, at: u64 },
+    /// Return the size that the file with this number has on the disk.
+    Size { file: u32 },
+    /// Delete an upload that cannot be completed.
+    Discard { name: String },
 }
 
 /// The first line of the answer. The content that was read follows it.
@@ -55,6 +60,8 @@ pub(super) enum PageFileTask {
     Append { path: PathBuf, at: u64, bytes: Vec<u8> },
     /// Read from a position.
     Read { path: PathBuf, at: u64 },
+    /// Find out a file's size.
+    Size { path: PathBuf },
     /// Delete an upload that was never offered.
     Delete { path: PathBuf },
     /// Refuse the request.
@@ -70,18 +77,22 @@ impl PageUploads {
     pub(super) fn handle(&mut self, message: &[u8], find: impl Fn(u32) -> Option<PathBuf>) -> PageFileTask {
         let end = message.iter().position(|&byte| byte == b'\n').unwrap_or(message.len());
         let (head, bytes) = (&message[..end], message.get(end + 1..).unwrap_or_default());
-        let path = match serde_json::from_slice(head) {
-            Ok(PageRequest::Read { file, at }) => match find(file) {
-                Some(path) => return PageFileTask::Read { path, at },
-                None => return PageFileTask::Refuse { why: "this file is not here" },
-            },
-            Ok(PageRequest::Upload { name, at }) => self.place(&name, at).map(|path| (path, at)),
-            Err(_) => return PageFileTask::Refuse { why: "expected a line with \"upload\" or \"read\"" },
+        let absent = "this file is not here";
+        let (task, why) = match serde_json::from_slice(head) {
+            Ok(PageRequest::Read { file, at }) => {
+                (find(file).map(|path| PageFileTask::Read { path, at }), absent)
+            }
+            Ok(PageRequest::Size { file }) => (find(file).map(|path| PageFileTask::Size { path }), absent),
+            Ok(PageRequest::Discard { name }) => {
+                (self.take(Path::new(&name)).map(|path| PageFileTask::Delete { path }), absent)
+            }
+            Ok(PageRequest::Upload { name, at }) => {
+                let append = |path| PageFileTask::Append { path, at, bytes: bytes.to_vec() };
+                (self.place(&name, at).map(append), "begin the file first, and offer it before many others")
+            }
+            Err(_) => (None, "expected a line with \"upload\", \"read\", \"size\" or \"discard\""),
         };
-        match path {
-            Some((path, at)) => PageFileTask::Append { path, at, bytes: bytes.to_vec() },
-            None => PageFileTask::Refuse { why: "begin the file first, and offer it before many others" },
-        }
+        task.unwrap_or(PageFileTask::Refuse { why })
     }
 
     /// Returns the path of an upload. Position 0 begins a new one.
@@ -124,6 +135,7 @@ impl PageFileTask {
                 Ok(content) => (Ok(at + content.len() as u64), content),
                 Err(error) => (Err(error), Vec::new()),
             },
+            PageFileTask::Size { path } => (size(&path), Vec::new()),
             PageFileTask::Refuse { why } => (Err(io::Error::other(why)), Vec::new()),
         };
         let answer = match answer {
@@ -140,8 +152,8 @@ impl PageFileTask {
 /// Appends to a file. Returns its new length.
 fn append(path: &Path, at: u64, bytes: &[u8]) -> io::Result<u64> {
     let mut file = if at == 0 {
-        path.parent().map_or(Ok(()), fs::create_dir_all)?;
-        File::create_new(path)?
+        path.parent().map_or(Ok(()), private_file::create_dir_all)?;
+        private_file::create_new(path)?
     } else {
         OpenOptions::new().append(true).open(path)?
     };
@@ -158,7 +170,14 @@ fn delete(path: &Path) {
     _ = path.parent().map(fs::remove_dir);
 }
 
+fn size(path: &Path) -> io::Result<u64> {
+    let found = fs::metadata(path)?;
+    if found.is_file() { Ok(found.len()) } else { Err(io::Error::other("it is no file any more")) }
+}
+
 fn read(path: &Path, at: u64) -> io::Result<Vec<u8>> {
+    // Opening a pipe would wait for ever.
+    size(path)?;
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(at))?;
     let mut content = Vec::new();
@@ -166,17 +185,20 @@ fn read(path: &Path, at: u64) -> io::Result<Vec<u8>> {
     Ok(content)
 }
 
-/// Deletes the uploads of former sessions, except those that others can still get.
+/// Deletes the uploads of former sessions, except those that others can still get. These become private.
 pub(crate) fn delete_unused_uploads(uploads: &Path, files: &[FileReport]) {
     let inside = |directory: &Path| -> Vec<PathBuf> {
         fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
+    private_file::repair(uploads);
     for page in inside(uploads) {
+        private_file::repair(&page);
         for upload in inside(&page) {
             let is_offered = |path: &PathBuf| files.iter().any(|file| file.is_offered_at(path));
             if !inside(&upload).iter().any(is_offered) {
                 _ = fs::remove_dir_all(&upload);
             }
+            inside(&upload).iter().chain([&upload]).for_each(|path| private_file::repair(path));
         }
         // This only succeeds if it is empty.
         _ = fs::remove_dir(&page);
@@ -185,12 +207,31 @@ pub(crate) fn delete_unused_uploads(uploads: &Path, files: &[FileReport]) {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
     use crate::session::{Chat, FileHash, FileOffer};
     use crate::user_files::ScratchDir;
 
     fn answer(task: PageFileTask) -> String {
         String::from_utf8(task.run()).unwrap()
+    }
+
+    fn mode(path: &Path) -> u32 {
+        path.metadata().unwrap().permissions().mode() & 0o777
+    }
+
+    #[test]
+    fn an_upload_is_private_and_can_be_discarded() {
+        let scratch = ScratchDir::new();
+        let mut uploads = PageUploads::new(scratch.join("uploads/1"));
+        let path = scratch.join("uploads/1/1/a");
+        let mut ask = |message: &[u8]| answer(uploads.handle(message, |_| Some(path.clone())));
+        ask(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\nhello");
+        assert_eq!(path.ancestors().take(4).map(mode).collect::<Vec<_>>(), [0o600, 0o700, 0o700, 0o700]);
+        assert_eq!(ask(b"{\"size\":{\"file\":1}}"), "{\"at\":5}\n");
+        ask(b"{\"discard\":{\"name\":\"a\"}}");
+        assert!(ask(b"{\"size\":{\"file\":1}}").contains("error") && !path.exists());
     }
 
     #[test]
@@ -239,7 +280,10 @@ mod tests {
             modified_us: Some(1),
             ..FileReport::new(1, ann, bob, offer)
         };
+        let kept = ["a", "a/1", "a/1/kept"].map(|path| scratch.join(path));
+        kept.iter().for_each(|path| fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap());
         delete_unused_uploads(&scratch, &[file]);
+        assert!(kept.iter().all(|path| mode(path) == 0o700));
         assert!(scratch.join("a/1/kept").exists() && !scratch.join("a/2").exists());
         assert!(!scratch.join("b").exists());
     }

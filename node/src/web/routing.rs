@@ -51,7 +51,9 @@ pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, 
     if is_answer && answers.is_some() {
         return (None, Some(PageEvent { at, event, answers, is_answer }));
     }
-    let for_pages = (!is_answer).then(|| PageEvent { at, event: event.clone(), answers, is_answer });
+    // An answer at the terminal can end a warning on the pages.
+    let is_needed = !is_answer || matches!(event, SessionEvent::Notice { .. });
+    let for_pages = is_needed.then(|| PageEvent { at, event: event.clone(), answers, is_answer });
     if let Some(re) = re(&mut event).filter(|_| answers.is_none()) {
         *re = number;
     }

@@ -2,11 +2,12 @@
 //!
 //! A connection begins with a request. It gets a file, or becomes a socket. The first message on a socket must be the
 //! page's secret. From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
-//! and sends lines as a script does. Binary messages carry files (`page_files`).
+//! and sends lines (`page_lines`). Binary messages carry files (`page_files`).
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use decury::base::time::Instant;
@@ -17,15 +18,13 @@ use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::access::Access;
 use super::page_files::{PageFileTask, PageUploads};
+use super::page_json;
+use super::page_lines::{self, PagePlaces};
 use super::page_socket::{Heard, PageSocket};
 use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
-use crate::session::{Command, ErrorCode, FileReport, InputLine, SessionEvent};
-use crate::ui::FrontEnd as _;
-use crate::ui::input;
-use crate::ui::json_mode::JsonMode;
-use crate::ui::line_reader::InputText;
+use crate::session::{InputLine, SessionEvent};
 
 /// The largest number of connections. A browser opens one for each file, and one for the socket.
 const CONNECTIONS_MAX: usize = 64;
@@ -43,8 +42,8 @@ const FILE_TASKS_MAX: usize = PAGES_MAX;
 pub(super) struct PageDirectories {
     /// The start of the names of the directories into which pages upload. Each page has one.
     pub(super) uploads: PathBuf,
-    /// The directory for files from others, if not the current one.
-    pub(super) downloads: Option<PathBuf>,
+    /// Returns the directory for files from others, as it is at this moment.
+    pub(super) downloads: fn() -> io::Result<PathBuf>,
 }
 
 /// The server of the page.
@@ -59,6 +58,10 @@ pub(super) struct PageServer {
     directories: PageDirectories,
     /// The number of pages so far.
     pages: u64,
+    /// The connections that come from this computer.
+    local: BTreeSet<StreamId>,
+    /// The time in microseconds since 1970.
+    unix_us: u64,
 }
 
 /// The other end of a connection.
@@ -91,12 +94,8 @@ struct Page {
 }
 
 impl PageServer {
-    /// Creates a server whose pages show these `files` of former sessions.
-    pub(super) fn new(access: Access, directories: PageDirectories, files: Vec<FileReport>) -> PageServer {
-        let mut snapshot = Snapshot::default();
-        for file in files {
-            snapshot.apply(0, &SessionEvent::File { re: None, file: Box::new(file) });
-        }
+    /// Creates a server whose pages begin with this state.
+    pub(super) fn new(access: Access, directories: PageDirectories, snapshot: Snapshot) -> PageServer {
         PageServer {
             access,
             visitors: BTreeMap::new(),
@@ -106,20 +105,37 @@ impl PageServer {
             file_tasks: VecDeque::new(),
             directories,
             pages: 0,
+            local: BTreeSet::new(),
+            unix_us: 0,
         }
     }
 
+    /// Sets the time that answers carry, in microseconds since 1970.
+    pub(super) fn set_time(&mut self, unix_us: u64) {
+        self.unix_us = unix_us;
+    }
+
     /// Passes an event on to the pages that it concerns.
-    pub(super) fn handle_event(&mut self, PageEvent { at, mut event, answers, is_answer }: PageEvent) {
-        self.snapshot.apply(at, &event);
-        let line = json(at, &event);
-        for page in self.visitors.values_mut().filter_map(Visitor::as_page) {
+    pub(super) fn handle_event(&mut self, PageEvent { at, event, answers, is_answer }: PageEvent) {
+        let over = self.snapshot.apply(at, &event, is_answer);
+        let mut line = None;
+        for (stream, page) in
+            self.visitors.iter_mut().filter_map(|(stream, visitor)| Some((stream, visitor.as_page()?)))
+        {
+            page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
             match answers.filter(|answers| answers.page == page.number) {
                 Some(answers) => {
+                    let mut event = event.clone();
                     routing::answer(&mut event, answers.line);
-                    page.unsent.extend(json(at, &event));
+                    page.unsent.extend(page_json::event(&self.snapshot, at, &event));
                 }
-                None if !is_answer => page.unsent.extend(&line),
+                None if matches!(event, SessionEvent::Ready { .. }) => {
+                    page.unsent.extend(page_json::beginning(&self.snapshot, self.local.contains(stream)));
+                }
+                None if !is_answer => {
+                    page.unsent
+                        .extend(&*line.get_or_insert_with(|| page_json::event(&self.snapshot, at, &event)));
+                }
                 None => {}
             }
         }
@@ -194,6 +210,7 @@ impl PageServer {
     }
 
     fn remove(&mut self, stream: StreamId) {
+        self.local.remove(&stream);
         if let Some(Visitor::Page(page)) = self.visitors.remove(&stream) {
             self.file_tasks.extend(page.uploads.end().map(|task| (stream, task)));
         }
@@ -201,7 +218,7 @@ impl PageServer {
 
     /// Answers a browser's request, as far as it has arrived. Returns whether the connection is a socket now.
     fn handle_request(&mut self, now: Instant, stream: StreamId, request: &[u8]) -> bool {
-        match request::answer(&self.access, request) {
+        match request::answer(&self.access, self.unix_us, request) {
             HttpAnswer::Later => return false,
             HttpAnswer::Whole(response) => {
                 self.actions.extend(write(stream, response));
@@ -241,10 +258,12 @@ impl PageServer {
         }
         page.typed += 1;
         let line = PageLine { page: page.number, line: page.typed };
-        let (uploads, downloads) = (&mut page.uploads, &self.directories.downloads);
-        let command = input::parse(InputText::Whole(text.as_bytes()));
-        let command = command.map(|command| for_page(command, uploads, downloads.as_deref()));
-        self.lines.extend(command.map(|command| InputLine { re: Some(line.number()), command }));
+        let places = PagePlaces { uploads: &mut page.uploads, downloads: self.directories.downloads };
+        let Some((command, meaning)) = page_lines::read(text, places) else { return };
+        page.unsent.extend(
+            meaning.iter().flat_map(|meaning| page_json::understood(self.unix_us, line.line, meaning)),
+        );
+        self.lines.push_back(InputLine { re: Some(line.number()), command });
     }
 
     fn handle_file_request(&mut self, stream: StreamId, message: &[u8]) {
@@ -265,7 +284,7 @@ impl PageServer {
         }
         if let Some(Visitor::Stranger { socket, .. }) = self.visitors.remove(&stream) {
             self.pages += 1;
-            let unsent = self.snapshot.events().flat_map(|(at, event)| json(at, &event)).collect();
+            let unsent = page_json::beginning(&self.snapshot, self.local.contains(&stream));
             let allowance = Allowance::for_requests(now);
             let mut uploads = self.directories.uploads.clone().into_os_string();
             uploads.push(self.pages.to_string());
@@ -277,7 +296,7 @@ impl PageServer {
 }
 
 impl StreamMachine for PageServer {
-    fn handle_opened(&mut self, now: Instant, stream: StreamId, _peer: SocketAddr) {
+    fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
         if self.visitors.len() >= CONNECTIONS_MAX {
             // The connection that has waited longest for its request or the secret makes room.
             let waiting =
@@ -287,6 +306,7 @@ impl StreamMachine for PageServer {
             };
             self.forget(oldest);
         }
+        self.local.extend(peer.ip().to_canonical().is_loopback().then_some(stream));
         let browser = Visitor::Browser { request: Vec::new(), until: now + ADMIT_WITHIN };
         self.visitors.insert(stream, browser);
     }
@@ -356,39 +376,6 @@ impl Visitor {
 
 fn write(stream: StreamId, bytes: Vec<u8>) -> Option<StreamAction> {
     (!bytes.is_empty()).then_some(StreamAction::Write { stream, bytes })
-}
-
-/// Formats an event as a line of `--ui json`.
-fn json(at: u64, event: &SessionEvent) -> Vec<u8> {
-    let mut line = Vec::new();
-    if let Err(error) = JsonMode::new(&mut line).show(at, event) {
-        log::error!("internal error: cannot format an event: {error}");
-    }
-    line
-}
-
-/// Keeps a page from naming paths, since its secret address must not be enough to read and write any file. A page also has
-/// no current group, since it cannot know which one that is at the terminal.
-fn for_page(command: Command, uploads: &mut PageUploads, downloads: Option<&Path>) -> Command {
-    let text = match command {
-        Command::Invite { group: None, .. }
-        | Command::Send { group: None, .. }
-        | Command::Members { group: None }
-        | Command::Why { group: None }
-        | Command::Reply { group: None, .. }
-        | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
-        Command::SendFile { chats, path } => match uploads.take(&path) {
-            Some(path) => return Command::SendFile { chats, path },
-            None => "upload the file first, or type !send at the terminal",
-        },
-        Command::AcceptFile { number, path: None } => {
-            return Command::AcceptFile { number, path: downloads.map(Path::to_owned) };
-        }
-        Command::AcceptFile { path: Some(_), .. } => "type !accept with a path at the terminal",
-        Command::Export { .. } => "type !export at the terminal; the page writes no files",
-        command => return command,
-    };
-    Command::Refuse { code: ErrorCode::BadCommand, text: text.to_owned() }
 }
 
 #[cfg(test)]

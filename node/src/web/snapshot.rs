@@ -1,57 +1,157 @@
-//! The events with which every page begins: they tell it what has happened before it connected.
+//! The state with which every page begins: it tells the page what has happened before it connected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
-use crate::session::SessionEvent;
+use super::standing_notices::StandingNotices;
+use crate::session::{FileReport, Notice, Restored, SessionEvent};
 
-/// Files that a new page learns of.
-const FILES_MAX: usize = 100;
+/// The number of files. It exceeds the session's, so that a page has all that the session knows.
+const FILES_MAX: usize = 2_000;
+/// The number of receipts, and of messages that began a view.
+const MESSAGES_MAX: usize = 1_000;
+/// The number of users with whom there may be a private conversation.
+const USERS_MAX: usize = 8_192;
 
-/// The user, and the groups with their latest views.
+/// The user, the groups with their latest views, and whatever else the history does not have.
 #[derive(Debug, Default)]
 pub(super) struct Snapshot {
     ready: Option<(u64, SessionEvent)>,
-    groups: BTreeMap<GroupName, (u64, ViewInfo)>,
-    /// The latest state of the last files.
-    files: BTreeMap<u32, (u64, SessionEvent)>,
+    groups: BTreeMap<GroupName, JoinedGroup>,
+    files: BTreeMap<u32, FileStates>,
+    users: BTreeSet<UserName>,
+    /// The latest news about each of the last private messages from this node.
+    receipts: VecDeque<(MessageId, u64, SessionEvent)>,
+    /// The last messages that were the first ones of their views.
+    first_of_view: VecDeque<MessageId>,
+    notices: StandingNotices,
 }
 
+#[derive(Debug)]
+struct JoinedGroup {
+    at: u64,
+    view: ViewInfo,
+    has_message: bool,
+}
+
+/// The latest state of a file here (`None`), and at each user who fetches it from here.
+type FileStates = BTreeMap<Option<UserName>, (u64, FileReport)>;
+
 impl Snapshot {
-    /// Notes an event that happened at this time.
-    pub(super) fn apply(&mut self, at: u64, event: &SessionEvent) {
+    /// Returns the state that former sessions have left.
+    pub(super) fn restore(restored: &Restored) -> Snapshot {
+        let senders = restored.last_private.iter().map(|(user, _)| *user);
+        let receivers = restored.outbox.iter().map(|message| message.to);
+        let known = restored.known_users.iter().map(|known| known.user);
+        let users = senders.chain(receivers).chain(known).take(USERS_MAX).collect();
+        let mut snapshot = Snapshot { users, ..Snapshot::default() };
+        restored.files.iter().for_each(|file| snapshot.note_file(0, file));
+        snapshot
+    }
+
+    /// Whether the state would be wrong without this event.
+    pub(super) fn depends_on(event: &SessionEvent) -> bool {
+        use SessionEvent::{File, Joined, Left, Notice, Ready, View};
+        matches!(
+            event,
+            Ready { .. } | Joined { .. } | View { .. } | Left { .. } | File { .. } | Notice { .. }
+        )
+    }
+
+    /// Notes an event that happened at this time. Returns the numbers of the standing notices that it ends.
+    pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
             SessionEvent::Joined { group, view, .. } | SessionEvent::View { group, view, .. } => {
-                self.groups.insert(*group, (at, view.clone()));
-            }
-            SessionEvent::File { file, .. } => {
-                self.files.insert(file.number, (at, event.clone()));
-                if self.files.len() > FILES_MAX {
-                    self.files.pop_first();
-                }
+                let has_message =
+                    self.groups.get(group).is_some_and(|old| old.has_message && old.view.id == view.id);
+                self.groups.insert(*group, JoinedGroup { at, view: view.clone(), has_message });
             }
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
+            SessionEvent::Message { message, .. } if !message.caught_up => {
+                self.note_message(message.group, message.id)
+            }
+            SessionEvent::File { file, .. } => self.note_file(at, file),
+            SessionEvent::Private { from: user, .. } | SessionEvent::PrivateSent { to: user, .. } => {
+                self.users.extend((self.users.len() < USERS_MAX).then_some(*user));
+            }
+            SessionEvent::Stored { id, .. }
+            | SessionEvent::Receipt { id, .. }
+            | SessionEvent::Error { id: Some(id), .. } => {
+                self.receipts.retain(|(other, ..)| other != id);
+                push_bounded(&mut self.receipts, (*id, at, event.clone()));
+            }
             _ => {}
         }
+        let is_member = |user| self.groups.values().any(|group| group.view.names().any(|name| name == user));
+        self.notices.apply(at, event, is_answer, is_member)
+    }
+
+    fn note_message(&mut self, group: GroupName, id: MessageId) {
+        if self.groups.get_mut(&group).is_some_and(|group| !std::mem::replace(&mut group.has_message, true)) {
+            push_bounded(&mut self.first_of_view, id);
+        }
+    }
+
+    /// Notes a file's state. Like the session, this forgets the oldest file of the user who offers most.
+    fn note_file(&mut self, at: u64, file: &FileReport) {
+        self.files.entry(file.number).or_default().insert(file.by, (at, file.clone()));
+        if self.files.len() > FILES_MAX {
+            let mut numbers = BTreeMap::<UserName, Vec<u32>>::new();
+            for (_, file) in self.files.values().filter_map(|states| states.values().next()) {
+                numbers.entry(file.from).or_default().push(file.number);
+            }
+            numbers
+                .values()
+                .max_by_key(|numbers| numbers.len())
+                .map(|numbers| self.files.remove(&numbers[0]));
+        }
+    }
+
+    /// Returns this node's user, once it is ready.
+    pub(super) fn me(&self) -> Option<UserName> {
+        if let Some((_, SessionEvent::Ready { user, .. })) = self.ready { Some(user) } else { None }
+    }
+
+    /// Returns the users with whom there may be a private conversation.
+    pub(super) fn users(&self) -> &BTreeSet<UserName> {
+        &self.users
+    }
+
+    /// Whether a message is known to be the first one of its view.
+    pub(super) fn is_first_of_view(&self, id: MessageId) -> bool {
+        self.first_of_view.contains(&id)
+    }
+
+    /// Returns the number of a notice that still holds.
+    pub(super) fn standing(&self, notice: &Notice) -> Option<u64> {
+        self.notices.number_of(notice)
     }
 
     /// Returns the place of a file on this node's disk.
     pub(super) fn path_of(&self, file: u32) -> Option<PathBuf> {
-        match self.files.get(&file) {
-            Some((_, SessionEvent::File { file, .. })) => file.path.clone(),
-            _ => None,
-        }
+        self.files.get(&file)?.get(&None)?.1.path.clone()
     }
 
-    /// Returns `ready`, if the node is, `joined` for each group, and `file` for the last files.
+    /// Returns `ready`, if the node is, `joined` for each group, and then files, receipts and standing notices.
     pub(super) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
-        let joined = self.groups.iter().map(|(&group, (at, view))| {
+        let joined = self.groups.iter().map(|(&group, JoinedGroup { at, view, .. })| {
             (*at, SessionEvent::Joined { re: None, group, view: view.clone(), current: false })
         });
-        self.ready.iter().cloned().chain(joined).chain(self.files.values().cloned())
+        let files = self.files.values().flat_map(BTreeMap::values);
+        let files =
+            files.map(|(at, file)| (*at, SessionEvent::File { re: None, file: Box::new(file.clone()) }));
+        let receipts = self.receipts.iter().map(|(_, at, event)| (*at, event.clone()));
+        self.ready.iter().cloned().chain(joined).chain(files).chain(receipts).chain(self.notices.events())
     }
+}
+
+fn push_bounded<T>(last: &mut VecDeque<T>, item: T) {
+    if last.len() == MESSAGES_MAX {
+        last.pop_front();
+    }
+    last.push_back(item);
 }

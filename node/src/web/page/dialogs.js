@@ -2,6 +2,11 @@
 
 import { $, make, shape } from './dom.js';
 import { ask, query } from './link.js';
+import { plain } from './markup.js';
+import { direction, excerpt } from './words.js';
+
+/** The node finds this many messages at most. */
+const FOUND_MAX = 50;
 
 const [joining, inviting, searching] = ['join', 'invite', 'search'].map((name) => $(`#${name}-dialog`));
 
@@ -28,7 +33,8 @@ export async function askToJoin(model, open) {
     const name = group.value.trim();
     // People write names as they speak.
     const tidy = name.replace(/^#\s*/, '').replace(/\s+/g, '-');
-    if (name) join(/^decury:/i.test(name) ? `!j ${name.replace(/\s/g, '')}` : `!j ${tidy} ${order.value}${secret.checked ? ' --secret' : ''}`);
+    // No name has a colon or is that long. The node finds the invitation in such a text, or says what is wrong.
+    if (name) join(/:|\S{52}/.test(name) ? `!j ${name}` : `!j ${tidy} ${order.value}${secret.checked ? ' --secret' : ''}`);
   };
   joining.showModal();
   const { groups = [] } = await query('!g');
@@ -48,9 +54,13 @@ export function invite({ text, qr }) {
   $('#code').replaceChildren(shape('path', { d: squares.join('') }));
   const copy = inviting.querySelector('.main');
   copy.textContent = 'Copy';
+  inviting.querySelector('.wrong').textContent = '';
   copy.onclick = async () => {
-    await navigator.clipboard.writeText(text);
-    copy.textContent = 'Copied';
+    getSelection().selectAllChildren($('#invitation'));
+    // The clipboard exists only in a secure context, and may be forbidden there.
+    const isCopied = await navigator.clipboard?.writeText(text).then(() => true, () => false) || document.execCommand?.('copy');
+    copy.textContent = isCopied ? 'Copied' : 'Copy';
+    inviting.querySelector('.wrong').textContent = isCopied ? '' : 'The browser does not let this page copy. The invitation is selected: copy it yourself.';
   };
   inviting.showModal();
   copy.focus();
@@ -61,7 +71,7 @@ export function search(show) {
   const list = searching.querySelector('ul');
   searching.querySelector('form').onsubmit = async (event) => {
     event.preventDefault();
-    const { messages = [] } = await query(`!find ${event.target.elements.words.value}`);
+    const { messages = [], text: why } = await ask(`!find ${event.target.elements.words.value}`).catch((error) => error);
     list.replaceChildren(...messages.reverse().map(({ group, with: user, ...message }) => {
       const key = group ? `#${group}` : `@${user}`;
       const about = `${message.from} · ${key} · ${new Date(message.at / 1000).toLocaleDateString()}`;
@@ -69,9 +79,10 @@ export function search(show) {
         searching.close();
         show(key, message);
       };
-      return make('li', {}, make('button', { type: 'button', onclick }, make('small', {}, about), make('br', {}), message.text.slice(0, 200)));
+      return make('li', {}, make('button', { type: 'button', onclick }, make('small', {}, about), make('div', { dir: direction(message.text) }, excerpt(plain(message), 200))));
     }));
-    if (!messages.length) list.append(make('li', {}, 'No message contains these words.'));
+    if (!messages.length) list.append(make('li', {}, why ?? 'No message contains these words.'));
+    if (messages.length >= FOUND_MAX) list.append(make('li', {}, `These are the latest ${FOUND_MAX}. Add a word to find earlier ones.`));
   };
   searching.querySelector('form').reset();
   list.replaceChildren();

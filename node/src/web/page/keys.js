@@ -6,6 +6,9 @@ import { close } from './notices.js';
 const STEPS = { ArrowUp: -1, ArrowDown: 1 };
 const [line, log] = [$('#line'), $('#log')];
 
+/** Whether a key belongs to an input method. Safari reports the Enter that ends a composition after its end. */
+const isComposing = (event) => event.isComposing || event.keyCode === 229;
+
 /** Handles keys with these actions. */
 export function listen(model, { open, pick, reply, setDraft }) {
   /** Returns what a key does, if anything. */
@@ -13,14 +16,18 @@ export function listen(model, { open, pick, reply, setDraft }) {
     const [chat, step] = [model.current, STEPS[key]];
     if (key === '/' && !(target === line && line.value)) return () => $('#search').click();
     if (key === 'Escape') return () => (chat?.answers ? reply(null) : chat?.picked ? pick(null) : close(({ kind }) => kind !== 'link'));
-    if (!chat) return null;
+    if (target === line && key === 'Enter' && !shiftKey) return () => $('#write').requestSubmit();
     if (step && altKey) {
       const all = [...model.sorted('#'), ...model.sorted('@')];
-      return () => open(all.at((all.indexOf(chat) + step) % all.length).key);
+      return all.length ? () => open(all.at((all.indexOf(chat) + step) % all.length).key) : null;
     }
-    if (target === line) {
-      if (key === 'Enter' && !shiftKey) return () => $('#write').requestSubmit();
-      if (step < 0 && !line.value) return () => setDraft(chat, chat.messages.findLast(({ from }) => from === model.me)?.text ?? '');
+    if (!chat) return null;
+    if (target === line && step < 0 && !line.value) {
+      // The text of a message is no escape for a command.
+      return () => {
+        setDraft(chat, chat.messages.findLast(({ from, file }) => from === model.me && !file)?.text ?? '');
+        chat.isPasted = true;
+      };
     }
     if (log.contains(target)) {
       const picked = chat.find(chat.picked);
@@ -32,12 +39,12 @@ export function listen(model, { open, pick, reply, setDraft }) {
       if (key === 'Enter' && target === log && picked && chat.isGroup) return () => reply(picked);
     }
     // Typing anywhere writes a message.
-    if (key.length === 1 && !altKey && key !== ' ') line.focus();
+    if (([...key].length === 1 || key === 'Dead') && !altKey && key !== ' ') line.focus();
     return null;
   }
 
   document.onkeydown = (event) => {
-    if ($('dialog[open]') || event.ctrlKey || event.metaKey || event.isComposing) return;
+    if ($('dialog[open]') || event.ctrlKey || event.metaKey || isComposing(event)) return;
     const act = action(event);
     if (!act) return;
     event.preventDefault();
@@ -46,6 +53,7 @@ export function listen(model, { open, pick, reply, setDraft }) {
 
   // Escape closes the search at once. So does a second slash, which begins a command or a path in the line.
   $('#search-dialog input').onkeydown = (event) => {
+    if (isComposing(event)) return;
     if (event.key !== 'Escape' && (event.key !== '/' || event.target.value)) return;
     event.preventDefault();
     event.stopPropagation();

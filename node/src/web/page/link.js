@@ -2,16 +2,22 @@
 
 const RETRY_MS = 500;
 const LOST = { text: 'The connection was lost. Perhaps this was sent.' };
+/** The node closes the socket for a longer message, or for many more lines in a second. */
+const [MESSAGE_MAX, LINES_PER_SECOND] = [262144, 400];
 
 /** Lines that wait for a connection, and those that wait for their answer, by number. */
 const [waiting, asked] = [[], new Map()];
 let [socket, isIn, typed] = [null, false, 0];
 /** The last message about a file, and what to do with its answer. */
 let [turn, transfer] = [Promise.resolve(), null];
+/** When the present second began, and the number of lines in it. */
+let [second, lines] = [0, 0];
 
-/** Connects with the page's secret. `handlers`: `event(event)`, `open()` and `closed(isRefused)`. */
+export const isConnected = () => isIn;
+
+/** Connects with the page's secret. `handlers`: `event(event)`, `open()` and `closed(isRefused, reason)`. */
 export function connect(secret, handlers) {
-  socket = new WebSocket(`ws://${location.host}/socket`);
+  socket = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
   socket.binaryType = 'arraybuffer';
   socket.onopen = () => socket.send(secret);
   socket.onmessage = ({ data }) => {
@@ -24,18 +30,19 @@ export function connect(secret, handlers) {
     data.trimEnd().split('\n').forEach((line) => receive(JSON.parse(line), handlers));
     send();
   };
-  socket.onclose = ({ code }) => {
+  socket.onclose = ({ code, reason }) => {
     [transfer, ...asked.values()].forEach((question) => question?.reject(LOST));
     asked.clear();
     const isRefused = code === 1008 && !isIn;
     isIn = false;
-    handlers.closed(isRefused);
+    handlers.closed(isRefused, reason);
     if (!isRefused) setTimeout(connect, RETRY_MS, secret, handlers);
   };
 }
 
 function receive(event, handlers) {
   const answer = asked.get(event.re);
+  if (event.event === 'understood') return answer?.understood(event);
   asked.delete(event.re);
   handlers.event(event);
   if (event.event === 'error') answer?.reject(event);
@@ -43,13 +50,22 @@ function receive(event, handlers) {
 }
 
 function send() {
-  for (; isIn && waiting.length; asked.set(++typed, waiting.shift())) socket.send(waiting[0].line);
+  if (performance.now() - second >= 1000) [second, lines] = [performance.now(), 0];
+  for (; isIn && waiting.length && lines < LINES_PER_SECOND; asked.set(++typed, waiting.shift())) {
+    socket.send(waiting[0].line);
+    if (++lines === LINES_PER_SECOND) setTimeout(send, 1010);
+  }
 }
 
-/** Sends a line as a script would, and returns the first event that answers it. An `error` is thrown. */
-export function ask(line) {
+/**
+ * Sends a line as a script would, and returns the first event that answers it. An `error` is thrown.
+ * @param {string} line
+ * @param {(event: object) => void} [understood] Gets the meaning of a typed line, ahead of the answer.
+ */
+export function ask(line, understood) {
   return new Promise((resolve, reject) => {
-    waiting.push({ line, resolve, reject });
+    if (new Blob([line]).size > MESSAGE_MAX) return reject({ code: 'too_long', text: 'longer than 65536 bytes; message not sent' });
+    waiting.push({ line, understood, resolve, reject });
     send();
   });
 }
@@ -68,6 +84,6 @@ export async function exchange(request, content = '') {
   const bytes = await answer;
   const end = bytes.indexOf(10);
   const { at, error } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end)));
-  if (error) throw { text: error };
+  if (error) throw { text: error, isAnswer: true };
   return { at, part: bytes.subarray(end + 1) };
 }

@@ -2,8 +2,10 @@
 
 import { $, hue, make, update } from './dom.js';
 import { showFiles } from './files.js';
-import { markup, mentions, withLinks } from './markup.js';
+import { markup, plain } from './markup.js';
+import { fileKey } from './model.js';
 import { relate } from './order.js';
+import { direction, excerpt, isolated } from './words.js';
 
 /** A message that follows within this time belongs to the same block. */
 const BLOCK_US = 5 * 60 * 1e6;
@@ -15,8 +17,8 @@ const RULES = {
   safe: 'a message appears only once all members have it, and agree on its place',
 };
 
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
-const date = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
+const DAY = { weekday: 'long', day: 'numeric', month: 'long' };
+const time = (at) => new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
 const box = $('#log');
 
 /** How far the user could scroll down. */
@@ -28,7 +30,7 @@ export function showLog(model, act, empty) {
   const top = box.scrollTop;
   const before = chat?.isFollowed ? [] : [...box.querySelectorAll('.msg')].map((row) => [row, row.offsetTop]).filter(([, y]) => y >= top);
   const content = chat ? items(chat, model, act) : [];
-  update(box, chat?.messages.length || chat?.pending.length || chat?.isWhole.before === false ? content : [...content, empty]);
+  update(box, chat?.messages.length || chat?.pending.some(({ isHidden }) => !isHidden) || chat?.isWhole.before === false ? content : [...content, empty]);
   showFiles(model);
   box.querySelectorAll('.spread').forEach(showMarks);
   // Rows that came in above must not move what the user reads.
@@ -52,57 +54,63 @@ function items(chat, { me, receipts }, act) {
   const found = [];
   const picked = chat.find(chat.picked);
   const past = new Set(picked?.clock && relate(chat, picked).past);
-  const notes = chat.notes.filter(({ at }) => chat.isWhole.before || at > chat.messages[0]?.at);
   let [day, previous] = ['', null];
   const line = (key, text, name = 'soft') => {
     found.push([key, () => make('p', { class: name }, text)]);
     previous = null;
   };
-  const showNotes = (until) => {
-    for (; notes[0]?.at < until; notes.shift()) line(`note ${notes[0].at}`, notes[0].text);
-  };
-  for (const message of [...chat.messages, ...(chat.isWhole.after ? chat.pending : [])]) {
+  // Clocks get corrected, so a note keeps its place by the message before it.
+  const showNotes = (id) => chat.notes.filter(({ after }) => after === id).forEach(({ key, text }) => line(`note ${key}`, text));
+  if (chat.isWhole.before) showNotes('');
+  for (const message of [...chat.messages, ...(chat.isWhole.after ? chat.pending.filter(({ isHidden }) => !isHidden) : [])]) {
     const { id, from, at, marks, isPending } = message;
     const mark = isPending ? message.progress ?? 'sending' : receipts.get(id);
-    message.isMention ??= from !== me && mentions(message.text, me);
-    showNotes(at);
-    const today = new Date(at / 1000).toDateString();
-    if (today !== day) line(day = today, dayName(at));
+    const date = new Date(at / 1000);
+    if (!isPending && date.toDateString() !== day) {
+      day = date.toDateString();
+      line(`day ${id} ${dayName(at)}`, dayName(at));
+    }
     if (id === chat.firstNew) {
       const count = chat.messages.slice(chat.messages.indexOf(message)).filter((other) => other.from !== me).length;
       line(`new ${id} ${count}`, `${count} new`, 'new soft');
     }
-    const isFirst = previous?.from !== from || at - previous.at > BLOCK_US || !previous.caught_up !== !message.caught_up;
-    const states = { first: isFirst, picked: message === picked, past: past.has(message), sending: isPending, mention: message.isMention };
+    const isFirst = previous?.from !== from || Math.abs(at - previous.at) > BLOCK_US || !previous.caught_up !== !message.caught_up || doubts(previous) !== doubts(message);
+    const states = { first: isFirst, picked: message === picked, past: past.has(message), sending: isPending, mention: message.mention };
     const state = Object.keys(states).filter((name) => states[name]).join(' ');
-    found.push([`${id} ${state} ${mark} ${states.picked && inWords(marks)}`, () => row(chat, message, state, mark, act)]);
+    // The row also changes with the time zone, and when the message that it answers has been read from the history.
+    const news = `${date.getTimezoneOffset()} ${Boolean(message.reply_to && chat.find(message.reply_to))} ${isPending && message.text.length}`;
+    found.push([`${id} ${state} ${mark} ${states.picked && inWords(marks)} ${news}`, () => row(chat, message, { state, mark, me }, act)]);
     previous = message;
+    showNotes(id);
   }
-  if (chat.isWhole.after) showNotes(Infinity);
   return found;
 }
 
-function row(chat, message, state, mark, { writeTo, pick, reply }) {
-  const { id, from, text, at, reply_to, file, marks, isPending } = message;
+/** Says what is uncertain about a message. */
+const doubts = ({ uniform, proven }) => `${uniform === false ? ' · others may lack this' : ''}${proven === false ? ' · unproven' : ''}`;
+
+function row(chat, message, { state, mark, me }, { writeTo, pick, reply }) {
+  const { id, from, text, at, reply_to, file, file_name, marks, isPending } = message;
   // A message that was caught up does not say when it was written.
-  const when = message.caught_up ? 'written earlier' : clock.format(at / 1000);
-  const about = message.uniform === false ? ' · others may lack this' : '';
+  const when = isPending ? '' : message.caught_up ? 'written earlier' : time(at);
   const spread = inWords(marks);
   const answered = chat.find(reply_to);
-  const quote = answered ? `${answered.from}: ${answered.text.slice(0, 80)}` : 'an earlier message';
+  const quote = answered ? `${answered.from}: ${isolated(excerpt(plain(answered), 80))}` : 'an earlier message';
+  const to = chat.isGroup ? chat.key : from === me ? chat.name : me;
+  const content = file ? [make('bdi', {}, file_name), text.slice(text.lastIndexOf(' ('))] : markup(message);
   // Selecting text is no choice of a message.
   const onclick = ({ target }) => { if (!isPending && !target.closest('a, button') && getSelection().isCollapsed) pick(id); };
   return make(
     'div',
     { class: `msg ${state}`, onclick },
-    state.startsWith('first') && make('div', { class: 'name person', style: hue(from) }, make('button', { onclick: () => writeTo(from) }, from), make('small', {}, ` ${when}${about}`)),
-    make('div', { class: 'text' }, reply_to && make('q', {}, ...markup(quote)), ...(file ? [text.replace(/^file: /, '')] : withLinks(text))),
+    state.startsWith('first') && make('div', { class: 'name person', style: hue(from) }, make('button', { onclick: () => writeTo(from) }, from), make('small', {}, ` ${when}${doubts(message)}`)),
+    make('div', { class: 'text', dir: file ? 'ltr' : direction(text) }, reply_to && make('q', { dir: 'ltr' }, quote), ...content),
     mark ? make('span', { class: 'mark soft' }, mark) : Object.assign(make('span', { class: 'mark spread', 'aria-live': 'off' }), { message }),
-    file && make('div', { class: 'file', 'data-file': `${from} ${file}` }),
+    file && make('div', { class: 'file', 'data-file': fileKey({ from, to, hash: file, name: file_name }) }),
     state.includes('picked') && make(
       'div',
       { class: 'about soft' },
-      `${message.caught_up ? 'arrived ' : ''}${clock.format(at / 1000)} · ${spread || (chat.isGroup ? 'everyone here has it' : 'private')} `,
+      `${message.caught_up ? 'arrived ' : ''}${time(at)} · ${spread || (chat.isGroup ? 'everyone here has it' : 'private')} `,
       chat.isGroup && make('button', { onclick: () => reply(message) }, 'Reply'),
     ),
   );
@@ -121,5 +129,7 @@ const inWords = (marks = {}) => Object.entries(marks).map(([name, state]) => `${
 
 function dayName(at) {
   const days = Math.round((new Date().setHours(12, 0, 0, 0) - new Date(at / 1000).setHours(12, 0, 0, 0)) / 864e5);
-  return ['Today', 'Yesterday'][days] ?? date.format(at / 1000);
+  const date = new Date(at / 1000);
+  const year = date.getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
+  return ['Today', 'Yesterday'][days] ?? date.toLocaleDateString(undefined, { ...DAY, year });
 }

@@ -1,21 +1,21 @@
 // The page: connects model and screen, and handles what the user does.
 
+import { isAttended, notifications, notify, switchNotifications, watch } from './attention.js';
 import { askToJoin, invite, search } from './dialogs.js';
 import { $, make } from './dom.js';
-import { offer } from './files.js';
+import { checkFiles } from './files.js';
 import { listen } from './keys.js';
-import { ask, connect, query } from './link.js';
+import { ask, connect, isConnected, query } from './link.js';
 import { below, scrollToPicked, showHeld, showLog } from './log.js';
-import { mentions } from './markup.js';
-import { Model, PART } from './model.js';
+import { plain } from './markup.js';
+import { recall, remember, rememberFor } from './memory.js';
+import { Model, PART, counted } from './model.js';
 import { close, notice } from './notices.js';
 import { showOrder } from './order.js';
+import { Reader, history } from './reading.js';
 import { showSidebar } from './sidebar.js';
+import { Writer } from './writing.js';
 
-/** Lines that the terminal does not send to the group. `/etc/hosts` is text. */
-const COMMAND = /^(!(?!!)|\/(?!\/|\w+\/)|>>)/;
-/** The names of commands that name no group, and so mean the open one. */
-const IN_GROUP = /^[!/]((re|reply)(?=\s+[^#\s])|(e|leave|lm|members|why|invite)$)/;
 /** Pixels above and below the visible messages at which the page reads on. */
 const AHEAD = 1000;
 /** Pixels from the end within which the page follows new messages. */
@@ -25,7 +25,11 @@ const model = new Model();
 const [line, log] = [$('#line'), $('#log')];
 const narrow = matchMedia('(max-width: 680px)');
 const wide = matchMedia('(min-width: 1101px)');
-let [isConnected, typed, drawing, pause] = [false, 0, 0, 0];
+let [drawing, pause] = [0, 0];
+
+const isSeen = (chat) => chat === model.current && isAttended() && chat.isFollowed && !(narrow.matches && document.body.matches('.list'));
+const reader = new Reader(model, { changed, isSeen });
+const writer = new Writer(model, { changed, toEnd, open, shut });
 
 // --- events ---
 
@@ -38,19 +42,21 @@ function handle(event) {
 
 const REACTIONS = {
   /** Reads what happened before the page connected. The node also names its groups, in the same message. */
-  ready() {
-    isConnected = true;
+  ready({ user, users = [] }) {
+    rememberFor(user, { changed: changedElsewhere, refused: forgets });
+    // The node repeats those that still hold.
+    close(({ standing }) => standing);
     setTimeout(start);
-    query('!u').then(({ users = [] }) => users.forEach(({ name }) => load(`@${name}`)));
+    reader.loadPrivate(users);
     query('!progress on');
   },
   joined({ group }) {
-    load(`#${group}`);
+    reader.load(`#${group}`);
     query(`!lm #${group}`);
     setTimeout(start);
   },
   view({ group, members, joined, left, cause }) {
-    close(({ kind, user }) => (kind === 'alone' && joined.length) || joined.includes(user) || left.includes(user));
+    close(({ kind, user }) => /^(cut_off|waiting_for)$/.test(kind) && (joined.includes(user) || left.includes(user)));
     // A node that is left alone has one notice for that.
     for (const user of cause === 'suspected' && members.length > 1 ? left : []) {
       notice({ kind: 'cut_off', user, title: `${user} is cut off.`, text: 'Messages follow when the connection is back.' });
@@ -58,13 +64,20 @@ const REACTIONS = {
     query(`!lm #${group}`);
   },
   left({ group }) {
-    if (model.current?.key === `#${group}`) open(model.sorted('#')[0]?.key);
+    // The user may be typing, and another conversation would get the rest.
+    if (model.current?.key === `#${group}`) shut(`You have left #${group}`, 'Choose a conversation, or join a group.');
+  },
+  message({ group }) {
+    close((other) => other.kind === 'waiting_for' && other.group === group);
   },
   sent({ to }) {
     // A private message is not delivered here.
-    if (to) load(`@${to}`);
+    if (to) reader.load(`@${to}`);
   },
   notice,
+  over(event) {
+    close(({ standing }) => standing === event.standing);
+  },
   help: notice,
   error(event) {
     if (!event.id && !event.re) notice(event);
@@ -72,71 +85,53 @@ const REACTIONS = {
 };
 
 function start() {
-  const { last } = recall();
+  const last = recall('last');
   // On a phone, the list is a better start than any conversation.
   const first = narrow.matches ? null : model.sorted('#')[0]?.key;
-  if (!model.current) open(model.chats.has(last) ? last : first);
+  const isThere = last?.startsWith('@') || model.chats.get(last)?.members.length;
+  if (!model.current && !model.shut) open(isThere ? last : first);
 }
 
-function closed(isRefused) {
-  isConnected = false;
-  if (!isRefused) return notice({ kind: 'link', text: 'Connecting to Decury … Is it running?' });
+function closed(isRefused, reason) {
+  // Without the node, the page knows nothing about the others.
+  model.people.clear();
+  model.chats.forEach((chat) => { chat.held = []; });
+  changed();
+  const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : 'Is it running?';
+  if (!isRefused) return notice({ kind: 'link', text: `Connecting to Decury … ${advice}` });
   // Nothing is drawn without a name.
   model.me = '';
   $('main').replaceChildren($('h1'), empty('Open this page at its new address', 'Decury prints it in the terminal each time that it starts. Unsent text waits there.')[1]());
 }
 
 function arrived(chat, message) {
-  if (message.from === model.me || isSeen(chat)) return;
-  if (chat.unread++ === 0) chat.firstNew = message.id;
-  if (!document.hidden || (chat.isGroup && !mentions(message.text, model.me)) || !recall().notifies) return;
+  if (!reader.arrived(chat, message) || (chat.isGroup && !message.mention)) return;
   const title = chat.isGroup ? `${message.from} in ${chat.key}` : message.from;
-  new Notification(title, { body: message.text, tag: chat.key }).onclick = () => {
+  const onclick = () => {
     window.focus();
     open(chat.key);
   };
+  explain(notify({ title, body: plain(message), key: chat.key, onclick }));
 }
 
-const history = async (key, part) => (await query(`!h ${key} ${PART} ${part}`)).messages ?? [];
+// --- what the browser remembers, and what it cannot do ---
 
-/** Reads the latest messages of a conversation, and counts those that are new. */
-async function load(key) {
-  const past = await history(key, '');
-  if (!past.length && !model.chats.has(key)) return;
-  const chat = model.chat(key);
-  if (chat.isFollowed) chat.addLatest(past);
-  const { seen: known } = recall();
-  const unseen = past.slice(past.findIndex(({ id }) => id === known[key]) + 1).filter(({ from }) => from !== model.me);
-  if (key in known) [chat.unread, chat.firstNew] = [unseen.length, unseen[0]?.id];
+const showsOrder = () => recall('showsOrder') ?? wide.matches;
+
+function changedElsewhere(name) {
+  const [what, key] = name.split(' ');
+  const chat = model.chats.get(key);
+  if (chat && what === 'seen') reader.seenElsewhere(chat);
+  if (chat && what === 'draft') writer.typedElsewhere(chat);
   changed();
 }
 
-/** Reads what was said `before` or `after` the messages that the page has. */
-async function loadMore(chat, side) {
-  const edge = () => chat.messages.at(side === 'before' ? 0 : -1);
-  const from = edge();
-  if (!from || chat.isReading || chat.isWhole[side]) return;
-  chat.isReading = true;
-  const past = await history(chat.key, `${side} ${from.id}`);
-  if (edge() === from) chat.extend(past, side);
-  // At the end, more may have come since the node answered.
-  if (side === 'after' && chat.isWhole.after) load(chat.key);
-  chat.isReading = false;
-  changed();
+function explain(text) {
+  if (text) notice({ kind: 'browser', user: text, text });
 }
 
-// --- what the browser remembers ---
-
-const stored = () => JSON.parse(localStorage.getItem(`decury ${model.me}`));
-const recall = () => ({ seen: {}, drafts: {}, showsOrder: wide.matches, ...stored() });
-const remember = (news) => localStorage.setItem(`decury ${model.me}`, JSON.stringify({ ...stored(), ...news }));
-
-const isSeen = (chat) => chat === model.current && !document.hidden && chat.isFollowed;
-
-function noteSeen(chat) {
-  chat.unread = 0;
-  const [{ seen, last }, latest] = [recall(), chat.messages.at(-1)?.id];
-  if (last !== chat.key || seen[chat.key] !== latest) remember({ seen: { ...seen, [chat.key]: latest }, last: chat.key });
+function forgets() {
+  explain('The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and what you have read are forgotten when it closes.');
 }
 
 // --- screen ---
@@ -152,24 +147,22 @@ function draw() {
   drawing = 0;
   if (!model.me) return;
   const chat = model.current;
-  if (chat && isSeen(chat)) noteSeen(chat);
-  const unread = [...model.chats.values()].reduce((sum, { unread }) => sum + unread, 0);
-  document.title = `${unread ? `(${unread}) ` : ''}${chat?.key ?? 'Decury'}`;
+  if (chat && isSeen(chat)) reader.noteSeen(chat);
+  watch(chat && isSeen(chat) ? chat.key : undefined);
+  const unread = [...model.sorted('#'), ...model.sorted('@')].reduce((sum, { unread }) => sum + unread, 0);
+  document.title = `${unread ? `(${counted(unread)}) ` : ''}${chat?.key ?? 'Decury'}`;
   // A newcomer has nothing to choose from.
-  if (!chat) document.body.classList.toggle('list', model.chats.size > 0);
+  if (!chat && !model.shut) document.body.classList.toggle('list', model.chats.size > 0);
   showSidebar(model, open);
-  const { notifies, showsOrder } = recall();
-  $('#notify').textContent = `Notifications: ${window.Notification?.permission === 'denied' ? 'blocked' : notifies ? 'on' : 'off'}`;
-  $('header').hidden = $('#write').hidden = !chat;
-  if (chat) {
-    $('#title').textContent = chat.title;
-    $('header > span').textContent = chat.isGroup ? `${chat.members.toSorted().join(', ')} · ${chat.order} order` : 'private';
-    $('#invite').hidden = $('#leave').hidden = $('#order').hidden = !chat.isGroup;
-    line.placeholder = chat.answers ? `Reply to ${chat.answers.from}` : `Message ${chat.isGroup ? chat.key : chat.name}`;
-  }
-  const isOrderShown = Boolean(chat?.isGroup && showsOrder);
+  $('#notify').textContent = `Notifications: ${notifications()}`;
+  $('header').hidden = $('#write').hidden = !chat && !model.shut;
+  $('#title').textContent = chat?.title ?? 'Decury';
+  $('header > span').textContent = chat ? about(chat) : '';
+  $('#invite').hidden = $('#leave').hidden = $('#order').hidden = !chat?.isGroup;
+  line.placeholder = !chat ? 'A command, such as !j lobby' : chat.answers ? `Reply to ${chat.answers.from}` : `Message ${chat.isGroup ? chat.key : chat.name}`;
+  const isOrderShown = Boolean(chat?.isGroup && showsOrder());
   document.body.classList.toggle('order', isOrderShown);
-  $('#order').ariaPressed = isOrderShown;
+  $('#order').setAttribute('aria-pressed', isOrderShown);
   if (isOrderShown) showOrder(chat, pick);
   $('#latest').hidden = !chat || chat.isFollowed;
   showHeld(chat);
@@ -178,19 +171,30 @@ function draw() {
   pause = 3 * (performance.now() - began);
 }
 
+/** Says who reads along. */
+function about({ isGroup, name, members, order }) {
+  if (!isConnected()) return 'not connected';
+  if (!isGroup) return name.includes('~') ? `private · has another key than the ${name.split('~')[0]} you know` : 'private';
+  return members.length ? `${[...members].sort().join(', ')} · ${order} order` : 'you are not in this group';
+}
+
 const empty = (title, text, button, onclick) => [
   title + text,
   () => make('div', { class: 'empty' }, make('h2', {}, title), make('p', {}, text), button && make('button', { class: 'main', onclick }, button)),
 ];
 
 function welcome(chat) {
+  if (model.shut) return empty(model.shut.title, model.shut.text, 'Join or start a group', join);
   if (!chat) {
     const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or paste an invitation.';
     return empty(`Welcome, ${model.me}`, text, 'Join or start a group', join);
   }
-  if (!chat.isGroup) return empty(`You and ${chat.name}`, 'Only you two can read what you write here.');
+  if (!chat.isGroup) return empty(`You and ${chat.name}`, 'This conversation is private.');
+  if (!chat.members.length) return empty(`You are not in ${chat.key}`, 'Join it to read and write here.', 'Join or start a group', join);
   if (chat.members.length > 1) return empty(`This is ${chat.title}`, 'Say hello.');
-  return empty('You are the first here', 'Invite friends, and they can join at once.', 'Invite', actions.invite);
+  // A node that cannot reach the members is alone in the same way as a founder.
+  const text = 'If you were invited, the others are out of reach, and Decury keeps trying. If the group is new, invite friends.';
+  return empty('No one else is in reach', text, 'Invite', actions.invite);
 }
 
 // --- what the user does ---
@@ -203,18 +207,26 @@ function open(key) {
   model.current = chat;
   document.body.classList.remove('list');
   if (chat) {
-    line.value = chat.draft ??= recall().drafts[key] ?? '';
+    model.shut = null;
+    remember('last', key);
     toEnd();
   }
+  writer.showDraft();
   draw();
   if (!narrow.matches) line.focus();
+}
+
+/** Closes the conversation without opening another one, so that no text reaches a group that the user did not mean. */
+function shut(title, text) {
+  model.shut = { title, text };
+  open(null);
 }
 
 function toEnd() {
   const chat = model.current;
   chat.isFollowed = true;
   if (!chat.isWhole.after) [chat.messages, chat.isWhole] = [[], { before: false, after: true }];
-  if (!chat.messages.length) load(chat.key);
+  if (!chat.messages.length || !chat.isCounted) reader.load(chat.key);
   changed();
 }
 
@@ -226,72 +238,12 @@ async function show(key, message) {
   const chat = model.current;
   if (!chat.find(message.id)) {
     const [before, after] = await Promise.all(['before', 'after'].map((part) => history(key, `${part} ${message.id}`)));
-    chat.messages = [...before, message, ...after];
-    chat.isWhole = { before: before.length < PART, after: after.length < PART };
+    chat.messages = [...(before ?? []), message, ...(after ?? [])];
+    chat.isWhole = { before: before?.length < PART, after: after?.length < PART };
   }
   [chat.picked, chat.isFollowed] = [message.id, false];
   draw();
   scrollToPicked('center');
-}
-
-/**
- * Shows a message until it is delivered. `deliver` sends it and returns its id, if it has one. A function that it gets
- * reports how far it has come.
- */
-async function send(chat, message, deliver) {
-  const pending = { ...message, id: ++typed, from: model.me, at: Date.now() * 1000, isPending: true };
-  chat.pending.push(pending);
-  if (chat === model.current) toEnd();
-  try {
-    pending.id = await deliver((progress) => {
-      pending.progress = progress;
-      changed();
-    });
-    pending.draft = '';
-  } catch (error) {
-    pending.id = null;
-    notice(error);
-  }
-  // It may already be delivered.
-  if (!pending.id || chat.find(pending.id)) chat.pending = chat.pending.filter((other) => other !== pending);
-  setDraft(chat, inLines(pending.draft, chat.draft));
-  changed();
-}
-
-function sendText(chat, text) {
-  const answered = chat.answers?.id;
-  chat.answers = null;
-  const start = answered ? `!re ${chat.key} ${answered}` : `!p ${chat.key}`;
-  send(chat, { text, draft: text, reply_to: answered }, async () => (await ask(`${start} ${text}`)).id);
-}
-
-/** Runs a command as the terminal does. */
-async function run(chat, typed) {
-  try {
-    const answer = await ask(chat.isGroup ? typed.replace(IN_GROUP, `$& ${chat.key}`) : typed);
-    const { event, to, group } = answer;
-    if (event === 'invite') invite(answer);
-    else if (/sent|joined/.test(event)) open(to ? `@${to}` : `#${group}`);
-    else if (!/help|notice|left|file$/.test(event)) notice({ text: 'Type this in the terminal to see the answer.' });
-  } catch (error) {
-    notice(error);
-    setDraft(chat, inLines(typed, chat.draft));
-  }
-}
-
-const inLines = (...texts) => texts.filter(Boolean).join('\n');
-
-/** Changes what is typed and not sent. The browser remembers it, with what has not reached the node. */
-function setDraft(chat, text) {
-  chat.draft = text;
-  if (chat === model.current) line.value = text;
-  remember({ drafts: { ...recall().drafts, [chat.key]: inLines(...chat.pending.map(({ draft }) => draft), text) } });
-}
-
-async function sendFiles(files) {
-  const chat = model.current;
-  // One after the other, so that they arrive in this order.
-  for (const file of [...files]) await send(chat, { text: file.name }, (report) => offer(chat, file, report));
 }
 
 function reply(message) {
@@ -312,26 +264,21 @@ async function pick(id) {
   members.forEach(({ name, state }) => handle({ event: 'progress', group: chat.name, id, by: name, state }));
 }
 
-$('#write').onsubmit = (event) => {
-  event.preventDefault();
-  const [chat, text] = [model.current, line.value.trim()];
-  chat.firstNew = null;
-  if (COMMAND.test(text)) run(chat, text);
-  // `!!` stands for `!`.
-  else if (text) sendText(chat, text.replace(/^([!/])\1/, '$1'));
-  setDraft(chat, '');
-  line.focus();
-};
-line.oninput = () => setDraft(model.current, line.value);
-// A copied table is a text and an image.
-line.onpaste = ({ clipboardData: copied }) => { if (!copied.getData('text')) sendFiles(copied.files); };
-document.ondragover = (event) => event.preventDefault();
+// Dragged text is left to the browser, which puts it into the line.
+const isForLine = ({ target, dataTransfer }) => target === line && !dataTransfer.types.includes('Files');
+document.ondragover = (event) => { if (!isForLine(event)) event.preventDefault(); };
 document.ondrop = (event) => {
+  if (isForLine(event)) return;
   event.preventDefault();
-  if (model.current) sendFiles(event.dataTransfer.files);
+  writer.sendTransferred(event.dataTransfer);
 };
-listen(model, { open, pick, reply, setDraft });
-document.onvisibilitychange = changed;
+listen(model, { open, pick, reply, setDraft: (chat, text) => writer.setDraft(chat, text) });
+document.onvisibilitychange = window.onblur = draw;
+window.onfocus = () => {
+  changed();
+  checkFiles(model).then(changed);
+};
+window.onpagehide = () => watch(undefined);
 window.onresize = draw;
 log.onscroll = () => {
   const chat = model.current;
@@ -341,8 +288,8 @@ log.onscroll = () => {
     chat.isFollowed = isFollowed;
     changed();
   }
-  if (log.scrollTop < AHEAD) loadMore(chat, 'before');
-  if (below() < AHEAD) loadMore(chat, 'after');
+  if (log.scrollTop < AHEAD) reader.loadMore(chat, 'before');
+  if (below() < AHEAD) reader.loadMore(chat, 'after');
 };
 /** The file chooser. It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
@@ -357,11 +304,11 @@ const actions = {
     if (confirm(`Leave ${key}? The messages that you have stay on this computer.`)) ask(`!e ${key}`).catch(notice);
   },
   attach() {
-    chooser = make('input', { type: 'file', multiple: '', onchange: () => sendFiles(chooser.files) });
+    chooser = make('input', { type: 'file', multiple: '', onchange: () => writer.sendFiles(chooser.files) });
     chooser.click();
   },
-  order: () => remember({ showsOrder: !recall().showsOrder }),
-  notify: async () => remember({ notifies: !recall().notifies && (await Notification.requestPermission()) === 'granted' }),
+  order: () => remember('showsOrder', !showsOrder()),
+  notify: async () => explain(await switchNotifications()),
 };
 for (const [id, act] of Object.entries(actions)) {
   $(`#${id}`).onclick = async () => {
@@ -374,10 +321,14 @@ for (const [id, act] of Object.entries(actions)) {
 
 let turn = 0;
 setInterval(async () => {
-  if (document.hidden || !isConnected) return;
-  if (turn++ % 10 === 0) model.sorted('#').forEach(({ name }) => query(`!lm #${name}`));
+  if (document.hidden) return;
+  // The day may have changed.
+  if (++turn % 4 === 0) changed();
+  if (!isConnected()) return;
+  if (turn % 4 === 1) checkFiles(model).then(changed);
+  if (turn % 10 === 1) model.sorted('#').forEach(({ name }) => query(`!lm #${name}`));
   const chat = model.current;
-  if (!chat?.isGroup) return;
+  if (!chat?.members.length) return;
   const { waiting = [] } = await query(`!why ${chat.key}`);
   // Most waits end within milliseconds. Only those that last are worth a row.
   chat.held = waiting.filter(({ id }) => chat.waited?.includes(id)).slice(0, 3);

@@ -1,30 +1,43 @@
 // How the order came about: what the author of a message had read, and a diagram of the latest messages.
 
 import { $, hue, make, shape, update } from './dom.js';
+import { plain } from './markup.js';
+import { excerpt, isolated } from './words.js';
 
 /** Size of the diagram: its width, the room for the names, and from one message to the next. */
 const [WIDTH, TOP, STEP] = [288, 30, 40];
-/** Messages that were sent further apart did not cross. */
-const CROSSING_US = 60e6;
 
 /** A clock names the members of its view, and starts at zero in each view. */
 const members = ({ clock }) => Object.keys(clock).sort().join();
 
+/**
+ * Numbers the views of a conversation's messages. The same members may have a new view, in which all have read the earlier
+ * messages. The node marks its first message, or an author's own count begins again.
+ * @param {{ messages: object[] }} chat
+ * @returns {Map<object, number>}
+ */
+function viewsOf({ messages }) {
+  let [view, names, counts] = [0, '', new Map()];
+  return new Map(messages.filter(({ clock, caught_up }) => clock && !caught_up).map((message) => {
+    const { from, clock, first_of_view } = message;
+    if (first_of_view || members(message) !== names || clock[from] <= counts.get(from)) [view, names, counts] = [view + 1, members(message), new Map()];
+    counts.set(from, clock[from]);
+    return [message, view];
+  }));
+}
+
 /** Whether the author of `later` had read `earlier`, which stands above it. */
-function hasRead(chat, later, earlier) {
+function hasRead(views, later, earlier) {
   // Members that were cut off from each other had read nothing of the other side.
   if (members(later) !== members(earlier)) return !later.caught_up || earlier.caught_up || later.from in earlier.clock;
   if (later.from === earlier.from || later.clock[earlier.from] >= earlier.clock[earlier.from]) return true;
-  if (later.caught_up) return false;
-  // The same members may have a new view.
-  const isBetween = ({ at }) => earlier.at < at && at < later.at;
-  return later.at - earlier.at > CROSSING_US || chat.notes.some(isBetween);
+  return !later.caught_up && views.get(later) !== views.get(earlier);
 }
 
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
 export function relate(chat, picked) {
-  const place = chat.messages.indexOf(picked);
-  const isRead = (message, index) => (index < place ? hasRead(chat, picked, message) : hasRead(chat, message, picked));
+  const [place, views] = [chat.messages.indexOf(picked), viewsOf(chat)];
+  const isRead = (message, index) => (index < place ? hasRead(views, picked, message) : hasRead(views, message, picked));
   const crossing = chat.messages.filter((message, index) => message.clock && !isRead(message, index));
   return { past: chat.messages.slice(0, place).filter((message) => !crossing.includes(message)), crossing };
 }
@@ -53,11 +66,12 @@ function diagram(chat, messages, names, picked, pick) {
   ]);
   const related = picked?.clock && relate(chat, picked);
   const shown = new Set(related ? [picked, ...related.past, ...related.crossing] : messages);
+  const views = viewsOf(chat);
   const ways = messages.map((message, row) => {
-    const { id, from, text, marks } = message;
+    const { id, from, marks } = message;
     const arrivals = names.filter((name) => name !== from && name in message.clock).flatMap((name) => {
       // It arrived after whatever this person wrote without having read it.
-      const blind = messages.findLastIndex((other, index) => index > row && other.from === name && !hasRead(chat, other, message));
+      const blind = messages.findLastIndex((other, index) => index > row && other.from === name && !hasRead(views, other, message));
       const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), marks?.[name] ?? ''];
       return [
         shape('path', { class: `way ${state}`, d: `M${x(from)} ${y(row)}L${x(name)} ${end}` }),
@@ -69,7 +83,7 @@ function diagram(chat, messages, names, picked, pick) {
     const dot = shape(
       'g',
       { role: 'button', tabindex: 0, 'aria-pressed': isPicked, 'data-id': id, onclick: () => pick(id), onkeydown: ({ key }) => { if (key === 'Enter' || key === ' ') pick(id); } },
-      shape('title', {}, `${from}: ${text.slice(0, 60)}`),
+      shape('title', {}, `${from}: ${isolated(excerpt(plain(message), 60))}`),
       circle(12, 'around'),
       circle(isPicked ? 7 : 5),
     );
@@ -86,7 +100,7 @@ function explain(chat, picked) {
   const names = [...new Set(crossing.map(({ from }) => from))].join(' and ');
   const what = crossing.length === 1 ? `a message from ${names}` : `${crossing.length} messages from ${names}`;
   return [
-    `${picked.from}: “${picked.text.slice(0, 60)}”`,
+    `${picked.from}: “${isolated(excerpt(plain(picked), 60))}”`,
     crossing.length
       ? `It crossed ${what} on the way: neither author had read the other’s words.`
       : `${picked.from} had read everything above when writing this.`,

@@ -1,6 +1,7 @@
 // The left side: who is in reach, and the conversations.
 
 import { $, hue, make, update } from './dom.js';
+import { counted } from './model.js';
 
 /** Shows the lists. `open` is called with the key of a conversation. */
 export function showSidebar(model, open) {
@@ -18,12 +19,25 @@ export function showSidebar(model, open) {
     // A new button in the middle of a click would lose the click.
     document.querySelectorAll(`${section} li button`).forEach((button, index) => {
       const { key, title, unread } = chats[index];
-      const count = () => make('span', { class: 'count' }, unread, make('span', { class: 'unseen' }, ' new'));
-      button.ariaCurrent = key === model.current?.key ? 'page' : null;
+      const count = () => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'));
+      key === model.current?.key ? button.setAttribute('aria-current', 'page') : button.removeAttribute('aria-current');
       update(button, [[title, () => make('span', {}, title)], ...(unread ? [[unread, count]] : [])]);
     });
   }
   Object.assign($('#me'), { textContent: model.me, style: hue(model.me) });
+  const [words, isSafe] = protection(model);
+  Object.assign($('#protection'), { textContent: words, className: isSafe ? '' : 'wrong' });
+}
+
+/**
+ * Says whether others could read along. Nodes always encrypt, so that depends on the way from this browser to its node.
+ * @param {{ isLocal: boolean }} model
+ * @returns {[words: string, isSafe: boolean]}
+ */
+function protection({ isLocal }) {
+  const isLoopback = /^(127\.[\d.]+|\[::1\]|localhost)$/.test(location.hostname);
+  if (location.protocol !== 'https:' && !isLoopback) return ['others in the network can read this page', false];
+  return isLocal ? ['encrypted', true] : ['others can read what passes between the proxy and Decury', false];
 }
 
 function item(key, onclick, content) {

@@ -1,5 +1,9 @@
 //! Tests of the page's server: each rule of its security, and what pages get.
 
+mod http;
+mod state;
+mod typed;
+
 use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::UserSecret;
@@ -33,11 +37,16 @@ struct TestPage {
 
 impl TestServer {
     fn new() -> TestServer {
-        let access = Access::new(HOST.parse().unwrap(), &[7; 32]);
+        TestServer::at(None)
+    }
+
+    fn at(public: Option<&str>) -> TestServer {
+        let access = Access::new(HOST.parse().unwrap(), public.map(name), &[7; 32]);
         let secret = access.url().split_once('#').unwrap().1.to_owned();
-        let directories = PageDirectories { uploads: "uploads/".into(), downloads: Some("Downloads".into()) };
+        let directories =
+            PageDirectories { uploads: "uploads/".into(), downloads: || Ok("Downloads".into()) };
         TestServer {
-            server: PageServer::new(access, directories, Vec::new()),
+            server: PageServer::new(access, directories, Snapshot::default()),
             secret,
             now: Instant::ZERO,
             connections: 0,
@@ -70,8 +79,11 @@ impl TestServer {
     /// Sends a request with these headers. Returns the answer and whether the connection is closed.
     fn request(&mut self, path: &str, headers: &[(&str, &str)]) -> (StreamId, String, bool) {
         let headers: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
+        self.send(&format!("GET {path} HTTP/1.1\r\n{headers}\r\n"))
+    }
+
+    fn send(&mut self, request: &str) -> (StreamId, String, bool) {
         let stream = self.connect();
-        let request = format!("GET {path} HTTP/1.1\r\n{headers}\r\n");
         // In two parts, as the network may deliver it.
         let (start, end) = request.split_at(request.len() / 2);
         self.server.handle_bytes(self.now, stream, start.as_bytes());
@@ -146,6 +158,15 @@ fn name<T: std::str::FromStr<Err: std::fmt::Debug>>(text: &str) -> T {
     text.parse().unwrap()
 }
 
+fn ready() -> SessionEvent {
+    SessionEvent::Ready {
+        user: name("ann"),
+        udp: name("127.0.0.1:1"),
+        tracker: None,
+        key: UserSecret::from_bytes(&[1; 32]).key(),
+    }
+}
+
 fn joined(re: Option<u64>, group: &str) -> SessionEvent {
     let members = vec![ViewMember { id: ANN, name: name("ann"), key: None }];
     let view = ViewInfo { id: ViewId { number: 1, coordinator: ANN }, order: Order::Causal, members };
@@ -181,7 +202,7 @@ fn a_request_under_another_name_is_refused() {
         let (_, answer, is_closed) = test.request("/", &[("Host", host)]);
         assert!(answer.starts_with("HTTP/1.1 403") && is_closed, "{answer}");
     }
-    assert!(test.request("/", &[]).1.starts_with("HTTP/1.1 403"));
+    assert!(test.request("/", &[]).1.starts_with("HTTP/1.1 400"));
 }
 
 #[test]
@@ -260,12 +281,7 @@ fn requests_lines_pages_and_connections_are_limited() {
 #[test]
 fn a_page_begins_with_the_user_and_the_groups() {
     let mut test = TestServer::new();
-    test.happens(SessionEvent::Ready {
-        user: name("ann"),
-        udp: name("127.0.0.1:1"),
-        tracker: None,
-        key: UserSecret::from_bytes(&[1; 32]).key(),
-    });
+    test.happens(ready());
     test.happens(joined(Some(1), "lobby"));
     test.happens(joined(Some(2), "ops"));
     test.happens(SessionEvent::Left { re: None, group: name("ops") });

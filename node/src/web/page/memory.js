@@ -1,0 +1,55 @@
+// What the browser remembers for a user, and shares between tabs. Each fact is an item of its own, so that no tab
+// overwrites the news of another one.
+
+/** Facts that the browser has refused to store. They last until the page closes. */
+const unsaved = new Map();
+let prefix = '';
+let onRefused = () => {};
+
+/**
+ * Selects the user.
+ * @param {string} user
+ * @param {{ changed: (name: string) => void, refused: () => void }} handlers `changed` gets the name of a fact that another
+ *   tab has changed. `refused` is called when the browser first stores nothing.
+ */
+export function rememberFor(user, { changed, refused }) {
+  [prefix, onRefused] = [`decury ${user}`, refused];
+  window.onstorage = ({ key }) => { if (key?.startsWith(`${prefix} `)) changed(key.slice(prefix.length + 1)); };
+  // Release 0.1 has one item for everything.
+  const former = read(prefix);
+  if (!former) return;
+  const { seen, drafts, ...settings } = former;
+  Object.entries(seen ?? {}).forEach(([key, id]) => remember(`seen ${key}`, id));
+  Object.entries(drafts ?? {}).forEach(([key, text]) => remember(`draft ${key}`, text));
+  Object.entries(settings).forEach(([name, value]) => remember(name, value));
+  if (!unsaved.size) localStorage.removeItem(prefix);
+}
+
+/** @param {string} item */
+function read(item) {
+  try {
+    return JSON.parse(localStorage.getItem(item)) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param {string} name
+ * @returns {any} The fact, or `undefined`.
+ */
+export const recall = (name) => (unsaved.has(name) ? unsaved.get(name) : read(`${prefix} ${name}`));
+
+/**
+ * @param {string} name
+ * @param {unknown} value
+ */
+export function remember(name, value) {
+  try {
+    localStorage.setItem(`${prefix} ${name}`, JSON.stringify(value ?? null));
+    unsaved.delete(name);
+  } catch {
+    if (!unsaved.size) onRefused();
+    unsaved.set(name, value);
+  }
+}

@@ -1,0 +1,133 @@
+//! The lines that a page gets: those of `--ui json`, with what the node has worked out for showing them.
+//!
+//! The page has no parser of its own for markup, links, mentions or commands, so it cannot disagree with the terminal.
+
+use decury::base::id::{MessageId, UserName};
+use serde_json::{Map, Value, json};
+
+use super::page_lines::LineMeaning;
+use super::snapshot::Snapshot;
+use crate::session::journal_record::HistoryEntry;
+use crate::session::{SessionEvent, Text};
+use crate::ui::FrontEnd as _;
+use crate::ui::json_mode::JsonMode;
+use crate::ui::markup::{self, Style, StyledPart};
+use crate::ui::mentions::mentions;
+
+/// Fields that json mode does not have.
+type PageFields = Map<String, Value>;
+
+/// Returns the first lines for a page, once the node is ready. `is_local` says whether its connection comes from this computer.
+pub(super) fn beginning(snapshot: &Snapshot, is_local: bool) -> Vec<u8> {
+    let line = |(at, known)| match known {
+        SessionEvent::Ready { .. } => {
+            let fields = [("local", json!(is_local)), ("users", json!(snapshot.users()))];
+            with_fields(
+                plain(at, &known),
+                fields.map(|(name, value)| (name.to_owned(), value)).into_iter().collect(),
+            )
+        }
+        _ => event(snapshot, at, &known),
+    };
+    snapshot.me().map(|_| snapshot.events().flat_map(line).collect()).unwrap_or_default()
+}
+
+/// Returns the line for an event.
+pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
+    let line = plain(at, event);
+    let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
+    let fields = match event {
+        SessionEvent::Message { message, text, .. } => {
+            about_message(snapshot, message.id, message.from, text)
+        }
+        SessionEvent::Private { from, id, text, .. } => about_message(snapshot, *id, *from, text),
+        SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
+        SessionEvent::Found { messages, .. } => {
+            return with_messages(line, messages.iter().map(|found| past(&found.message)));
+        }
+        SessionEvent::Notice { re: None, notice } => snapshot
+            .standing(notice)
+            .map(|number| ("standing".to_owned(), json!(number)))
+            .into_iter()
+            .collect(),
+        _ => return line,
+    };
+    with_fields(line, fields)
+}
+
+/// Returns the line that ends a standing notice.
+pub(super) fn over(at: u64, number: u64) -> Vec<u8> {
+    line_of(&json!({ "event": "over", "at": at, "standing": number }))
+}
+
+/// Returns the line that says what a typed line means. The node's answer follows it.
+pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
+    let line = |meaning: &str| line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning }));
+    match meaning {
+        LineMeaning::Text(text) => {
+            let fields = [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect();
+            with_fields(line("text"), fields)
+        }
+        LineMeaning::Change => line("change"),
+        LineMeaning::Command => line("command"),
+    }
+}
+
+fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text) -> PageFields {
+    let safe = text.safe();
+    let is_mention = snapshot.me().is_some_and(|me| me != from && mentions(&safe, me.as_str()));
+    let flags = [("mention", is_mention), ("first_of_view", snapshot.is_first_of_view(id))];
+    let flags = flags.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| (name.to_owned(), json!(true)));
+    // A file's name has no markup.
+    flags.chain(if text.offer().is_none() { parts(&safe) } else { None }).collect()
+}
+
+/// Returns the field `parts` of a text with markup: start, end and styles of each. Positions count UTF-16, as JavaScript does.
+fn parts(text: &str) -> Option<(String, Value)> {
+    let parts = markup::parts(text);
+    if parts.iter().all(|part| part.styles.is_empty()) {
+        return None;
+    }
+    let (mut bytes, mut units) = (0, 0);
+    let mut position = |at: usize| {
+        (units, bytes) = (units + text[bytes..at].encode_utf16().count(), at);
+        units
+    };
+    let part = |StyledPart { range, styles }| {
+        json!([
+            position(range.start),
+            position(range.end),
+            styles.iter().map(Style::to_string).collect::<Vec<_>>()
+        ])
+    };
+    Some(("parts".to_owned(), parts.into_iter().map(part).collect()))
+}
+
+/// Formats an event as `--ui json` does.
+fn plain(at: u64, event: &SessionEvent) -> Vec<u8> {
+    let mut line = Vec::new();
+    if let Err(error) = JsonMode::new(&mut line).show(at, event) {
+        log::error!("internal error: cannot format an event: {error}");
+    }
+    line
+}
+
+/// Adds fields to the object on a line.
+fn with_fields(line: Vec<u8>, fields: PageFields) -> Vec<u8> {
+    match line.strip_suffix(b"}\n") {
+        Some(start) if !fields.is_empty() => [start, b",", &line_of(&Value::Object(fields))[1..]].concat(),
+        _ => line,
+    }
+}
+
+/// Adds fields to each of the `messages` on a line.
+fn with_messages(line: Vec<u8>, fields: impl Iterator<Item = PageFields>) -> Vec<u8> {
+    let Ok(mut event) = serde_json::from_slice::<Value>(&line) else { return line };
+    let messages = event["messages"].as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut);
+    messages.zip(fields).for_each(|(message, fields)| message.extend(fields));
+    line_of(&event)
+}
+
+fn line_of(event: &Value) -> Vec<u8> {
+    format!("{event}\n").into_bytes()
+}

@@ -1,0 +1,173 @@
+//! Turns a page's text messages into commands.
+//!
+//! A message is a line as a script sends it, or a JSON object with what a person has typed into a conversation. The
+//! node's one parser decides what either means.
+
+use std::io;
+use std::path::PathBuf;
+
+use bytes::Bytes;
+use decury::base::id::MessageId;
+use serde::Deserialize;
+
+use super::page_files::PageUploads;
+use crate::session::{Chat, Command, ErrorCode, MessageRef};
+use crate::ui::input;
+use crate::ui::line_reader::InputText;
+
+/// The places of the files that a page may name.
+#[derive(Debug)]
+pub(super) struct PagePlaces<'a> {
+    pub(super) uploads: &'a mut PageUploads,
+    pub(super) downloads: fn() -> io::Result<PathBuf>,
+}
+
+/// The meaning of a typed line, which the page learns ahead of the node's answer.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum LineMeaning {
+    /// A message with this text for the open conversation.
+    Text(String),
+    /// A join or a switch, be it refused. The next lines are not meant for the open conversation.
+    Change,
+    /// Any other command, or a refusal.
+    Command,
+}
+
+/// A message in JSON. It has either `typed` or `offer`.
+#[derive(Debug, Deserialize)]
+struct PageInput {
+    typed: Option<String>,
+    /// The name of an upload to offer.
+    offer: Option<PathBuf>,
+    /// The open conversation, as `#GROUP` or `@USER`.
+    #[serde(rename = "in")]
+    chat: Option<String>,
+    reply_to: Option<String>,
+    /// Whether the line begins with a paste.
+    #[serde(default)]
+    pasted: bool,
+    /// Whether the user has said that the line is text, whatever it looks like.
+    #[serde(default)]
+    as_text: bool,
+}
+
+/// Returns the command of a message, and its meaning if a person has typed it. An empty line has none.
+pub(super) fn read(message: &str, places: PagePlaces<'_>) -> Option<(Command, Option<LineMeaning>)> {
+    let (command, meaning) = match message.starts_with('{') {
+        true => of_json(message).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
+        false => (input::parse(InputText::Whole(message.as_bytes()))?, None),
+    };
+    Some((for_page(command, places), meaning))
+}
+
+fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str> {
+    const USAGE: &str = "expected a command, or an object with \"typed\" or \"offer\", and \"in\"";
+    let input: PageInput = serde_json::from_str(message).map_err(|_| USAGE)?;
+    let chat =
+        input.chat.as_deref().map(|key| chat(key).ok_or("\"in\" must be #GROUP or @USER")).transpose()?;
+    let reply_to =
+        input.reply_to.map(|id| id.parse()).transpose().map_err(|_| "\"reply_to\" must be an id")?;
+    let (typed, chat) = match (input.typed, input.offer, chat) {
+        (None, Some(path), Some(chat)) => return Ok((Command::SendFile { chats: vec![chat], path }, None)),
+        (Some(typed), None, chat) => (typed, chat),
+        _ => return Err(USAGE),
+    };
+    let command = match chat {
+        Some(chat) => input::parse_in(&typed, chat, reply_to),
+        None => input::parse(InputText::Whole(typed.as_bytes())),
+    };
+    let command = match (command.ok_or("the line is empty")?, chat) {
+        (command, Some(chat)) if input.as_text || is_unchanged_text(&command, chat, &typed, input.pasted) => {
+            message_to(chat, reply_to, &typed)
+        }
+        (Command::Send { group: None, .. }, None) => refuse(
+            ErrorCode::NoCurrentGroup,
+            "no conversation is open, so this was not sent; choose one first",
+        ),
+        (command, _) => command,
+    };
+    let is_invitation = matches!(command, Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. });
+    let meaning = match chat.and_then(|chat| text_for(&command, chat)) {
+        Some(text) => LineMeaning::Text(String::from_utf8_lossy(text).into_owned()),
+        // An invitation without a command gets a question, and may be meant for this conversation.
+        None if is_invitation && !typed.contains(['!', '/']) => LineMeaning::Command,
+        None if command.changes_group() => LineMeaning::Change,
+        None => LineMeaning::Command,
+    };
+    Ok((command, Some(meaning)))
+}
+
+fn chat(key: &str) -> Option<Chat> {
+    match key.split_at_checked(1)? {
+        ("#", group) => group.parse().ok().map(Chat::Group),
+        ("@", user) => user.parse().ok().map(Chat::User),
+        _ => None,
+    }
+}
+
+/// Whether a line is a text that must arrive exactly as it is.
+///
+/// The parser drops a last line break, and takes a doubled sign for an escape. A paste that begins with `//`, `/*` or
+/// `>>>` is code, though, and no attempt at a command.
+fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool) -> bool {
+    let is_code = match typed.as_bytes() {
+        [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
+        _ => false,
+    };
+    match text_for(command, chat) {
+        Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),
+        None => is_code && matches!(command, Command::Refuse { code: ErrorCode::BadCommand, .. }),
+    }
+}
+
+/// Returns the text that a command sends to this conversation, if it does.
+fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
+    match command {
+        Command::Send { group, text } | Command::Reply { group, text, .. } => {
+            (group.map(Chat::Group) == Some(chat)).then_some(text)
+        }
+        Command::Private { to, text } => (Chat::User(*to) == chat).then_some(text),
+        _ => None,
+    }
+}
+
+fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
+    // The parser drops this line break, and so keeps the text's own.
+    match (input::as_text(&format!("{typed}\n"), Some(chat)), reply_to) {
+        (Command::Send { group, text }, Some(id)) => Command::Reply { group, to: MessageRef::Id(id), text },
+        (command, _) => command,
+    }
+}
+
+/// Keeps a page from naming paths, since its secret address must not be enough to read and write any file. A page also has
+/// no current group, since it cannot know which one that is at the terminal.
+fn for_page(command: Command, places: PagePlaces<'_>) -> Command {
+    let text = match command {
+        Command::Invite { group: None, .. }
+        | Command::Send { group: None, .. }
+        | Command::Members { group: None }
+        | Command::Why { group: None }
+        | Command::Reply { group: None, .. }
+        | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
+        Command::SendFile { chats, path } => match places.uploads.take(&path) {
+            Some(path) => return Command::SendFile { chats, path },
+            None => "upload the file first, or type !send at the terminal",
+        },
+        Command::AcceptFile { number, path: None } => match (places.downloads)() {
+            Ok(folder) => return Command::AcceptFile { number, path: Some(folder) },
+            Err(error) => {
+                return refuse(ErrorCode::NoSuchFile, &format!("cannot use the download folder: {error}"));
+            }
+        },
+        Command::AcceptFile { path: Some(_), .. } => "type !accept with a path at the terminal",
+        Command::Export { .. } => "type !export at the terminal; the page writes no files",
+        // The terminal keeps its current group.
+        Command::RefuseJoin { code, text } => return Command::Refuse { code, text },
+        command => return command,
+    };
+    refuse(ErrorCode::BadCommand, text)
+}
+
+fn refuse(code: ErrorCode, text: &str) -> Command {
+    Command::Refuse { code, text: text.to_owned() }
+}

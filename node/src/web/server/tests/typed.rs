@@ -1,0 +1,79 @@
+//! Lines that a person types into a conversation.
+
+use serde_json::json;
+
+use super::*;
+use crate::session::ErrorCode;
+
+/// Returns the command of a message, and what the page learns of its meaning.
+fn meaning(message: Value) -> (Command, String) {
+    let mut test = TestServer::new();
+    let mut page = test.page();
+    test.types(&mut page, &message.to_string());
+    let understood = test.events(&mut page).pop().unwrap_or_default();
+    (test.server.poll_line().unwrap().command, understood["as"].as_str().unwrap_or_default().to_owned())
+}
+
+fn to_lobby(text: &str) -> (Command, String) {
+    (Command::Send { group: Some(name("lobby")), text: text.to_owned().into() }, "text".to_owned())
+}
+
+#[test]
+fn a_paste_arrives_unchanged() {
+    for text in [
+        "    if a:\n\tb\n\n  c  \n",
+        "\nfirst",
+        "// a\nb",
+        "/* a */",
+        ">>> 1 + 1",
+        "![a](b)",
+        "!!",
+        "{\"a\":1}",
+        "a \n",
+    ] {
+        assert_eq!(meaning(json!({ "typed": text, "in": "#lobby", "pasted": true })), to_lobby(text));
+        let private = Command::Private { to: name("bob"), text: text.into() };
+        assert_eq!(meaning(json!({ "typed": text, "in": "@bob", "pasted": true })).0, private);
+    }
+    assert_eq!(meaning(json!({ "typed": "!!wow", "in": "#lobby" })), to_lobby("!wow"));
+}
+
+#[test]
+fn a_command_is_text_only_if_the_user_says_so() {
+    for typed in ["!p bob psst", " !p bob psst", "\u{feff}!p bob psst", "!pp bob psst", ">> bob: psst"] {
+        for pasted in [false, true] {
+            let (command, meaning) = meaning(json!({ "typed": typed, "in": "#lobby", "pasted": pasted }));
+            assert!(
+                matches!(command, Command::Private { .. } | Command::Refuse { .. }),
+                "{typed}: {command:?}"
+            );
+            assert_ne!(meaning, "text");
+        }
+        assert_eq!(meaning(json!({ "typed": typed, "in": "#lobby", "as_text": true })), to_lobby(typed));
+    }
+}
+
+#[test]
+fn a_page_learns_of_a_join_even_if_it_is_refused() {
+    for typed in ["!j ops", "/switch ops", "!j no/name", "!w", "!j ops sorted"] {
+        let (command, meaning) = meaning(json!({ "typed": typed, "in": "#lobby" }));
+        assert_eq!(meaning, "change", "{typed}");
+        assert!(!matches!(command, Command::RefuseJoin { .. }), "the terminal keeps its group");
+    }
+    let (command, _) = meaning(json!({ "typed": "hello" }));
+    assert!(matches!(command, Command::Refuse { code: ErrorCode::NoCurrentGroup, .. }));
+}
+
+#[test]
+fn a_wrong_object_is_refused() {
+    for message in [
+        json!({}),
+        json!({ "typed": " ", "in": "#lobby" }),
+        json!({ "typed": "a", "in": "lobby" }),
+        json!({ "typed": "a", "in": "#lobby", "reply_to": "b" }),
+        json!({ "offer": "/etc/hosts", "in": "#lobby" }),
+        json!({ "typed": "!export shiviz a", "in": "#lobby" }),
+    ] {
+        assert!(matches!(meaning(message.clone()).0, Command::Refuse { .. }), "{message}");
+    }
+}

@@ -1,0 +1,138 @@
+//! Notices about a state that lasts. Pages show them until it is over, also pages that open later.
+
+use decury::base::id::UserName;
+
+use crate::session::{Notice, SessionEvent};
+
+/// The number of notices that stand at once. The oldest one makes room.
+const STANDING_MAX: usize = 100;
+
+/// The notices that still hold, the oldest first.
+#[derive(Debug, Default)]
+pub(super) struct StandingNotices {
+    notices: Vec<StandingNotice>,
+    /// The number of the last one.
+    last: u64,
+}
+
+#[derive(Debug)]
+struct StandingNotice {
+    number: u64,
+    at: u64,
+    notice: Notice,
+    /// Whether a code was compared for the name whose key has changed.
+    is_verified: bool,
+}
+
+impl StandingNotices {
+    /// Notes an event. Returns the numbers of the notices that it ends. `is_member` knows the names in all views.
+    pub(super) fn apply(
+        &mut self,
+        at: u64,
+        event: &SessionEvent,
+        is_answer: bool,
+        is_member: impl Fn(UserName) -> bool,
+    ) -> Vec<u64> {
+        let over = self.notices.extract_if(.., |standing| standing.is_ended_by(event, &is_member));
+        let mut over: Vec<u64> = over.map(|standing| standing.number).collect();
+        if let SessionEvent::Notice { notice, .. } = event
+            && !is_answer
+            && lasts(notice)
+            && self.number_of(notice).is_none()
+        {
+            if self.notices.len() == STANDING_MAX {
+                over.push(self.notices.remove(0).number);
+            }
+            self.last += 1;
+            self.notices.push(StandingNotice {
+                number: self.last,
+                at,
+                notice: notice.clone(),
+                is_verified: false,
+            });
+        }
+        over
+    }
+
+    /// Returns the number of a notice, if it stands.
+    pub(super) fn number_of(&self, notice: &Notice) -> Option<u64> {
+        self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
+    }
+
+    /// Returns the events that have reported the notices.
+    pub(super) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
+        self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
+    }
+}
+
+/// Whether a notice reports a state whose end an event shows.
+fn lasts(notice: &Notice) -> bool {
+    matches!(
+        notice,
+        Notice::KeyChanged { .. }
+            | Notice::TrackerLost
+            | Notice::TrackerFull { .. }
+            | Notice::NameTaken { .. }
+            | Notice::SignedInElsewhere
+            | Notice::StoreTrouble { .. }
+            | Notice::PeerSilent { .. }
+            | Notice::NoLocalPeers { .. }
+            | Notice::PeerSuspected { .. }
+            | Notice::Alone { .. }
+            | Notice::Unreachable { .. }
+            | Notice::MergeRefused { .. }
+            | Notice::NameConflict { .. }
+            | Notice::OrderConflict { .. }
+    )
+}
+
+impl StandingNotice {
+    fn is_ended_by(&mut self, event: &SessionEvent, is_member: impl Fn(UserName) -> bool) -> bool {
+        if let Notice::KeyChanged { user } = self.notice {
+            let verified = Notice::Verified { user: user.unmarked() };
+            self.is_verified |= matches!(event, SessionEvent::Notice { notice, .. } if *notice == verified);
+            // If the code was compared with the known user, the other one keeps the mark, and the warning stays.
+            return self.is_verified && !is_member(user);
+        }
+        match event {
+            SessionEvent::Notice { notice, .. } => is_ended_by_notice(&self.notice, notice),
+            SessionEvent::Left { group, .. } => self.notice.group() == Some(*group),
+            SessionEvent::Joined { group, view, .. } | SessionEvent::View { group, view, .. } => {
+                let (has, has_others) =
+                    (|user| view.names().any(|name| name == user), view.members.len() > 1);
+                let has_grown = !matches!(event, SessionEvent::View { joined, .. } if joined.is_empty());
+                match self.notice {
+                    Notice::PeerSilent { .. } | Notice::NoLocalPeers { .. } => has_others && has_grown,
+                    _ if self.notice.group() != Some(*group) => false,
+                    Notice::PeerSuspected { user, .. } => !has(user),
+                    Notice::Unreachable { user, .. } => has(user),
+                    Notice::Alone { .. } => has_others,
+                    // The node reports them again in each view in which they hold.
+                    Notice::MergeRefused { .. } | Notice::NameConflict { .. } => true,
+                    _ => false,
+                }
+            }
+            _ => false,
+        }
+    }
+}
+
+fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
+    match (standing, news) {
+        (
+            Notice::TrackerLost
+            | Notice::TrackerFull { .. }
+            | Notice::NameTaken { .. }
+            | Notice::SignedInElsewhere,
+            Notice::TrackerBack { .. },
+        )
+        | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
+        | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
+        (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
+        (Notice::PeerSuspected { .. }, Notice::PeerBack { .. })
+        | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
+            (standing.group(), standing.user()) == (news.group(), news.user())
+        }
+        _ => false,
+    }
+}

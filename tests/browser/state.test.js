@@ -1,0 +1,119 @@
+// Tests that the page agrees with the node, the disk, the clock and other tabs, in browsers that lack features too.
+
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { test } from 'node:test';
+import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+
+test('all that came while no page was open is unread, until a tab shows it', async () => {
+  const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
+  await bob.says(/"members":\["\w+","\w+"\]/);
+  for (let number = 1; number <= 120; number++) bob.types(`!p ann line ${number}`);
+  await ann.says(/"private".*"line 120"/);
+  const first = await world.page(ann);
+  const second = await world.page(ann, { beside: first });
+  await button(second, 'bob 120 new').waitFor();
+  await first.locator('#line').fill('a draft');
+  await second.waitForFunction(() => document.querySelector('#line').value === 'a draft');
+  await button(first, 'bob 120 new').click();
+  await second.waitForFunction(() => document.title === '#lobby');
+});
+
+test('a changed key and a silent inviter are shown for as long as they last', async () => {
+  const [[ann], [page]] = await lobby('ann');
+  const bob = await world.bareNode('bob', '--no-tracker', '--web', '--data', ':memory:', '--peer', (await ann.says(/"udp":"([^"]+)"/))[1], '--join', 'lobby');
+  await sees(page, 'ann', 'bob');
+  bob.types('!j boat\n!invite');
+  const [, invitation] = await bob.says(/"text":"(decury:\w+)"/);
+  bob.types('!q');
+  await sees(page, 'ann');
+  await bob.kill();
+  await write(page, `!j ${invitation}`);
+  await page.getByRole('heading', { name: 'No one else is in reach' }).waitFor();
+  await world.node('bob', '--join', 'lobby');
+  await ann.says(/"view".*"bob~/);
+  await page.reload();
+  await page.getByRole('status').getByText('has a different key').waitFor();
+  const [, other] = await ann.says(/"key_changed".*"user":"([^"]+)"/);
+  ann.types(`!verify ${other}`);
+  ann.types((await ann.says(/type (!verify [^"]+)"/))[1]);
+  await page.getByRole('status').getByText('has a different key').waitFor({ state: 'hidden' });
+});
+
+test('each offer has its own state, which follows the disk', async () => {
+  const [[, bob], [page]] = await lobby('ann', 'bob');
+  for (const name of ['one.txt', 'two.txt']) {
+    writeFileSync(world.path(name), 'the same');
+    bob.types(`!send #lobby ${name}`);
+    await says(page, `${name} (8 bytes)`);
+  }
+  const [one, two] = ['one.txt', 'two.txt'].map((name) => page.locator('.msg', { hasText: name }));
+  await button(one, 'Get this file').click();
+  await one.getByText(`Saved as ${world.path('Downloads/one.txt')}`).waitFor();
+  await button(two, 'Get this file').waitFor();
+  rmSync(world.path('Downloads/one.txt'));
+  await page.reload();
+  await button(one, 'Get this file again').click();
+  await one.getByText('Saved as').waitFor();
+  assert.ok(existsSync(world.path('Downloads/one.txt')));
+
+  // A real drop, of a folder and a file.
+  mkdirSync(world.path('photos'));
+  writeFileSync(world.path("it's $HOME.txt"), 'hello');
+  const debug = await page.context().newCDPSession(page);
+  const data = { items: [], files: ['photos', "it's $HOME.txt"].map((name) => world.path(name)), dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop']) await debug.send('Input.dispatchDragEvent', { type, x: 500, y: 300, data });
+  await page.getByRole('status').getByText('photos is a folder').waitFor();
+  await bob.says(/"name":"it's \$HOME.txt"/);
+  assert.equal(statSync(world.path('ann/uploads')).mode & 0o777, 0o700);
+});
+
+test('clocks that jump change no order, and days pass', async () => {
+  const node = await world.node('ann', '--join', 'lobby');
+  // Each event seems a day older than the one before.
+  let days = 0;
+  const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
+    const earlier = (line) => line.replace(/^(\{"event":"(?:message|view)","at":)(\d+)/, (_, start, at) => start + (at - 864e8 * (days++ % 3)));
+    socket.connectToServer().onMessage((text) => socket.send(text.split('\n').map(earlier).join('\n')));
+  });
+  const page = await world.page(node, { prepare });
+  await sees(page, 'ann');
+  await write(page, 'one');
+  await says(page, 'one');
+  const bob = await world.node('bob', '--join', 'lobby');
+  bob.types('two\nthree');
+  await says(page, 'three');
+  const rows = await page.locator('#log .text, #log > p').allTextContents();
+  assert.deepEqual(rows.filter((row) => /^(one|two|three|bob joined)$/.test(row)), ['one', 'bob joined', 'two', 'three']);
+  assert.equal(rows.filter((row) => row === 'Today').length, 2);
+  await page.clock.setFixedTime(Date.now() + 864e5);
+  await page.getByText('Today').first().waitFor({ state: 'hidden' });
+});
+
+test('the page works through a proxy, over plain HTTP and without storage, and says what is missing', async (t) => {
+  let target;
+  const proxy = createServer((outer) => {
+    const inner = connect(target, '127.0.0.1');
+    for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to);
+  });
+  t.after(() => proxy.close());
+  await new Promise((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  const node = await world.node('ann', '--join', 'lobby', '--web-url', `http://elsewhere.test:${proxy.address().port}/chat`);
+  target = Number((await node.says(/on to \S+:(\d+)/))[1]);
+  const prepare = (page) => page.addInitScript(() => {
+    Object.defineProperty(window, 'localStorage', { get() { throw new DOMException('denied', 'SecurityError'); } });
+  });
+  const page = await world.page(node, { prepare });
+  await write(page, 'hello');
+  await says(page, 'hello');
+  assert.deepEqual(await log(page), ['hello']);
+  await page.getByText('others in the network can read this page').waitFor();
+  await page.getByRole('status').getByText('The browser stores nothing').waitFor();
+  await button(page, 'Notifications: blocked').click();
+  await page.getByRole('status').getByText('or over HTTPS').waitFor();
+  await page.locator('#invite').click();
+  await button(page, 'Copy').click();
+  await button(page, 'Copied').waitFor();
+  await isAccessible(page);
+});
