@@ -72,10 +72,11 @@ pub fn as_text(line: &str, to: Option<Chat>) -> Command {
 
 fn parse_text(line: &str) -> Option<Command> {
     // Each of several files that are joined begins with a byte order mark. DOS ends a file with Ctrl-Z.
-    let line = line.trim_start_matches(['\u{feff}', '\r']).trim_end_matches('\r');
-    if matches!(line.trim(), "" | "\u{1a}") {
+    let unmarked = line.trim_start_matches(['\u{feff}', '\r']);
+    if matches!(unmarked.trim(), "" | "\u{1a}") {
         return None;
     }
+    let line = if line_kind::is_known_command(unmarked) { unmarked } else { line }.trim_end_matches('\r');
     let parsed = match line_kind::kind(line) {
         LineKind::Text(text) => {
             return Some(held_invitation(text).unwrap_or_else(|| as_text(text, None)));

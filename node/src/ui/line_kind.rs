@@ -65,7 +65,8 @@ pub(super) fn chooses_readers(line: &str) -> bool {
     head(line).strip_prefix(['!', '/']).is_some_and(|rest| command_table::chooses_readers(first_word(rest)))
 }
 
-fn is_known_command(line: &str) -> bool {
+/// Whether a line is a known command, perhaps with stray characters.
+pub(super) fn is_known_command(line: &str) -> bool {
     let head = head(line);
     match (head.strip_prefix(['!', '/']), head.strip_prefix(">>")) {
         (Some(rest), _) => command_table::is_known(first_word(rest)),
@@ -81,7 +82,8 @@ fn is_mistyped_join(line: &str) -> bool {
 }
 
 fn after_other_breaks(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().flat_map(|line| line.split(OTHER_BREAKS).skip(1))
+    let is_plain = text.is_ascii() && !OTHER_BREAKS.iter().any(|other| text.contains(*other));
+    if is_plain { "" } else { text }.lines().flat_map(|line| line.split(OTHER_BREAKS).skip(1))
 }
 
 fn first_word(text: &str) -> &str {

@@ -46,7 +46,8 @@ impl LineReader {
         let is_utf32 = matches!(start[..], [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..]);
         let encoding = utf16(&start);
         let has_ended = start.is_empty();
-        let all = Cursor::new(start).chain(input);
+        let all =
+            Cursor::new(start.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&start).to_vec()).chain(input);
         let input: Box<dyn Read> = match encoding {
             _ if is_utf32 || has_ended => Box::new(io::empty()),
             Some(_) => Box::new(DecodeReaderBytesBuilder::new().encoding(encoding).build(all)),
@@ -186,6 +187,7 @@ mod tests {
             assert_eq!(lines(b"one\n\ntwo\r\nlast", piece), ["1 one", "2 ", "3 two\r", "4 last"]);
             assert_eq!(lines(b"one\r\r!q\r", piece), ["1 one", "2 ", "3 !q"]);
             assert_eq!(lines(b"10%\r20%\n", piece), ["1 10%\r20%"]);
+            assert_eq!(lines("\u{feff}hi".as_bytes(), piece), ["1 hi"]);
             assert!(lines(b"", piece).is_empty());
             assert_eq!(lines(b"\n", piece), ["1 "]);
             assert_eq!(lines(b"!\0q\0\n\0", piece), ["1 !q"]);

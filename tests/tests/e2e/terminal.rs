@@ -411,3 +411,29 @@ fn a_refused_start_restores_the_terminal() {
     assert_eq!(second.ended(), 1);
     second.until("why", |above, _| above.iter().any(|row| row.contains("belongs to another user")));
 }
+
+#[test]
+fn a_pasted_invitation_or_private_message_is_not_sent_without_a_question() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = together(&world, &tracker, &[]);
+    bob.types("!j ops --secret");
+    let line = bob.types("!invite");
+    let invitation = bob.answer(line)["text"].as_str().unwrap().to_owned();
+    ann.press("\x1b[200~!p bob psst\x1b[201~\r");
+    ann.until_line("run or send?");
+    ann.press("r\r");
+    bob.event("psst", |event| event["event"] == "private" && event["text"] == "psst");
+    let pasted = format!("\x1b[200~!j {}\r{}\x1b[201~\r", &invitation[..69], &invitation[69..]);
+    ann.press(&pasted);
+    ann.until_line("join or send?");
+    ann.press("\r");
+    ann.until_row("nothing was sent");
+    ann.press(&format!("{pasted}typed ahead\rj\r"));
+    bob.sees("ops", &["ann", "bob"]);
+    ann.press("!j my team\rfor my team only\r!w lobby\rlast\r");
+    bob.hears("lobby", "ann", "last");
+    bob.types("!q");
+    let said = bob.ended().said.lines;
+    assert_eq!((messages(&said, "lobby").count(), messages(&said, "ops").count()), (1, 0));
+}

@@ -6,7 +6,7 @@ use decury::order::Order;
 use super::world::{SessionWorld, answered, group};
 use super::{SECOND, code, is_notice};
 use crate::session::group_state::GroupState;
-use crate::session::{Command, ErrorCode, MemberSummary, MessageRef, Session, SessionEvent};
+use crate::session::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, Session, SessionEvent};
 
 #[test]
 fn members_of_a_group_exchange_messages() {
@@ -323,4 +323,52 @@ fn text_after_a_join_that_has_to_wait_goes_to_that_group() {
     }
     let shown = world.wait(ann, |event| matches!(event, SessionEvent::Message { .. }));
     assert!(matches!(shown, SessionEvent::Message { message, .. } if message.group == group("lobby")));
+}
+
+#[test]
+fn a_refused_switch_leaves_no_group_current() {
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    world.join(1, "!j attic");
+    world.join(0, "!j lobby");
+    for line in ["!w attic", "!w nowhere"] {
+        world.answer(0, "!w lobby");
+        world.type_line(0, line);
+        // The tracker has not answered yet.
+        assert_eq!(code(&world.answer(0, "psst")), Some(ErrorCode::NoCurrentGroup), "{line}");
+    }
+}
+
+#[test]
+fn a_join_that_has_waited_does_not_overrule_a_later_line() {
+    for (later, current) in [("!w attic", Some(group("attic"))), ("!w nowhere", None)] {
+        let mut world = SessionWorld::with(&["bob"]);
+        world.join(0, "!j lobby");
+        let ann = world.add("ann", false);
+        world.pass(SECOND);
+        world.join(ann, "!j attic");
+        for line in ["!j lobby", "!j lobby", later] {
+            world.type_line(ann, line);
+        }
+        world.pass(SECOND);
+        let sent = match world.answer(ann, "psst") {
+            SessionEvent::Sent { group, .. } => Some(group),
+            _ => None,
+        };
+        assert_eq!(sent, current);
+    }
+}
+
+#[test]
+fn lines_from_elsewhere_neither_change_nor_end_the_current_group() {
+    let mut world = SessionWorld::with(&["ann"]);
+    world.join(0, "!j lobby");
+    let refusal = Command::RefuseJoin { code: ErrorCode::BadCommand, text: String::new() };
+    let join = Command::Join { group: group("attic"), order: None };
+    for (re, command) in (1_000..).zip([refusal, Command::Switch { group: group("nowhere") }, join]) {
+        world.nodes[0].session.submit_aside(world.now, InputLine { re: Some(re), command });
+        world.pass(SECOND);
+    }
+    assert!(
+        matches!(world.answer(0, "hello"), SessionEvent::Sent { group, .. } if group.as_str() == "lobby")
+    );
 }

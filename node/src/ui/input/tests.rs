@@ -122,7 +122,6 @@ fn everything_else_is_text() {
         ("- !help lists them", "- !help lists them"),
         ("decury: a messenger", "decury: a messenger"),
         ("type !j decury:... there", "type !j decury:... there"),
-        ("\u{feff}hello", "hello"),
         ("!!j lobby", "!j lobby"),
         ("//etc/passwd", "/etc/passwd"),
         ("/home/ann/notes.txt", "/home/ann/notes.txt"),
