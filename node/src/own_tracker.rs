@@ -6,6 +6,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
+use decury::base::address::canonical;
 use decury_tracker::data::DataPlace;
 use decury_tracker::host::{Hosted, StartError, TrackerOptions};
 use decury_tracker::protocol::tracker_key::TrackerKey;
@@ -74,16 +75,20 @@ impl OwnTracker {
         }
     }
 
+    /// Returns the address at which this node reaches its tracker, if that runs.
+    pub(crate) fn address(&self) -> Option<SocketAddr> {
+        let OwnTracker::Running(hosted) = self else { return None };
+        let mut address = hosted.address();
+        if address.ip().is_unspecified() {
+            address.set_ip(Ipv4Addr::LOCALHOST.into());
+        }
+        Some(canonical(address))
+    }
+
     /// Returns the trackers that the session uses.
     pub(crate) fn trackers(&self, args: &NodeArgs) -> Vec<HostName> {
         match self {
-            OwnTracker::Running(hosted) => {
-                let mut addr = hosted.address();
-                if addr.ip().is_unspecified() {
-                    addr.set_ip(Ipv4Addr::LOCALHOST.into());
-                }
-                vec![addr.into()]
-            }
+            OwnTracker::Running(_) => self.address().into_iter().map(HostName::from).collect(),
             OwnTracker::Unwanted | OwnTracker::Standby(..) => args.trackers(),
             OwnTracker::Adopted(address) => vec![(*address).into()],
             OwnTracker::Unavailable => Vec::new(),

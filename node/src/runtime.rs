@@ -313,6 +313,7 @@ impl Runtime {
             self.streams.receive(&mut self.driver, &mut self.session);
             let now = self.driver.now();
             self.exchange_with_store(now);
+            self.session.set_own_tracker(self.own_tracker.address());
             self.take_input(now);
             self.take_lines_of_pages(now);
             self.exchange_files(now);
@@ -423,6 +424,8 @@ impl Runtime {
                         if !self.stay {
                             self.why = why.or_else(|| (!terminal_modes::is_interactive()).then(input_ended));
                             self.session.finish(now);
+                        } else if let Some(why) = why {
+                            print_status(&why);
                         }
                         return;
                     }

@@ -116,7 +116,7 @@ impl fmt::Display for AccountNotice {
             ),
             AccountNotice::Keep { group, is_on: true } => write!(
                 f,
-                "the others store what is said in #{group} for you while you are away; only you can read it"
+                "members who use your tracker store what is said in #{group} for you while you are away; only you can read it"
             ),
             AccountNotice::Keep { group, is_on: false } => {
                 write!(f, "what is said in #{group} is no longer stored for you while you are away")

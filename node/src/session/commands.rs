@@ -6,6 +6,7 @@ use decury::base::time::Instant;
 
 use super::group_commands::{GroupAction, GroupCommand, GroupFollowUp};
 use super::history_query::chats_or_current;
+use super::journal_record::ExportRequest;
 use super::list_requests::{UserSearch, emit_own_members};
 use super::private::WriteOutcome;
 use super::waiting_lines::WaitingLine;
@@ -87,7 +88,11 @@ impl Session {
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
-            Command::Export { path } => self.history.export(core, re, self.groups.current(), path),
+            Command::Export { path } => {
+                if let Some(group) = self.groups.target(core, re, None) {
+                    self.export(re, ExportRequest { group, path });
+                }
+            }
             Command::SendFile { chats, path } => {
                 self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
             }
@@ -145,6 +150,7 @@ impl Session {
                 WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
                 WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
                 WaitingLine::Search { re, words } => self.search(re, words),
+                WaitingLine::Export { re, request } => self.export(re, request),
                 WaitingLine::AfterLeave(line) => self.execute(now, line),
             }
         }
@@ -203,6 +209,20 @@ impl Session {
                 self.apply_outcome(now, group, outcome);
                 self.groups.explain_join(&mut self.core, re, group);
             }
+            GroupFollowUp::Subscribe(order) => match self.keep_checks.poll(core, now, group) {
+                None => {
+                    let action = GroupAction::Keep { is_on: true };
+                    self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
+                }
+                Some(Ok(())) => {
+                    let subscription = core.letters.subscription(core.secrets.id(group, order));
+                    self.send_to(now, re, group, group_codec::encode_subscription(Some(subscription)));
+                }
+                Some(Err(obstacle)) => {
+                    let (code, text) = obstacle.error(group);
+                    core.error(re, code, text);
+                }
+            },
             GroupFollowUp::Leave => {
                 self.keeper.withdraw_subscription(core, now, group);
                 let outcome = self.groups.leave_on_request(core, now, re, group);
@@ -260,6 +280,17 @@ impl Session {
             return self.waiting.defer(&mut self.core, WaitingLine::Search { re, words });
         }
         self.history.search(&mut self.core, re, words);
+    }
+
+    /// Writes a group's messages to a file, once this node is in the group and the user's earlier lines are delivered.
+    fn export(&mut self, re: Option<u64>, request: ExportRequest) {
+        let is_behind = !self.groups.is_member(request.group) && self.groups.get(request.group).is_some()
+            || self.is_history_behind(Chat::Group(request.group))
+            || !self.files.is_idle();
+        if is_behind || !self.history.has_room() {
+            return self.waiting.defer(&mut self.core, WaitingLine::Export { re, request });
+        }
+        self.history.export(&mut self.core, re, request);
     }
 
     /// Whether a message that the user typed for this conversation is not in its history yet.

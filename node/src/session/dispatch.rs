@@ -193,6 +193,7 @@ impl Session {
             self.shown.show_again(core);
             self.faults.announce(core);
             self.private.announce_outbox(core);
+            self.history.announce_excess(core);
         });
     }
 

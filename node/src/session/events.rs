@@ -209,6 +209,10 @@ impl Session {
         result: Result<Reply, QuestionFailure>,
     ) {
         match *question {
+            TrackerQuestion::Find { .. } if self.keep_checks.handle_answer(number, &result) => {
+                self.retry_waiting(now);
+                self.keep_checks.forget_results();
+            }
             TrackerQuestion::Join { group, .. } => {
                 let joined = result.and_then(|reply| match reply {
                     Reply::Joined(joined) if joined.group == group => Ok(joined),

@@ -9,6 +9,7 @@ use decury::order::Order;
 use super::core::Core;
 use super::group_state::{GroupState, JoinIntent};
 use super::groups::{GroupOutcome, Groups};
+use super::keep_check::NoStorage;
 use super::secret_groups::SECRET_NAME_MAX;
 use super::{ErrorCode, Invitation, Notice, SessionEvent, group_codec};
 
@@ -45,6 +46,8 @@ pub(super) enum GroupFollowUp {
     Retry,
     /// A join has begun. [`Groups::explain_join`] follows its consequences.
     Joining(GroupOutcome),
+    /// Subscribe to the group, which has this order, if its messages can be stored.
+    Subscribe(Order),
     /// Leave the group, which this node is in.
     Leave,
     /// List the members of the group, which this node is in.
@@ -163,21 +166,13 @@ impl Groups {
                     return GroupFollowUp::Wait(GroupAction::Send(text));
                 }
             }
-            GroupAction::Keep { .. } if core.config.is_guest => {
-                let text = "guests have no account at the tracker, so it stores nothing for you";
-                core.error(re, ErrorCode::BadCommand, text.to_owned());
+            GroupAction::Keep { is_on: true } => return GroupFollowUp::Subscribe(order),
+            GroupAction::Keep { is_on: false } if core.config.is_guest => {
+                let (code, text) = NoStorage::Guest.error(group);
+                core.error(re, code, text);
             }
-            GroupAction::Keep { is_on: true } if core.tracker.lacks_account() => {
-                let text = "the tracker could not create your account, so it stores nothing for you; try again at your next start";
-                core.error(re, ErrorCode::BadCommand, text.to_owned());
-            }
-            GroupAction::Keep { is_on: true } if core.config.trackers.is_empty() => {
-                let text = "the messages would be stored at a tracker, and this node uses none";
-                core.error(re, ErrorCode::BadCommand, text.to_owned());
-            }
-            GroupAction::Keep { is_on } => {
-                let subscription = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
-                let action = GroupAction::Send(group_codec::encode_subscription(subscription));
+            GroupAction::Keep { is_on: false } => {
+                let action = GroupAction::Send(group_codec::encode_subscription(None));
                 return self.execute(core, now, GroupCommand { re, group, action });
             }
             GroupAction::Members => return GroupFollowUp::ListOwnMembers,

@@ -1,14 +1,13 @@
 //! Answers requests for earlier messages from the store.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
 
 use decury::base::id::GroupName;
 
 use super::core::Core;
 use super::journal_record::{
-    Chat, ExportRequest, FoundMessage, HISTORY_QUERY_MAX, HistoryPart, HistoryQuery, HistoryResult,
-    SearchQuery, StoreTask, StoreTrouble,
+    Chat, ExportRequest, FoundMessage, HISTORY_QUERY_MAX, HistoryExcess, HistoryPart, HistoryQuery,
+    HistoryResult, JournalRecord, SearchQuery, StoreTask, StoreTrouble,
 };
 use super::{ErrorCode, Notice, SessionEvent};
 
@@ -28,15 +27,30 @@ struct PendingQuery {
 }
 
 /// The unanswered requests, oldest first. The store answers them in this order.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct HistoryQueries {
     queries: VecDeque<PendingQuery>,
+    /// Whether the last request is an export. No line follows it before it is done, so that `!q` cannot cut it short.
+    is_exporting: bool,
+    excess: Option<HistoryExcess>,
 }
 
 impl HistoryQueries {
+    pub(super) fn new(excess: Option<HistoryExcess>) -> HistoryQueries {
+        HistoryQueries { queries: VecDeque::new(), is_exporting: false, excess }
+    }
+
+    /// Warns if more is stored than the limit allows.
+    pub(super) fn announce_excess(&self, core: &mut Core) {
+        if let Some(excess) = self.excess {
+            core.notice(None, Notice::HistoryExcess(excess));
+            core.append(JournalRecord::LimitAnnounced { limit: excess.limit });
+        }
+    }
+
     /// Whether there is room for another history request.
     pub(super) fn has_room(&self) -> bool {
-        self.queries.len() < QUERIES_MAX
+        self.queries.len() < QUERIES_MAX && !self.is_exporting
     }
 
     /// Whether no request is unanswered.
@@ -67,32 +81,20 @@ impl HistoryQueries {
         core.journal.request(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX }));
     }
 
-    /// Writes the messages of the current group to a file.
-    pub(super) fn export(
-        &mut self,
-        core: &mut Core,
-        re: Option<u64>,
-        current: Option<GroupName>,
-        path: PathBuf,
-    ) {
-        let Some(group) = current else {
-            let text = "no current group; switch to the one to export with !w GROUP";
-            return core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
-        };
-        match self.has_room() {
-            true => {
-                self.queries.push_back(PendingQuery { re, chats: vec![Chat::Group(group)] });
-                core.journal.request(StoreTask::Export(ExportRequest { group, path }));
-            }
-            false => core.error(re, ErrorCode::Busy, "too many requests at once; try again".to_owned()),
-        }
+    /// Writes the messages of a group to a file. Call this only if there is room.
+    pub(super) fn export(&mut self, core: &mut Core, re: Option<u64>, request: ExportRequest) {
+        self.is_exporting = true;
+        self.queries.push_back(PendingQuery { re, chats: vec![Chat::Group(request.group)] });
+        core.journal.request(StoreTask::Export(request));
     }
 
-    pub(super) fn handle_exported(&mut self, core: &mut Core, exported: Result<usize, String>) {
+    /// Reports an export, which lacks this many `missing` messages.
+    pub(super) fn handle_exported(&mut self, core: &mut Core, exported: Result<usize, String>, missing: u64) {
+        self.is_exporting = false;
         let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
         match exported {
-            Ok(count) => core.notice(re, Notice::Exported { count }),
-            Err(why) => core.error(re, ErrorCode::StoreUnavailable, format!("cannot write the file: {why}")),
+            Ok(count) => core.notice(re, Notice::Exported { count, missing }),
+            Err(why) => core.error(re, ErrorCode::StoreUnavailable, format!("nothing was exported: {why}")),
         }
     }
 

@@ -3,6 +3,7 @@
 //! The store processes [`StoreTask`]s in order and answers with [`StoreReply`]s. Any prefix of the records is a valid
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
@@ -16,7 +17,9 @@ use decury::order::Order;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 pub use super::chat::Chat;
+use super::file_offer::size;
 use super::file_report::FileReport;
+use super::fold::fold;
 use super::host_name::HostName;
 use super::subscription::Subscription;
 use super::text::Text;
@@ -146,6 +149,11 @@ pub enum JournalRecord {
         /// The first message that the member's mailbox may lack.
         first: Option<MessageId>,
     },
+    /// The user has been warned that this limit of the history deletes stored messages.
+    LimitAnnounced {
+        /// The limit in bytes.
+        limit: u64,
+    },
     /// An offered file has this state.
     File(Box<FileReport>),
     /// An offered file is forgotten.
@@ -211,14 +219,14 @@ pub struct HistoryEntry {
 pub struct ExportRequest {
     /// The group.
     pub group: GroupName,
-    /// The file, which must not exist yet.
+    /// The file as the user has typed it. It must not exist yet.
     pub path: PathBuf,
 }
 
 /// A search in all conversations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchQuery {
-    /// The words that a message must contain, in lower case.
+    /// The words that a message must contain, [folded](fold).
     pub words: Vec<String>,
     /// The largest number of messages.
     pub last: usize,
@@ -236,14 +244,47 @@ pub struct FoundMessage {
 impl SearchQuery {
     /// Whether the text contains all words.
     pub fn matches(&self, text: &Text) -> bool {
-        let text = text.safe().to_lowercase();
+        let text = fold(&text.safe());
         self.words.iter().all(|word| text.contains(word.as_str()))
     }
 
     /// Returns as many of these messages as are wanted: the latest ones, oldest first.
-    pub fn latest(&self, mut found: Vec<FoundMessage>) -> Vec<FoundMessage> {
-        found.sort_by_key(|found| found.message.at);
-        found.split_off(found.len().saturating_sub(self.last))
+    ///
+    /// `found` has one conversation after the other, each in its order, which stays. Times only interleave different
+    /// conversations, since a clock can be wrong: a message counts as no newer than those that follow it.
+    pub fn latest(&self, found: Vec<FoundMessage>) -> Vec<FoundMessage> {
+        let mut timed: Vec<(u64, FoundMessage)> = Vec::with_capacity(found.len());
+        for found in found.into_iter().rev() {
+            let next = timed.last().filter(|(_, next)| next.chat == found.chat);
+            timed.push((next.map_or(u64::MAX, |(at, _)| *at).min(found.message.at), found));
+        }
+        timed.sort_by_key(|(at, _)| Reverse(*at));
+        timed.into_iter().take(self.last).rev().map(|(_, found)| found).collect()
+    }
+}
+
+/// Stored messages that exceed a limit which was set after they were stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HistoryExcess {
+    /// The limit of one conversation in bytes.
+    pub limit: u64,
+    /// The smallest limit that keeps all messages.
+    pub needed: u64,
+    /// Whether the limit is in force, because an earlier run has announced it.
+    pub is_applied: bool,
+}
+
+impl fmt::Display for HistoryExcess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (limit, needed) = (size(self.limit), self.needed.div_ceil(1 << 20));
+        let effect = match self.is_applied {
+            true => "the oldest are deleted as new ones come",
+            false => "this run keeps them, but the next one with this limit deletes the oldest",
+        };
+        write!(
+            f,
+            "the stored messages exceed --history ({limit}): {effect}. --history {needed}M has room for all"
+        )
     }
 }
 
@@ -261,6 +302,13 @@ pub enum StoreReply {
     /// The answer to the oldest export, in the place of its request among those for the history: the number of messages,
     /// or the reason why the file cannot be written.
     Exported(Result<usize, String>),
+    /// The same answer if the store has dropped the group's oldest messages.
+    ExportedRest {
+        /// The number of messages in the file.
+        count: usize,
+        /// The number of dropped messages.
+        missing: u64,
+    },
     /// The store cannot save records at the moment. It tries again.
     Trouble(StoreTrouble),
     /// The store saves records again.
@@ -329,6 +377,8 @@ pub struct Restored {
     pub subscriptions: BTreeMap<(GroupName, UserName), Subscription>,
     /// For members who were away, the first message that their mailboxes may lack.
     pub backlogs: BTreeMap<(GroupName, UserName), MessageId>,
+    /// Whether more messages are stored than the limit of this run allows.
+    pub excess: Option<HistoryExcess>,
 }
 
 /// The messages of one conversation that the former run may not have shown.
@@ -410,6 +460,7 @@ impl Restored {
             files: Vec::new(),
             subscriptions: BTreeMap::new(),
             backlogs: BTreeMap::new(),
+            excess: None,
         }
     }
 

@@ -82,11 +82,17 @@ impl Session {
         if self.core.phase.has_ended() {
             return;
         }
+        let was_reading = !self.files.is_idle();
         if let Some(NewOffer { re, chat, offer }) = self.files.handle_reply(&mut self.core, now, reply) {
             match chat {
                 Chat::Group(group) => self.send_to(now, re, group, group_codec::encode_offer(&offer)),
                 Chat::User(to) => self.write(now, re, to, offer.encode()),
             }
+            self.drain_tracker(now);
+        }
+        // An export waits for offers, also for those that fail.
+        if was_reading && self.files.is_idle() {
+            self.retry_waiting(now);
             self.drain_tracker(now);
         }
         self.phase_due(now);
@@ -119,7 +125,11 @@ impl Session {
                 self.retry_waiting(now);
             }
             StoreReply::Exported(exported) => {
-                self.history.handle_exported(&mut self.core, exported);
+                self.history.handle_exported(&mut self.core, exported, 0);
+                self.retry_waiting(now);
+            }
+            StoreReply::ExportedRest { count, missing } => {
+                self.history.handle_exported(&mut self.core, Ok(count), missing);
                 self.retry_waiting(now);
             }
             StoreReply::Trouble(trouble) => self.core.notice(None, Notice::StoreTrouble { trouble }),

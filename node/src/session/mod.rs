@@ -53,6 +53,7 @@ mod invitation;
 mod join;
 mod journal;
 pub mod journal_record;
+mod keep_check;
 mod keeper;
 mod known_users;
 mod letter_keys;
@@ -133,6 +134,7 @@ use groups::Groups;
 use history_query::HistoryQueries;
 use host_lookup::Lookups;
 use journal::Journal;
+use keep_check::KeepChecks;
 use keeper::Keeper;
 use known_users::KnownUsers;
 use letter_keys::LetterKeys;
@@ -163,6 +165,7 @@ pub struct Session {
     groups: Groups,
     files: Files,
     keeper: Keeper,
+    keep_checks: KeepChecks,
     group_mail: GroupMail,
     private: PrivateMessages,
     mailbox: MailboxReader,
@@ -225,6 +228,7 @@ impl Session {
             groups: Groups::default(),
             files: Files::new(std::mem::take(&mut restored.files)),
             keeper: Keeper::new(&restored, now),
+            keep_checks: KeepChecks::default(),
             group_mail: GroupMail::new(&restored),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
             mailbox: MailboxReader::default(),
@@ -235,7 +239,7 @@ impl Session {
             lists: ListRequests::default(),
             deletion: AccountDeletion::default(),
             sign_in: SignInStatus::default(),
-            history: HistoryQueries::default(),
+            history: HistoryQueries::new(restored.excess),
             waiting: WaitingLines::default(),
             addresses: OwnAddresses::default(),
             address_book: AddressBook::default(),
@@ -291,6 +295,11 @@ impl Session {
     /// addresses.
     pub fn handle_addresses(&mut self, now: Instant, addresses: Addresses, lost: Option<SocketAddr>) {
         self.addresses.handle_change(&mut self.core, now, addresses, lost);
+    }
+
+    /// Notes the address of the tracker in this process, if one runs. It stores nothing while this node is away.
+    pub fn set_own_tracker(&mut self, address: Option<SocketAddr>) {
+        self.keep_checks.own_tracker = address;
     }
 
     /// Returns the next announcement for the local network, if one is due.

@@ -1,6 +1,7 @@
 //! Notices: information for the user that no command asked for. `ui/print_notice.rs` prints them.
 
-use std::fmt;
+mod wording;
+
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use decury::order::Order;
 use super::account_notice::AccountNotice;
 use super::alerts::Alerts;
 use super::host_name::HostName;
-use super::journal_record::StoreTrouble;
+use super::journal_record::{HistoryExcess, StoreTrouble};
 use super::obstacle::Obstacle;
 
 /// A notice for the user.
@@ -214,7 +215,11 @@ pub enum Notice {
     Exported {
         /// The number of messages.
         count: usize,
+        /// The number of earlier messages that are no longer stored.
+        missing: u64,
     },
+    /// More messages are stored than the limit allows.
+    HistoryExcess(HistoryExcess),
     /// The terminal's bell rings for these messages from now on.
     Alerts {
         /// The messages.
@@ -273,6 +278,7 @@ impl Notice {
             Notice::Settled => "settled",
             Notice::Outbox { .. } => "outbox",
             Notice::Exported { .. } => "exported",
+            Notice::HistoryExcess(_) => "history_exceeded",
             Notice::Progress { .. } => "progress",
             Notice::Alerts { .. } => "notify",
         }
@@ -282,7 +288,7 @@ impl Notice {
     pub fn count(&self) -> Option<u32> {
         match self {
             Notice::Account(account) => account.count(),
-            Notice::Exported { count } => u32::try_from(*count).ok(),
+            Notice::Exported { count, .. } => u32::try_from(*count).ok(),
             _ => None,
         }
     }
@@ -326,6 +332,7 @@ impl Notice {
             | Notice::Away { .. }
             | Notice::Settled
             | Notice::Exported { .. }
+            | Notice::HistoryExcess(_)
             | Notice::Progress { .. }
             | Notice::Alerts { .. }
             | Notice::Outbox { .. } => None,
@@ -350,222 +357,4 @@ impl Notice {
             _ => None,
         }
     }
-}
-
-fn progress(is_on: bool) -> &'static str {
-    match is_on {
-        true => "json mode and the page now show the progress of messages",
-        false => "the progress of messages is no longer shown",
-    }
-}
-
-impl fmt::Display for Notice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Notice::PeerSuspected { group, user } => {
-                write!(f, "{user} is not responding in #{group} and will be removed soon")
-            }
-            Notice::PeerBack { group, user } => write!(f, "{user} is responding again in #{group}"),
-            Notice::Alone { group } => {
-                write!(f, "no other member of #{group} is reachable; they rejoin when the connection is back")
-            }
-            Notice::Unreachable { group, user, obstacle } => {
-                write!(f, "{user} is in #{group}, but your computers cannot connect: {obstacle}")
-            }
-            Notice::WaitingFor { group, user } => {
-                write!(f, "#{group} is waiting for {user} to respond")
-            }
-            Notice::TrackerLost
-            | Notice::TrackerBack { .. }
-            | Notice::TrackerFull { .. }
-            | Notice::TrackerOutdated
-            | Notice::TrackerAwaited { .. }
-            | Notice::NotInYet { .. }
-            | Notice::NameTaken { .. }
-            | Notice::SignedInElsewhere => self.fmt_tracker(f),
-            Notice::Account(account) => account.fmt(f),
-            Notice::OrderDiffers { group, order, wanted } => {
-                write!(f, "#{group} already exists and keeps its order: {order}, not {wanted}")
-            }
-            Notice::OrderConflict { group, order } => write!(
-                f,
-                "there is another #{group} with a different order than yours ({order}); you can continue here, but new \
-                 members join the other one"
-            ),
-            Notice::PeerTried { host } => write!(f, "looking for a peer at {host}"),
-            Notice::NotFound { .. }
-            | Notice::AddressChanged { .. }
-            | Notice::AddressLost { .. }
-            | Notice::Stranger { .. } => self.fmt_network(f),
-            Notice::PeerMet { user, address } => write!(f, "found {user} at {address}"),
-            Notice::PeerSilent { address, from } => f.write_str(&silent(*address, *from)),
-            Notice::NoLocalPeers { from } => f.write_str(&no_local_peers(*from)),
-            Notice::KeyChanged { .. } | Notice::VerifyCode { .. } | Notice::Verified { .. } => {
-                self.fmt_keys(f)
-            }
-            Notice::LeftUnheard { group } => {
-                write!(f, "left #{group} before the others confirmed your last messages; some may be lost")
-            }
-            Notice::NameConflict { group, user } => write!(
-                f,
-                "#{group} is split in two parts, and each has a member called {user}; they merge when one of these two \
-                 leaves"
-            ),
-            Notice::HistoryGap { group } => {
-                write!(f, "some earlier messages of #{group} are missing")
-            }
-            Notice::MergeRefused { group } => write!(
-                f,
-                "#{group} is split in two parts, and the other one is full; you can continue here, and they merge when \
-                 there is room"
-            ),
-            Notice::StoreTrouble { .. }
-            | Notice::StoreBack { .. }
-            | Notice::Exported { .. }
-            | Notice::Outbox { .. } => self.fmt_store(f),
-            Notice::Progress { is_on } => f.write_str(progress(*is_on)),
-            Notice::Alerts { of } => of.fmt(f),
-            Notice::Away { slept } => write!(f, "you were away for {}", in_words(*slept)),
-            Notice::Settled => f.write_str("up to date again after being away"),
-        }
-    }
-}
-
-impl Notice {
-    /// Formats notices about the tracker.
-    fn fmt_tracker(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Notice::TrackerLost => {
-                write!(f, "lost the connection to the tracker; still trying. Your groups continue without it")
-            }
-            Notice::TrackerBack { tracker, first: true } => write!(f, "signed in at {tracker}"),
-            Notice::TrackerBack { tracker, first: false } => write!(f, "signed in again at {tracker}"),
-            Notice::TrackerAwaited { group: Some(group) } => {
-                write!(f, "waiting for a tracker to join #{group}")
-            }
-            Notice::TrackerAwaited { group: None } => f.write_str("waiting for a tracker to list the groups"),
-            Notice::NotInYet { group } => {
-                write!(f, "not in #{group} yet: waiting for a tracker; your line is queued")
-            }
-            Notice::TrackerOutdated => {
-                f.write_str("the tracker cannot reach its database at the moment, so this may be out of date:")
-            }
-            Notice::TrackerFull { tracker } => f.write_str(&too_many_connections(*tracker)),
-            Notice::NameTaken { user } => write!(
-                f,
-                "another user has signed in at the tracker as {user}; still trying. You can restart with another --name"
-            ),
-            Notice::SignedInElsewhere => f.write_str(
-                "you have signed in with another program, so this one is not signed in any more; your groups continue here",
-            ),
-            _ => Ok(()),
-        }
-    }
-
-    /// Formats notices about users' keys.
-    fn fmt_keys(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Notice::KeyChanged { user } => {
-                let known = user.unmarked();
-                write!(
-                    f,
-                    "{user} has a different key from the {known} you know: this may be someone else, or {known} has \
-                     lost the data directory. Compare codes with !verify {user}"
-                )
-            }
-            Notice::VerifyCode { user, code } => write!(
-                f,
-                "your code with {user} is {code}; if {user} reads the same to you, for example by phone, type \
-                 !verify {user} {code}"
-            ),
-            Notice::Verified { user } => write!(f, "{user} is verified; !lm shows it"),
-            _ => Ok(()),
-        }
-    }
-
-    /// Formats notices about the store.
-    fn fmt_store(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Notice::StoreTrouble { trouble } => {
-                write!(f, "cannot save messages: {trouble}; still trying")
-            }
-            Notice::StoreBack { lost: 0 } => write!(f, "messages are saved again; none are missing"),
-            Notice::StoreBack { lost } => {
-                write!(f, "messages are saved again; {lost} are missing from the history")
-            }
-            Notice::Exported { count } => {
-                write!(f, "wrote {count} messages; open the file at https://bestchai.bitbucket.io/shiviz/")
-            }
-            Notice::Outbox { user, count: 1 } => {
-                write!(f, "sending 1 private message to {user} again; it was not confirmed before you quit")
-            }
-            Notice::Outbox { user, count } => write!(
-                f,
-                "sending {count} private messages to {user} again; they were not confirmed before you quit"
-            ),
-            _ => Ok(()),
-        }
-    }
-
-    /// Formats notices about the network and host names.
-    fn fmt_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Notice::Stranger { address, is_newer: true } => {
-                write!(f, "{address} uses a newer version of Decury; update this program to talk to it")
-            }
-            Notice::Stranger { address, is_newer: false } => {
-                write!(f, "ignoring data from {address}: not Decury, or an incompatible version")
-            }
-            Notice::NotFound { name, why } => {
-                write!(
-                    f,
-                    "cannot find the host {name} ({why}); still trying. Check the name and your network connection"
-                )
-            }
-            Notice::AddressChanged { address } => {
-                write!(f, "your address has changed to {address}")
-            }
-            Notice::AddressLost { lost, address: Some(address) } => {
-                write!(f, "your computer no longer has the address {lost}; using {address} now")
-            }
-            Notice::AddressLost { lost, address: None } => {
-                write!(f, "your computer no longer has the address {lost}; waiting for another one")
-            }
-            _ => Ok(()),
-        }
-    }
-}
-
-/// Formats a duration: in seconds up to two minutes, in minutes up to two hours.
-fn in_words(duration: Duration) -> String {
-    match duration.as_secs() {
-        seconds @ 0..120 => format!("{seconds} s"),
-        seconds @ 120..7_200 => format!("{} minutes", seconds / 60),
-        seconds => format!("{} hours", seconds / 3_600),
-    }
-}
-
-fn too_many_connections(tracker: SocketAddr) -> String {
-    format!("the tracker at {tracker} has too many connections, in total or from your network; still trying")
-}
-
-fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
-    let from = origin(from);
-    format!(
-        "no answer from {address} over UDP{from}; still trying. \
-         Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP"
-    )
-}
-
-fn no_local_peers(from: Option<SocketAddr>) -> String {
-    let from = origin(from);
-    format!(
-        "no peers found in the local network by multicast{from}; still trying. \
-         If you know an address, use !peer ADDR"
-    )
-}
-
-/// Formats the address that a request came from.
-fn origin(address: Option<SocketAddr>) -> String {
-    address.map(|address| format!(" from {address}")).unwrap_or_default()
 }

@@ -352,6 +352,11 @@ impl PrivateMessages {
         for &PrivateMessage { re, to, id, .. } in self.queues.unconfirmed() {
             let text = match core.journal.is_in_trouble() {
                 true => format!("{to} has not confirmed this message, and it could not be saved: it is lost"),
+                false if core.config.is_guest => {
+                    format!(
+                        "{to} has not confirmed this message, and a guest's node cannot send it again later"
+                    )
+                }
                 false => {
                     format!("{to} has not confirmed this message; it will be sent again at the next start")
                 }

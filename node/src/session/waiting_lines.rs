@@ -8,6 +8,7 @@ use decury::endpoint::SendError;
 
 use super::core::Core;
 use super::group_commands::{GroupAction, GroupCommand};
+use super::journal_record::ExportRequest;
 use super::{Chat, ErrorCode, HistoryPart, InputLine};
 
 /// The number of lines that can wait. Further lines fail with `busy`.
@@ -41,7 +42,10 @@ impl WaitingLines {
         let waits_for_room = |line: &WaitingLine| match line {
             WaitingLine::Task(task) => is_member(task.group),
             WaitingLine::Private { .. } => true,
-            WaitingLine::History { .. } | WaitingLine::Search { .. } | WaitingLine::AfterLeave(_) => false,
+            WaitingLine::History { .. }
+            | WaitingLine::Search { .. }
+            | WaitingLine::Export { .. }
+            | WaitingLine::AfterLeave(_) => false,
         };
         self.lines.iter().any(waits_for_room)
     }
@@ -97,6 +101,8 @@ pub(super) enum WaitingLine {
     History { re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart },
     /// The search waits until other requests are answered.
     Search { re: Option<u64>, words: Vec<String> },
+    /// The export waits until the earlier lines are in the history.
+    Export { re: Option<u64>, request: ExportRequest },
     /// The join waits until this node has left another group of that name.
     AfterLeave(InputLine),
 }
@@ -109,12 +115,17 @@ impl WaitingLine {
             WaitingLine::AfterLeave(line) => line.re,
             WaitingLine::Private { re, .. }
             | WaitingLine::History { re, .. }
+            | WaitingLine::Export { re, .. }
             | WaitingLine::Search { re, .. } => *re,
         }
     }
 
     /// Whether the line waits for this group.
     fn is_for(&self, group: GroupName) -> bool {
-        matches!(self, WaitingLine::Task(task) if task.group == group)
+        match self {
+            WaitingLine::Task(task) => task.group == group,
+            WaitingLine::Export { request, .. } => request.group == group,
+            _ => false,
+        }
     }
 }

@@ -27,6 +27,8 @@ pub struct Memory {
     me: UserName,
     restored: Restored,
     chats: BTreeMap<Chat, VecDeque<HistoryEntry>>,
+    /// The number of messages that each of these conversations has lost.
+    dropped: BTreeMap<Chat, u64>,
     /// The latest messages of each group, for other members.
     recent: BTreeMap<GroupName, RecentMessages>,
     /// The messages that the user may not have seen.
@@ -48,6 +50,7 @@ impl Memory {
             me,
             restored: Restored::nothing(user),
             chats: BTreeMap::new(),
+            dropped: BTreeMap::new(),
             recent: BTreeMap::new(),
             unshown: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -136,6 +139,7 @@ impl Memory {
             }
             JournalRecord::FileForgotten { number } => restored.files.retain(|known| known.number != number),
             JournalRecord::Shown { chat, id } => self.note_shown(chat, id),
+            JournalRecord::LimitAnnounced { .. } => {}
         }
         true
     }
@@ -201,8 +205,11 @@ impl Memory {
     }
 
     fn add_message(&mut self, chat: Chat, entry: HistoryEntry) -> bool {
-        if self.chats.len() >= CHATS_MAX && !self.chats.contains_key(&chat) {
-            self.chats.pop_first();
+        if self.chats.len() >= CHATS_MAX
+            && !self.chats.contains_key(&chat)
+            && let Some((first, _)) = self.chats.pop_first()
+        {
+            self.dropped.remove(&first);
         }
         let messages = self.chats.entry(chat).or_default();
         let is_new = messages.iter().all(|known| known.id != entry.id);
@@ -210,9 +217,15 @@ impl Memory {
             messages.push_back(entry);
             if messages.len() > MESSAGES_MAX {
                 messages.pop_front();
+                *self.dropped.entry(chat).or_default() += 1;
             }
         }
         is_new
+    }
+
+    /// Returns the stored messages of a conversation, oldest first, and the number of dropped ones.
+    pub fn messages(&self, chat: Chat) -> (impl Iterator<Item = &HistoryEntry>, u64) {
+        (self.chats.get(&chat).into_iter().flatten(), self.dropped.get(&chat).copied().unwrap_or_default())
     }
 
     /// Returns the latest messages that match, oldest first.

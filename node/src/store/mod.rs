@@ -9,6 +9,8 @@
 //! here, up to a limit, and are tried again.
 
 #[cfg(feature = "io")]
+mod export;
+#[cfg(feature = "io")]
 mod file;
 pub mod memory;
 #[cfg(feature = "io")]

@@ -1,5 +1,7 @@
 //! Tests of invalid lines: each gets an answer, nothing is sent, and the next line is read.
 
+mod scripts;
+
 use crate::run::NodeProgram;
 
 #[test]

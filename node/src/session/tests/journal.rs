@@ -298,8 +298,13 @@ fn a_full_disk_delays_the_receipt_and_not_the_message() {
 
 #[test]
 fn a_message_that_could_not_be_saved_is_not_promised_to_the_next_run() {
-    for (disk, promised) in [(TestDisk::Working, true), (TestDisk::Full, false)] {
+    for (disk, is_guest, outlook) in [
+        (TestDisk::Working, false, "next start"),
+        (TestDisk::Full, false, "lost"),
+        (TestDisk::Working, true, "cannot"),
+    ] {
         let mut world = SessionWorld::with(&["ann", "bob"]);
+        world.nodes[0].session.core.config.is_guest = is_guest;
         world.type_line(0, "!p bob hello");
         world.wait(0, is_receipt);
         world.nodes[0].disk = disk;
@@ -309,7 +314,10 @@ fn a_message_that_could_not_be_saved_is_not_promised_to_the_next_run() {
         world.nodes[0].session.quit(world.now);
         let end = world.wait(0, |event| matches!(event, SessionEvent::Error { id: Some(_), .. }));
         let SessionEvent::Error { text, .. } = end else { panic!() };
-        assert_eq!((text.contains("next start"), text.contains("lost")), (promised, !promised), "{text}");
+        assert!(
+            ["next start", "lost", "cannot"].into_iter().filter(|word| text.contains(word)).eq([outlook]),
+            "{text}"
+        );
     }
 }
 

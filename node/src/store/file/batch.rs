@@ -12,10 +12,9 @@ use super::offered_files;
 use super::row::{COUNT_BITS, entry, number, parsed, proof_column};
 use super::search::search;
 use crate::session::journal_record::{
-    Chat, ExportRequest, HISTORY_QUERY_MAX, HistoryEntry, HistoryPart, HistoryQuery, JournalRecord,
-    KNOWN_PEERS_MAX, KnownUser, PeerAddress, StoreReply, StoreTask,
+    Chat, HISTORY_QUERY_MAX, HistoryEntry, HistoryPart, HistoryQuery, JournalRecord, KNOWN_PEERS_MAX,
+    KnownUser, PeerAddress, StoreReply, StoreTask,
 };
-use crate::store::shiviz::export;
 
 /// The fixed part of a message's size in bytes. Its text and its clock add to this.
 const MESSAGE_COST: u64 = 64;
@@ -24,11 +23,15 @@ const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
 /// The number of full private conversations that the file has room for. Everyone in reach can begin one.
-const PRIVATE_CHATS_MAX: u64 = 16;
+pub(super) const PRIVATE_CHATS_MAX: u64 = 16;
 
 /// The rows of conversations as they are in the file, with the changes of this batch.
 #[derive(Debug, Default)]
-pub(super) struct StoredChats(BTreeMap<Chat, StoredChat>);
+pub(super) struct StoredChats {
+    rows: BTreeMap<Chat, StoredChat>,
+    /// The highest `at` in the tables `heard` and `known`, once it is read.
+    recency: Option<i64>,
+}
 
 #[derive(Debug)]
 struct StoredChat {
@@ -73,8 +76,8 @@ impl<'a> Batch<'a> {
     ) -> Result<Batch<'a>, Error> {
         let insert =
             transaction.prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")?;
-        if cache.0.len() > CACHED_MAX {
-            cache.0.clear();
+        if cache.rows.len() > CACHED_MAX {
+            cache.rows.clear();
         }
         Ok(Batch { transaction, insert, me, history, cache, at: 0 })
     }
@@ -90,11 +93,8 @@ impl<'a> Batch<'a> {
             match task {
                 StoreTask::Append(record) => self.append(record)?,
                 StoreTask::Query(query) => answers.push(StoreReply::History(Ok(self.query(query)?))),
-                StoreTask::Export(ExportRequest { group, path }) => {
-                    // SQLite takes a negative limit for none.
-                    let messages = self.read(&Chat::Group(*group), usize::MAX, HistoryPart::Latest)?;
-                    answers.push(StoreReply::Exported(export(path, &messages.unwrap_or_default())));
-                }
+                // An export follows the commit, since its file cannot be rolled back.
+                StoreTask::Export(_) => {}
                 StoreTask::Search(query) => {
                     answers.push(StoreReply::Found(Ok(search(self.transaction, query)?)));
                 }
@@ -123,6 +123,7 @@ impl<'a> Batch<'a> {
             JournalRecord::TrackerAdopted(tracker) => {
                 self.set_fact("tracker", tracker.map(|at| at.to_string()))
             }
+            JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
             JournalRecord::Delivered { group, message, caught_up } => {
                 self.add_message(Chat::Group(*group), message, *caught_up)
@@ -146,8 +147,9 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::PrivateReceived { from, id, text } => {
                 let (incarnation, joined, count) = columns(*id);
+                let at = self.next_recency()?;
                 let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
-                self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, self.at])?;
+                self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
                 self.add_message(Chat::User(*from), &StoredMessage::direct(*id, *from, text.clone()), false)
             }
             JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
@@ -164,6 +166,16 @@ impl<'a> Batch<'a> {
             JournalRecord::FileForgotten { number } => offered_files::forget(self.transaction, *number),
             JournalRecord::Shown { chat, id } => self.shown(*chat, *id),
         }
+    }
+
+    /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.
+    fn next_recency(&mut self) -> Result<i64, Error> {
+        let sql = "SELECT coalesce(max(at), 0) FROM (SELECT at FROM heard UNION ALL SELECT at FROM known)";
+        let last = match self.cache.recency {
+            Some(last) => last,
+            None => self.transaction.query_row(sql, [], |row| row.get(0))?,
+        };
+        Ok(*self.cache.recency.insert(self.at.max(last.saturating_add(1))))
     }
 
     fn left(&self, group: GroupName) -> Result<(), Error> {
@@ -262,7 +274,7 @@ impl<'a> Batch<'a> {
 
     fn stored(&mut self, chat: Chat) -> Result<&mut StoredChat, Error> {
         use std::collections::btree_map::Entry;
-        match self.cache.0.entry(chat) {
+        match self.cache.rows.entry(chat) {
             Entry::Occupied(known) => Ok(known.into_mut()),
             Entry::Vacant(new) => {
                 let (kind, name) = key(&chat);
@@ -280,13 +292,14 @@ impl<'a> Batch<'a> {
 
     /// Writes the changed rows of the conversations, and deletes the oldest messages of those that are too large.
     fn settle(&mut self) -> Result<(), Error> {
+        let at = self.next_recency()?;
         let mut update = self.transaction.prepare("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;
         let mut know = self.transaction.prepare(
             "INSERT INTO known VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE \
              SET count = max(count, excluded.count), at = excluded.at",
         )?;
         let mut has_private = false;
-        for (chat, stored) in self.cache.0.iter_mut().filter(|(_, stored)| stored.is_changed) {
+        for (chat, stored) in self.cache.rows.iter_mut().filter(|(_, stored)| stored.is_changed) {
             has_private |= matches!(chat, Chat::User(_));
             if stored.bytes > self.history {
                 trim(self.transaction, stored, self.history)?;
@@ -294,7 +307,7 @@ impl<'a> Batch<'a> {
             update.execute(params![stored.last, stored.bytes.cast_signed(), stored.number])?;
             for (sender, count) in std::mem::take(&mut stored.known) {
                 let (incarnation, joined, count) = columns(MessageId { sender, count });
-                know.execute(params![stored.number, incarnation, joined, count, self.at])?;
+                know.execute(params![stored.number, incarnation, joined, count, at])?;
             }
             stored.is_changed = false;
         }

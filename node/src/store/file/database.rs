@@ -3,7 +3,9 @@
 //! A batch of tasks is one transaction.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::limits::{STORE_BYTES, STORE_MESSAGES};
@@ -12,16 +14,17 @@ use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury_cli::database::DatabaseError;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
-use rusqlite::{Connection, Error, Row, params};
+use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
-use super::offered_files;
-use super::row::{COUNT_BITS, author_proof, chat, message_id, parsed, subscription};
+use super::row::{COUNT_BITS, author_proof, chat, entry, message_id, number, parsed, subscription};
+use super::{limit, offered_files};
 use crate::session::journal_record::{
-    Chat, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply, StoreTask, StoredGroup,
-    UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
+    Chat, ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply,
+    StoreTask, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
 };
+use crate::store::export::export;
 
 /// The number of members of one group whose last message is remembered.
 const KNOWN_MAX: usize = 1_024;
@@ -47,11 +50,12 @@ impl Database {
     ) -> Result<(Database, Restored), DatabaseError> {
         let (connection, restored) = FORMAT.open(path, |start| {
             start.execute("INSERT OR IGNORE INTO facts VALUES ('user', ?)", params![fresh.to_bytes()])?;
-            let restored = restored(start, me)?;
+            let restored = Restored { excess: limit::excess(start, history)?, ..restored(start, me)? };
             check_user(start, &restored.user)?;
             tidy(start)?;
             Ok(restored)
         })?;
+        let history = limit::in_force(history, restored.excess);
         Ok((Database { connection, me, history, cache: StoredChats::default() }, restored))
     }
 
@@ -79,7 +83,7 @@ impl Database {
 
     /// Executes the tasks in one transaction: all of them, durable on return, or none.
     ///
-    /// Returns the answers to the requests among them, in order.
+    /// Returns the answers to the requests among them, in order. Exports are left to [`Database::export`].
     pub(super) fn write<'a>(
         &mut self,
         tasks: impl Iterator<Item = &'a (u64, StoreTask)>,
@@ -92,6 +96,33 @@ impl Database {
             self.cache = StoredChats::default();
         }
         done
+    }
+
+    /// Writes a group's messages to a file as it reads them. Gives up once `is_closing` is set.
+    pub(super) fn export(
+        &self,
+        request: &ExportRequest,
+        is_closing: &AtomicBool,
+    ) -> Result<StoreReply, Error> {
+        let sql = "SELECT number, last - (SELECT count(*) FROM messages WHERE number >> 40 = talks.number)
+                   FROM talks WHERE kind = 0 AND name = ?";
+        let talk = self
+            .connection
+            .query_row(sql, [request.group.as_str()], |row| Ok((row.get(0)?, number(row, 1)?)));
+        let (talk, missing): (Option<i64>, u64) = talk.optional()?.unwrap_or_default();
+        let mut select = self.connection.prepare(
+            "SELECT incarnation, joined, count, sender, at, caught_up, text, proven, clock FROM messages
+             WHERE number >= ?1 << ?2 AND number < (?1 + 1) << ?2 ORDER BY number",
+        )?;
+        let rows =
+            select.query_map(params![talk, COUNT_BITS], |row| entry(row, &Chat::Group(request.group)))?;
+        let messages = rows.map(|row| match is_closing.load(Ordering::Relaxed) {
+            true => Err(io::Error::other("the node ends")),
+            false => {
+                row.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}")))
+            }
+        });
+        Ok(export(&request.path, messages, missing))
     }
 }
 
@@ -154,6 +185,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         last_private,
         unshown: unshown(db, me)?,
         files: offered_files::all(db)?,
+        excess: None,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
             Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
         })?

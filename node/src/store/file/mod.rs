@@ -3,6 +3,9 @@
 mod batch;
 mod database;
 mod format;
+#[cfg(test)]
+mod history_tests;
+mod limit;
 mod offered_files;
 mod row;
 mod search;
@@ -13,7 +16,7 @@ mod worker;
 use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -23,11 +26,9 @@ use decury::identity::UserSecret;
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
-use crate::session::journal_record::{
-    Chat, ExportRequest, HistoryPart, HistoryQuery, Restored, StoreReply, StoreTask,
-};
+use crate::session::journal_record::{Chat, ExportRequest, Restored, StoreReply, StoreTask};
+use crate::store::export::export;
 use crate::store::memory::Memory;
-use crate::store::shiviz::export;
 use crate::wake::LoopWaker;
 use database::Database;
 use worker::{Worker, size};
@@ -61,6 +62,8 @@ pub struct FileStore {
     queued: Arc<AtomicUsize>,
     replies: Receiver<StoreReply>,
     loop_waker: Arc<LoopWaker>,
+    /// Tells the thread to give up an export.
+    is_closing: Arc<AtomicBool>,
     /// Disconnected once the thread has ended.
     ended: Receiver<()>,
 }
@@ -98,7 +101,9 @@ impl Store {
         let (sender, replies) = unbounded();
         let (alive, ended) = bounded(0);
         let (queued, loop_waker) = (Arc::new(AtomicUsize::new(0)), LoopWaker::new(waker));
+        let is_closing = Arc::new(AtomicBool::new(false));
         let worker = Worker {
+            is_closing: is_closing.clone(),
             database,
             tasks: receiver,
             queued: queued.clone(),
@@ -114,7 +119,7 @@ impl Store {
         };
         let spawned = thread::Builder::new().name("store".to_owned()).spawn(work);
         spawned.map_err(|error| unusable(error.to_string()))?;
-        Ok((Store::File(FileStore { tasks, queued, replies, loop_waker, ended }), restored))
+        Ok((Store::File(FileStore { tasks, queued, replies, loop_waker, is_closing, ended }), restored))
     }
 
     /// Creates a store in memory.
@@ -152,10 +157,8 @@ impl Store {
                 }
                 StoreTask::Query(query) => replies.push_back(StoreReply::History(memory.query(&query))),
                 StoreTask::Export(ExportRequest { group, path }) => {
-                    let (chats, part) = (vec![Chat::Group(group)], HistoryPart::Latest);
-                    let found = memory.query(&HistoryQuery { chats, last: usize::MAX, part });
-                    let messages = found.ok().flatten().map(|(_, messages)| messages).unwrap_or_default();
-                    replies.push_back(StoreReply::Exported(export(&path, &messages)));
+                    let (messages, missing) = memory.messages(Chat::Group(group));
+                    replies.push_back(export(&path, messages.cloned().map(Ok), missing));
                 }
                 StoreTask::Search(query) => replies.push_back(StoreReply::Found(Ok(memory.search(&query)))),
             },
@@ -188,7 +191,8 @@ impl Store {
 
     /// Waits until all tasks are done, at most for `within`. Returns whether they are.
     pub fn close(self, within: Duration) -> bool {
-        let Store::File(FileStore { tasks, ended, .. }) = self else { return true };
+        let Store::File(FileStore { tasks, ended, is_closing, .. }) = self else { return true };
+        is_closing.store(true, Ordering::Relaxed);
         drop(tasks);
         ended.recv_timeout(within) == Err(RecvTimeoutError::Disconnected)
     }

@@ -10,7 +10,7 @@ use crate::session::journal_record::{Chat, FoundMessage, SearchQuery};
 
 /// Returns the latest messages that match, oldest first.
 pub(super) fn search(connection: &Connection, query: &SearchQuery) -> Result<Vec<FoundMessage>, Error> {
-    let mut chats = connection.prepare("SELECT kind, name, number FROM talks")?;
+    let mut chats = connection.prepare("SELECT kind, name, number FROM talks ORDER BY kind, name")?;
     let chats = chats.query_map([], |row| Ok((chat(row, 0)?, row.get(2)?)))?;
     let mut found = Vec::new();
     for next in chats {
@@ -39,5 +39,6 @@ fn search_chat(
             found.push(FoundMessage { chat, message: entry(row, &chat)? });
         }
     }
+    found.reverse();
     Ok(found)
 }

@@ -49,7 +49,7 @@ impl StoreDir {
     }
 }
 
-fn secret(n: u8) -> UserSecret {
+pub(super) fn secret(n: u8) -> UserSecret {
     UserSecret::from_bytes(&[n; 32])
 }
 
@@ -96,7 +96,7 @@ fn peer_seen(user: &str, address: &str) -> JournalRecord {
     JournalRecord::PeerSeen(PeerAddress { user: name(user), address: name(address) })
 }
 
-fn write(database: &mut Database, records: impl IntoIterator<Item = JournalRecord>) {
+pub(super) fn write(database: &mut Database, records: impl IntoIterator<Item = JournalRecord>) {
     let tasks: Vec<_> = (1..).zip(records).map(|(at, record)| (at, StoreTask::Append(record))).collect();
     database.write(tasks.iter()).unwrap();
 }
@@ -108,7 +108,7 @@ pub(super) fn history(database: &mut Database, chat: Chat, last: usize) -> Vec<H
 }
 
 /// Returns the answer to a request.
-fn answer(database: &mut Database, task: &(u64, StoreTask)) -> StoreReply {
+pub(super) fn answer(database: &mut Database, task: &(u64, StoreTask)) -> StoreReply {
     database.write(std::iter::once(task)).unwrap().pop().unwrap()
 }
 
@@ -348,6 +348,7 @@ fn the_oldest_messages_of_a_group_go_when_there_are_too_many() {
     assert_eq!(counts(&mut database), (191..=200).collect::<Vec<_>>());
     assert_eq!(texts(&history(&mut database, Chat::Group(name("b")), 9)), ["stays"]);
     drop(database);
+    write(&mut scratch.open(0), [JournalRecord::LimitAnnounced { limit: 0 }]);
     let mut database = scratch.open(0);
     write(&mut database, [delivered("a", id(1, 0, 201), "last")]);
     assert_eq!(counts(&mut database), [0; 0]);

@@ -1,7 +1,7 @@
 //! The thread that writes the file. Tasks that arrive during one batch form the next one.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
@@ -26,6 +26,8 @@ pub(super) struct Worker {
     pub(super) tasks: Receiver<(u64, StoreTask)>,
     /// Number of bytes waiting in `tasks`.
     pub(super) queued: Arc<AtomicUsize>,
+    /// Whether the program ends, so that an export must not continue.
+    pub(super) is_closing: Arc<AtomicBool>,
     pub(super) replies: Sender<StoreReply>,
     pub(super) loop_waker: Arc<LoopWaker>,
     /// Tasks that are not written yet.
@@ -71,6 +73,10 @@ impl Worker {
             Err(RecvTimeoutError::Disconnected) => return false,
         }
         for _ in 1..BATCH {
+            // An export follows its batch, so it must be the last task in it.
+            if matches!(self.waiting.last(), Some((_, StoreTask::Export(_)))) {
+                break;
+            }
             let Ok(task) = self.tasks.try_recv() else { break };
             self.take(task);
         }
@@ -87,12 +93,20 @@ impl Worker {
     fn write(&mut self) {
         match self.database.write(self.waiting.iter()) {
             Ok(answers) => {
-                self.waiting.clear();
+                let last = self.waiting.drain(..).next_back();
                 self.reply(StoreReply::Stored(self.records));
                 answers.into_iter().for_each(|answer| self.reply(answer));
                 if let Some(Failed { lost, .. }) = self.failed.take() {
                     log::info!("the data file is writable again");
                     self.reply(StoreReply::Working { lost });
+                }
+                if let Some((_, StoreTask::Export(request))) = last {
+                    self.loop_waker.wake();
+                    let exported = self.database.export(&request, &self.is_closing);
+                    self.reply(
+                        exported
+                            .unwrap_or_else(|error| StoreReply::Exported(Err(trouble(&error).to_string()))),
+                    );
                 }
             }
             Err(error) => {
@@ -121,11 +135,12 @@ impl Worker {
             self.waiting.extract_if(.., |task| !matches!(task.1, StoreTask::Append(_))).collect();
         for task in asked {
             match (self.database.write(std::iter::once(&task)), &task.1) {
+                (_, StoreTask::Export(_)) => {
+                    let why = "the latest messages cannot be saved, and would be missing; try again later";
+                    self.reply(StoreReply::Exported(Err(why.to_owned())));
+                }
                 (Ok(answers), _) => answers.into_iter().for_each(|answer| self.reply(answer)),
                 (Err(error), StoreTask::Search(_)) => self.reply(StoreReply::Found(Err(trouble(&error)))),
-                (Err(error), StoreTask::Export(_)) => {
-                    self.reply(StoreReply::Exported(Err(error.to_string())))
-                }
                 (Err(error), _) => self.reply(StoreReply::History(Err(trouble(&error)))),
             }
         }
@@ -187,6 +202,7 @@ mod tests {
             database: scratch.open(u64::MAX),
             tasks,
             queued: Arc::default(),
+            is_closing: Arc::default(),
             replies,
             loop_waker: LoopWaker::new(Driver::new().unwrap().waker()),
             waiting: Vec::new(),

@@ -12,7 +12,7 @@ use decury::order::Order;
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
-use super::world::{SessionWorld, group};
+use super::world::{SessionWorld, address, answered, group, tracker_address};
 use super::{SECOND, code, is_notice, quit};
 use crate::session::keeper::report::KeeperReport;
 use crate::session::posted_letters::PostedLetter;
@@ -464,4 +464,38 @@ fn only_a_member_can_report_a_subscription() {
         world.pass(SECOND);
         assert_eq!(world.nodes[0].memory.restored().subscriptions.len(), subscriptions);
     }
+}
+
+#[test]
+fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
+    let mut world = with_accounts(&["ann"]);
+    world.join(0, "!j lobby");
+    let trackers = std::mem::take(&mut world.trackers);
+    world.peers = vec![address(0)];
+    let bob = world.add("bob", true);
+    world.pass(SECOND);
+    world.join(bob, "!j lobby");
+    world.pass(SECOND);
+    let refusal = |world: &mut SessionWorld| {
+        let line = world.submit(0, Command::Keep { group: group("lobby"), is_on: true });
+        let SessionEvent::Error { text, .. } = world.wait(0, |event| answered(event) == Some(line)) else {
+            panic!()
+        };
+        text
+    };
+    assert!(refusal(&mut world).contains("no other member is signed in"));
+    world.trackers = trackers;
+    let cid = world.add("cid", true);
+    world.pass(SECOND);
+    world.join(cid, "!j lobby");
+    world.nodes[0].session.set_own_tracker(Some(tracker_address()));
+    assert!(refusal(&mut world).contains("ends with it"));
+    world.nodes[0].session.set_own_tracker(None);
+    world.stop_tracker();
+    world.pass(SECOND);
+    assert!(refusal(&mut world).contains("no tracker answers"));
+    assert!(!world.nodes[0].events.iter().any(|event| is_notice(event, "keep_on")));
+    world.start_tracker();
+    world.pass(10 * SECOND);
+    keep(&mut world, 0, true);
 }

@@ -1,0 +1,91 @@
+//! Writes a group's messages to a new file, one by one. The file gets its name only when it is complete.
+
+use std::fs::{self, File};
+use std::io::{self, BufWriter, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use decury_cli::{private_file, typed_path};
+
+use super::shiviz::ShivizLog;
+use crate::session::StoreReply;
+use crate::session::journal_record::HistoryEntry;
+
+/// Exports messages to a path as the user has typed it. The store has dropped `missing` earlier ones.
+pub(super) fn export(
+    typed: &Path,
+    messages: impl Iterator<Item = io::Result<HistoryEntry>>,
+    missing: u64,
+) -> StoreReply {
+    let written = typed_path::absolute(typed).map_err(|error| error.to_string()).and_then(|path| {
+        write(&path, messages).map_err(|error| match error.kind() {
+            ErrorKind::AlreadyExists if path.is_dir() => {
+                format!("{} is a directory; name a new file", path.display())
+            }
+            ErrorKind::AlreadyExists => format!("{} exists already", path.display()),
+            ErrorKind::NotFound => format!("the directory of {} does not exist", path.display()),
+            _ => format!("{}: {error}", path.display()),
+        })
+    });
+    match written {
+        Ok(count) if missing > 0 => StoreReply::ExportedRest { count, missing },
+        written => StoreReply::Exported(written),
+    }
+}
+
+fn write(path: &Path, messages: impl Iterator<Item = io::Result<HistoryEntry>>) -> io::Result<usize> {
+    must_be_new(path)?;
+    let (draft, file) = Draft::beside(path)?;
+    let mut log = ShivizLog::new(BufWriter::new(file))?;
+    for message in messages {
+        log.add(&message?)?;
+    }
+    let (output, count) = log.finish();
+    output.into_inner()?.sync_all()?;
+    // Unlike a new name, a link replaces no file that has appeared meanwhile. Some file systems have no links.
+    fs::hard_link(&draft.0, path).or_else(|_| must_be_new(path).and_then(|()| fs::rename(&draft.0, path)))?;
+    Ok(count)
+}
+
+fn must_be_new(path: &Path) -> io::Result<()> {
+    if path.symlink_metadata().is_ok() { Err(ErrorKind::AlreadyExists.into()) } else { Ok(()) }
+}
+
+/// A temporary name, which is removed with this value.
+struct Draft(PathBuf);
+
+impl Draft {
+    fn beside(path: &Path) -> io::Result<(Draft, File)> {
+        let number = decury::io::random_u64().map_err(io::Error::other)?;
+        let path = path.with_file_name(format!(".decury-export-{number:016x}"));
+        private_file::create_new(&path).map(|file| (Draft(path), file))
+    }
+}
+
+impl Drop for Draft {
+    fn drop(&mut self) {
+        _ = fs::remove_file(&self.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::user_files::ScratchDir;
+
+    #[test]
+    fn a_failed_export_leaves_nothing_and_replaces_nothing() {
+        let scratch = ScratchDir::new();
+        let old = scratch.write("old.log", 3);
+        let failure = |path: &Path, messages: Vec<_>| match export(path, messages.into_iter(), 0) {
+            StoreReply::Exported(Err(why)) => why,
+            reply => panic!("{reply:?}"),
+        };
+        assert!(
+            failure(&scratch.join("new.log"), vec![Err(io::Error::other("damaged"))]).ends_with("damaged")
+        );
+        assert!(failure(&old, Vec::new()).ends_with("exists already"));
+        assert!(failure(&scratch.join("no/new.log"), Vec::new()).ends_with("does not exist"));
+        assert_eq!(fs::read_dir(old.parent().unwrap()).unwrap().count(), 1);
+        assert_eq!(fs::read(old).unwrap().len(), 3);
+    }
+}

@@ -1,0 +1,27 @@
+//! Keeps a lowered limit of the history from deleting messages before the user has been warned.
+
+use rusqlite::{Connection, Error, OptionalExtension as _};
+
+use super::batch::PRIVATE_CHATS_MAX;
+use super::row::number;
+use crate::session::journal_record::HistoryExcess;
+
+/// The room for new messages in a run that does not apply its limit yet.
+const GROWTH: u64 = 64 << 20;
+
+/// Compares the stored messages with a limit. Forgets an earlier warning if they fit.
+pub(super) fn excess(db: &Connection, limit: u64) -> Result<Option<HistoryExcess>, Error> {
+    let sql = "SELECT coalesce(max(bytes), 0), coalesce(sum(bytes * kind), 0) FROM talks";
+    let (largest, private) = db.query_row(sql, [], |row| Ok((number(row, 0)?, number(row, 1)?)))?;
+    let needed = largest.max(private.div_ceil(PRIVATE_CHATS_MAX));
+    if needed <= limit {
+        return db.execute("DELETE FROM facts WHERE name = 'history'", []).map(|_| None);
+    }
+    let announced = db.query_row("SELECT value FROM facts WHERE name = 'history'", [], |row| number(row, 0));
+    Ok(Some(HistoryExcess { limit, needed, is_applied: announced.optional()? == Some(limit) }))
+}
+
+/// Returns the limit of this run.
+pub(super) fn in_force(limit: u64, excess: Option<HistoryExcess>) -> u64 {
+    excess.filter(|excess| !excess.is_applied).map_or(limit, |excess| excess.needed.saturating_add(GROWTH))
+}
