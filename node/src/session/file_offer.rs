@@ -59,6 +59,12 @@ impl FileOffer {
         Some(FileOffer { name, bytes: u64::from_le_bytes(bytes), hash: FileHash(hash) })
     }
 
+    /// Returns the name for a further file of this name in one directory, as in `photos (2).tar.gz`.
+    pub fn numbered_name(&self, number: u32) -> String {
+        let (stem, ending) = split_ending(&self.name);
+        format!("{stem} ({number}){ending}")
+    }
+
     /// Describes the file, as in `report.pdf (2.1 MB)`.
     pub fn title(&self) -> String {
         format!("{} ({})", self.name, size(self.bytes))
@@ -71,15 +77,48 @@ impl FileOffer {
 pub fn file_name(name: &str) -> String {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     let is_safe = |c: &char| !matches!(c, '\0' | ':' | '*' | '?' | '"' | '<' | '>' | '|' | '\t');
-    let mut name: String = sanitise(last).chars().filter(is_safe).collect();
-    while name.len() > NAME_MAX {
-        // The end has the file's type.
-        name.remove(0);
-    }
+    let name: String = sanitise(last).chars().filter(is_safe).collect();
     match name.trim_start_matches(['.', '-', ' ']).trim_end() {
         "" => "file".to_owned(),
-        name => name.to_owned(),
+        name => {
+            // The beginning says what the file is, and the ending has its type.
+            let (stem, ending) = split_ending(name);
+            let fits = |&len: &usize| stem.is_char_boundary(len) && len + ending.len() <= NAME_MAX;
+            match (0..=stem.len()).rev().find(fits).unwrap_or_default() {
+                len if len == stem.len() => name.to_owned(),
+                len => format!("{}{ending}", stem[..len].trim_end()),
+            }
+        }
     }
+}
+
+/// Splits a name before the ending that has the file's type, as in `.pdf`, `.tar.gz` or `.7z.001`.
+///
+/// The end of a version or a date, as in `notes 1.2`, is none.
+fn split_ending(name: &str) -> (&str, &str) {
+    /// Endings that follow the ending of the file within.
+    const WRAPPERS: [&str; 13] =
+        ["gz", "bz2", "xz", "zst", "lz", "lz4", "lzma", "br", "z", "gpg", "asc", "sig", "age"];
+    const PARTS_MAX: usize = 4;
+    const PART_MAX: usize = 12;
+    let (mut stem, mut rest) = (name, name);
+    for _ in 0..PARTS_MAX {
+        let Some((before, part)) = rest.rsplit_once('.').filter(|(before, _)| !before.is_empty()) else {
+            break;
+        };
+        let is_volume = part.len() == 3 && part.bytes().all(|byte| byte.is_ascii_digit());
+        let is_type = part.len() <= PART_MAX
+            && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
+            && part.bytes().any(|byte| byte.is_ascii_alphabetic());
+        if is_type {
+            stem = before;
+        }
+        if !is_volume && !WRAPPERS.iter().any(|wrapper| wrapper.eq_ignore_ascii_case(part)) {
+            break;
+        }
+        rest = before;
+    }
+    name.split_at(stem.len())
 }
 
 /// Formats a size, as in `2.1 MB`.
@@ -123,6 +162,31 @@ mod tests {
         }
         let long = file_name(&format!("{}.pdf", "ü".repeat(300)));
         assert!(long.len() <= NAME_MAX && long.ends_with("ü.pdf"));
+    }
+
+    #[test]
+    fn a_name_keeps_its_telling_parts() {
+        for (name, second) in [
+            ("a.png", "a (2).png"),
+            ("x.tar.gz", "x (2).tar.gz"),
+            ("decury-0.1.0.TAR.XZ", "decury-0.1.0 (2).TAR.XZ"),
+            ("dump.sql.gz.gpg", "dump (2).sql.gz.gpg"),
+            ("log.1.gz", "log.1 (2).gz"),
+            ("big.7z.001", "big (2).7z.001"),
+            ("v1.2.final.pdf", "v1.2.final (2).pdf"),
+            ("notes 1.2", "notes 1.2 (2)"),
+            ("Dr. Who", "Dr. Who (2)"),
+            ("README", "README (2)"),
+        ] {
+            let offer = FileOffer { name: name.to_owned(), bytes: 1, hash: FileHash([0; 32]) };
+            assert_eq!(offer.numbered_name(2), second);
+        }
+        let long = file_name(&format!("invoice {}.tar.gz", "日".repeat(80)));
+        assert!(
+            long.len() <= NAME_MAX && long.starts_with("invoice 日") && long.ends_with("日.tar.gz"),
+            "{long}"
+        );
+        assert_eq!(file_name(&long), long, "the receiver applies the rules again");
     }
 
     #[test]

@@ -1,16 +1,17 @@
 //! The work on the disk: files to offer, and files that arrive.
 //!
 //! A file arrives in order, so the length of the incomplete one says how much is there. After an interruption it is
-//! continued. It gets its name once its hash is right, and never replaces another file.
+//! continued. It gets its name once its hash is right, and never replaces another file. After a failure, nothing stays.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+use decury_cli::typed_path;
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
-use super::typed_path::absolute;
 use crate::session::{FileOffer, FileReply, FileTask, FoundFile, file_name};
 
 /// The files that are being written.
@@ -35,11 +36,17 @@ pub(super) fn reads_whole_file(task: &FileTask) -> bool {
 pub(super) fn read_whole_file(task: FileTask) -> Result<FileRead, FileTask> {
     match task {
         FileTask::Describe { number, path } => {
-            let path = absolute(&path);
-            let found = describe(&path).map_err(|error| explain(&error));
-            Ok(FileRead::Reply(FileReply::Described { number, path, found }))
+            let (path, found) = match typed_path::absolute(&path) {
+                Ok(path) => (path.clone(), describe(&path)),
+                Err(error) => (path, Err(error)),
+            };
+            Ok(FileRead::Reply(FileReply::Described {
+                number,
+                path,
+                found: found.map_err(|error| explain(&error)),
+            }))
         }
-        FileTask::Begin { number, path, offer } => Ok(match PartFile::open(path, offer) {
+        FileTask::Begin { number, path, former, offer } => Ok(match open(path, former, &offer) {
             Ok(OpenedFile::Part(part)) => FileRead::Part(number, part),
             Ok(OpenedFile::Whole { path, modified_us }) => {
                 FileRead::Reply(FileReply::Finished { number, path, modified_us })
@@ -47,6 +54,25 @@ pub(super) fn read_whole_file(task: FileTask) -> Result<FileRead, FileTask> {
             Err(error) => FileRead::Reply(failed(number, &error)),
         }),
         other => Err(other),
+    }
+}
+
+/// Opens a file to write, if the disk has room for it. `former` is the place of an earlier attempt.
+fn open(path: Option<PathBuf>, former: Option<PathBuf>, offer: &FileOffer) -> io::Result<OpenedFile> {
+    let opened = PartFile::open(path, offer.clone());
+    // If both are one place, the lock protects the file that was just opened.
+    if former.is_some() {
+        part_file::delete(former, offer);
+    }
+    match opened? {
+        OpenedFile::Part(part) => match part.check_room() {
+            Ok(()) => Ok(OpenedFile::Part(part)),
+            Err(error) => {
+                part.delete();
+                Err(error)
+            }
+        },
+        whole => Ok(whole),
     }
 }
 
@@ -64,15 +90,10 @@ impl UserFileDisk {
     /// Begins to write a file.
     pub(super) fn begin(&mut self, number: u32, part: Box<PartFile>) -> FileReply {
         let (done, path) = (part.done(), part.place().to_owned());
-        self.parts.insert(number, part);
-        FileReply::Begun { number, path, done }
-    }
-
-    /// Closes a file, and leaves it for another attempt.
-    fn interrupt(&mut self, number: u32) {
-        if let Some(part) = self.parts.remove(&number).filter(|part| part.done() == 0) {
-            part.delete();
+        if let Some(cancelled) = self.parts.insert(number, part) {
+            cancelled.delete();
         }
+        FileReply::Begun { number, path, done }
     }
 
     /// Executes a task that does not read a whole file.
@@ -86,7 +107,7 @@ impl UserFileDisk {
                 Some(match self.parts.get_mut(&number)?.write(at, &bytes) {
                     Ok(done) => FileReply::Written { number, done },
                     Err(error) => {
-                        self.interrupt(number);
+                        self.parts.remove(&number)?.delete();
                         failed(number, &error)
                     }
                 })
@@ -95,10 +116,6 @@ impl UserFileDisk {
                 Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us },
                 Err(error) => failed(number, &error),
             }),
-            FileTask::Interrupt { number } => {
-                self.interrupt(number);
-                None
-            }
             FileTask::Discard { number, path, offer } => {
                 match self.parts.remove(&number) {
                     Some(part) => part.delete(),
@@ -120,11 +137,13 @@ fn describe(path: &Path) -> io::Result<FoundFile> {
     let metadata = fs::metadata(path)?;
     // Opening a pipe would wait for its other end.
     if !metadata.is_file() {
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, "this is not a file"));
+        let why = if metadata.is_dir() { "this is not a file but a folder" } else { "this is not a file" };
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
     }
     let mut file = File::open(path)?;
     let (bytes, hash) = digest(&mut file)?;
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    // Receivers would take a backslash for the end of a directory.
+    let name = path.file_name().unwrap_or_default().to_string_lossy().replace('\\', "_");
     let offer = FileOffer { name: file_name(&name), bytes, hash: finished(hash) };
     Ok(FoundFile { offer, modified_us: modified_us(&metadata) })
 }
@@ -149,5 +168,58 @@ pub(crate) fn explain(error: &io::Error) -> String {
         io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
         io::ErrorKind::StorageFull => "the disk is full".to_owned(),
         _ => error.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::FileHash;
+    use crate::user_files::ScratchDir;
+
+    fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {
+        let offer = FileOffer { name: "film.mkv".to_owned(), bytes, hash: FileHash([1; 32]) };
+        FileTask::Begin { number: 1, path: Some(path.to_owned()), former: former.map(Path::to_owned), offer }
+    }
+
+    #[test]
+    fn a_file_that_does_not_fit_is_refused_before_it_begins() {
+        let scratch = ScratchDir::new();
+        let reply = UserFileDisk::default().handle(begin(&scratch, None, 1 << 60));
+        assert!(
+            matches!(&reply, Some(FileReply::Failed { why, .. }) if why.contains("too full")),
+            "{reply:?}"
+        );
+        assert_eq!(scratch.count(), 0);
+    }
+
+    #[test]
+    fn another_attempt_continues_at_the_same_place_and_clears_any_other() {
+        let (first, second) = (ScratchDir::new(), ScratchDir::new());
+        let mut disk = UserFileDisk::default();
+        disk.handle(begin(&first, None, 10));
+        disk.handle(FileTask::Write { number: 1, at: 0, bytes: "abc".into() });
+        drop(disk);
+        let again = UserFileDisk::default().handle(begin(&first, Some(&first), 10));
+        assert!(matches!(again, Some(FileReply::Begun { done: 3, .. })), "{again:?}");
+        UserFileDisk::default().handle(begin(&second, Some(&first), 10));
+        assert_eq!((first.count(), second.count()), (0, 1));
+    }
+
+    #[test]
+    fn a_dropped_file_is_found() {
+        let scratch = ScratchDir::new();
+        let path = scratch.write("it's my film.mkv", 1);
+        let directory = scratch.display();
+        for typed in [
+            format!("'{directory}/it'\\''s my film.mkv'"),
+            format!("{directory}/it\\'s\\ my\\ film.mkv"),
+            format!("file://{directory}/it's%20my%20film.mkv"),
+        ] {
+            let reply = UserFileDisk::default().handle(FileTask::Describe { number: 1, path: typed.into() });
+            assert!(
+                matches!(&reply, Some(FileReply::Described { path: its, found: Ok(_), .. }) if *its == path)
+            );
+        }
     }
 }

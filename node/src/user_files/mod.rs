@@ -5,12 +5,10 @@
 
 mod content;
 mod disk;
-#[allow(dead_code, reason = "for the page")]
 mod download_dir;
 mod part_file;
 #[cfg(test)]
 mod scratch_dir;
-mod typed_path;
 
 use std::sync::Arc;
 use std::{io, thread};
@@ -22,7 +20,6 @@ use crate::session::{FileReply, FileTask};
 use crate::wake::LoopWaker;
 use disk::{FileRead, read_whole_file, reads_whole_file};
 pub(crate) use disk::{UserFileDisk, explain};
-#[allow(unused_imports, reason = "for the page")]
 pub(crate) use download_dir::download_dir;
 use part_file::PartFile;
 #[cfg(test)]

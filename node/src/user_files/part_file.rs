@@ -1,18 +1,24 @@
 //! A file that is not complete.
 //!
 //! Its name has the beginning of the hash, so it is only continued with the same content. It is locked while it is written,
-//! because several programs may get the same file into one directory.
+//! because several programs may get the same file into one directory. It outlives an interruption, but no failure.
 
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Seek as _, Write as _};
+use std::io::{self, ErrorKind, Seek as _, Write as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use decury_cli::typed_path;
 use ring::digest::{Context, SHA256};
+use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
+use rustix::io::Errno;
 
 use super::content::{digest, finished, modified_us};
-use super::typed_path::absolute;
-use crate::session::FileOffer;
+use crate::session::{FileOffer, size};
+
+/// Programs that can write one file into one directory at the same time.
+const WRITERS_MAX: u32 = 64;
 
 /// A file that is being written.
 pub(crate) struct PartFile {
@@ -49,11 +55,12 @@ impl PartFile {
     pub(super) fn open(path: Option<PathBuf>, offer: FileOffer) -> io::Result<OpenedFile> {
         let place = Place::new(path, &offer)?;
         if let Some(modified_us) = place.has(&offer)? {
+            place.delete_parts(&offer);
             return Ok(OpenedFile::Whole { path: place.first(), modified_us });
         }
-        let (mut file, path) = (1..)
+        let (mut file, path) = (1..=WRITERS_MAX)
             .find_map(|number| lock(place.part(&offer, number)).transpose())
-            .ok_or(io::Error::from(io::ErrorKind::AlreadyExists))??;
+            .ok_or_else(|| io::Error::other("too many programs write this file"))??;
         let (mut done, mut hash) = digest(&mut file)?;
         if done > offer.bytes {
             file.set_len(0)?;
@@ -61,6 +68,36 @@ impl PartFile {
             (done, hash) = (0, Context::new(&SHA256));
         }
         Ok(OpenedFile::Part(Box::new(PartFile { offer, file, path, place, hash, done })))
+    }
+
+    /// Checks that the disk has room for the rest of the file.
+    pub(super) fn check_room(&self) -> io::Result<()> {
+        // Some network and virtual file systems report no size.
+        let disk = fstatvfs(&self.file).ok().filter(|disk| disk.f_blocks > 0);
+        let needed = self.offer.bytes - self.done;
+        match disk.map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)).filter(|&free| free < needed) {
+            Some(free) => {
+                let (needed, free, place) = (size(needed), size(free), self.place().display());
+                Err(io::Error::other(format!(
+                    "the disk is too full: {needed} do not fit into the {free} free at {place}"
+                )))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the file's path still leads to it.
+    fn is_in_place(&self) -> bool {
+        let identity = |file: io::Result<fs::Metadata>| file.ok().map(|file| (file.dev(), file.ino()));
+        identity(fs::metadata(&self.path)).is_some_and(|found| Some(found) == identity(self.file.metadata()))
+    }
+
+    /// Checks that no one has removed or cut the file.
+    fn check_untouched(&self) -> io::Result<()> {
+        match self.is_in_place() && self.file.metadata()?.len() == self.done {
+            true => Ok(()),
+            false => Err(io::Error::other(format!("{} was deleted, moved or changed", self.path.display()))),
+        }
     }
 
     /// Returns the number of bytes that are there.
@@ -76,7 +113,9 @@ impl PartFile {
 
     /// Appends the next bytes, which begin at `at`. Some of them may be there already. Returns the new length.
     pub(super) fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<u64> {
-        let known = self.done.saturating_sub(at).min(bytes.len() as u64) as usize;
+        self.check_untouched()?;
+        // Bytes behind a gap belong to an attempt that the user has cancelled.
+        let known = self.done.checked_sub(at).unwrap_or(u64::MAX).min(bytes.len() as u64) as usize;
         let new = &bytes[known..];
         self.file.write_all(new)?;
         self.hash.update(new);
@@ -84,34 +123,64 @@ impl PartFile {
         Ok(self.done)
     }
 
-    /// Gives the file its name, if it has the right content. Returns its path and the time of its last change.
+    /// Gives the file its name, or else deletes it. Returns its path and the time of its last change.
     pub(super) fn finish(self) -> io::Result<(PathBuf, u64)> {
-        let PartFile { offer, file, path, place, hash, .. } = self;
-        if finished(hash) != offer.hash {
-            fs::remove_file(&path)?;
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "its content is not what was offered"));
-        }
-        file.sync_all()?;
-        let complete = place.reserve()?;
-        fs::rename(&path, &complete)?;
-        Ok((complete, modified_us(&file.metadata()?)))
+        let named = self.name();
+        self.delete();
+        named
     }
 
-    /// Deletes the file.
+    fn name(&self) -> io::Result<(PathBuf, u64)> {
+        self.check_untouched()?;
+        if finished(self.hash.clone()) != self.offer.hash {
+            return Err(io::Error::new(ErrorKind::InvalidData, "its content is not what was offered"));
+        }
+        self.file.sync_all()?;
+        let modified_us = modified_us(&self.file.metadata()?);
+        let mut complete = self.place.first();
+        for number in 2.. {
+            match (rename_to_new(&self.path, &complete), &self.place) {
+                (Ok(()), _) => break,
+                (Err(error), _) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
+                (Err(_), Place::In(directory, _)) => {
+                    complete = directory.join(self.offer.numbered_name(number))
+                }
+                (Err(_), Place::Exactly(_)) => return Err(name_taken()),
+            }
+        }
+        Ok((complete, modified_us))
+    }
+
+    /// Deletes the incomplete file, and those of earlier attempts.
     pub(super) fn delete(self) {
-        _ = fs::remove_file(self.path);
+        if self.is_in_place() {
+            _ = fs::remove_file(&self.path);
+        }
+        self.place.delete_parts(&self.offer);
     }
 }
 
-/// Deletes what an earlier attempt has left of a file, unless a program is writing it.
+/// Deletes what earlier attempts have left of a file at this place.
 pub(super) fn delete(path: Option<PathBuf>, offer: &FileOffer) {
-    let part = Place::new(path, offer).map(|place| place.part(offer, 1));
-    if let Ok(part) = part
-        && part.exists()
-        && let Ok(Some((_lock, part))) = lock(part)
-    {
-        _ = fs::remove_file(part);
+    if let Ok(place) = Place::new(path, offer) {
+        place.delete_parts(offer);
     }
+}
+
+/// Renames a file, unless the new name is taken.
+fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {
+    match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
+        // NFS and some others lack this. There, an empty file keeps the name from other programs for a moment.
+        Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => {
+            File::create_new(to)?;
+            fs::rename(from, to).inspect_err(|_| _ = fs::remove_file(to))
+        }
+        renamed => Ok(renamed?),
+    }
+}
+
+fn name_taken() -> io::Error {
+    io::Error::new(ErrorKind::AlreadyExists, "a file of this name exists already")
 }
 
 /// Opens and locks a file. Returns `None` if another program has locked it.
@@ -126,14 +195,15 @@ fn lock(path: PathBuf) -> io::Result<Option<(File, PathBuf)>> {
 
 impl Place {
     fn new(path: Option<PathBuf>, offer: &FileOffer) -> io::Result<Place> {
-        let path = absolute(&path.unwrap_or_else(|| PathBuf::from(".")));
+        let path = typed_path::absolute(path.unwrap_or_else(|| PathBuf::from(".")))?;
         if path.is_dir() {
             return Ok(Place::In(path, offer.name.clone()));
         }
-        if path.extension() != Path::new(&offer.name).extension() {
+        let ending = |path: &Path| path.extension().map(|ending| ending.to_ascii_lowercase());
+        if ending(&path) != ending(Path::new(&offer.name)) {
             // The user means a directory, or would not find the file's type.
             let why = format!("there is no directory {}, and a file needs the same ending", path.display());
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+            return Err(io::Error::new(ErrorKind::InvalidInput, why));
         }
         Ok(Place::Exactly(path))
     }
@@ -166,32 +236,20 @@ impl Place {
             return Ok(Some(modified_us(&metadata)));
         }
         match self {
-            Place::Exactly(_) => {
-                let why = "a file of this name exists already";
-                Err(io::Error::new(io::ErrorKind::AlreadyExists, why))
-            }
+            Place::Exactly(_) => Err(name_taken()),
             Place::In(..) => Ok(None),
         }
     }
 
-    /// Creates an empty file at a free place, which keeps it from others.
-    fn reserve(&self) -> io::Result<PathBuf> {
-        let create = |path: &Path| OpenOptions::new().write(true).create_new(true).open(path);
-        let (directory, name) = match self {
-            Place::Exactly(path) => return create(path).map(|_| path.clone()),
-            Place::In(directory, name) => (directory, Path::new(name)),
-        };
-        let stem = name.file_stem().unwrap_or_default().to_string_lossy();
-        let end = name.extension().map_or(String::new(), |end| format!(".{}", end.to_string_lossy()));
-        for number in 1_u32.. {
-            let name = if number == 1 { format!("{stem}{end}") } else { format!("{stem} ({number}){end}") };
-            let path = directory.join(name);
-            match create(&path) {
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                created => return created.map(|_| path),
+    /// Deletes the incomplete files of an offer, except those that a program is writing.
+    fn delete_parts(&self, offer: &FileOffer) {
+        for part in (1..=WRITERS_MAX).map(|number| self.part(offer, number)) {
+            if let Ok(file) = File::options().append(true).open(&part)
+                && file.try_lock().is_ok()
+            {
+                _ = fs::remove_file(part);
             }
         }
-        Err(io::ErrorKind::AlreadyExists.into())
     }
 }
 
@@ -245,6 +303,40 @@ mod tests {
             matches!(again, OpenedFile::Whole { path: its, modified_us } if its == path && modified_us == at)
         );
         delete(Some(scratch.to_owned()), &offer("a", b"other"));
+        assert_eq!(scratch.count(), 1);
+    }
+
+    #[test]
+    fn a_file_whose_part_is_deleted_or_cut_leaves_nothing() {
+        let scratch = ScratchDir::new();
+        let whole = offer("a.txt", b"whole");
+        for spoil in [|path: &Path| fs::remove_file(path), |path: &Path| fs::write(path, "")] {
+            let mut part = opened(&scratch, &whole);
+            part.write(0, b"whole").unwrap();
+            spoil(&part.path).unwrap();
+            assert!(part.finish().unwrap_err().to_string().contains("was deleted, moved or changed"));
+            assert_eq!(scratch.count(), 0);
+        }
+    }
+
+    #[test]
+    fn a_name_that_is_taken_meanwhile_keeps_its_file_and_nothing_else_stays() {
+        let scratch = ScratchDir::new();
+        let mut part = opened(&scratch.join("b.txt"), &offer("a.txt", b"whole"));
+        part.write(0, b"whole").unwrap();
+        scratch.write("b.txt", 3);
+        assert_eq!(part.finish().unwrap_err().kind(), ErrorKind::AlreadyExists);
+        assert_eq!((scratch.count(), scratch.size("b.txt")), (1, 3));
+    }
+
+    #[test]
+    fn a_complete_file_removes_the_parts_of_all_earlier_attempts() {
+        let scratch = ScratchDir::new();
+        let whole = offer("a.txt", b"whole");
+        drop([opened(&scratch, &whole), opened(&scratch, &whole)]);
+        let mut part = opened(&scratch, &whole);
+        part.write(0, b"whole").unwrap();
+        part.finish().unwrap();
         assert_eq!(scratch.count(), 1);
     }
 

@@ -12,7 +12,6 @@ use super::speed::SpeedMeter;
 use super::task::FileTask;
 use crate::session::chat::Chat;
 use crate::session::core::Core;
-use crate::session::file_offer::FileHash;
 use crate::session::file_report::FileReport;
 
 /// Interval at which a download without a source looks for one.
@@ -81,7 +80,7 @@ impl IncomingFile {
         }
         if let Some(source) = self.source.as_ref().filter(|_| !self.is_paused) {
             while let Some(request) = self.download.poll_request(now) {
-                core.endpoint.send_datagram(now, source, FilePacket::Want(request).encode());
+                core.endpoint.send_datagram(now, source, FilePacket::Want(request).encode_for(file));
             }
         }
         let number = file.number;
@@ -101,9 +100,13 @@ impl IncomingFile {
     }
 
     /// Informs the source that this node has the whole file. If that is lost, the source's user sees no end.
-    pub(super) fn say_complete(&self, core: &mut Core, now: Instant, hash: FileHash) {
+    pub(super) fn say_complete(&self, core: &mut Core, now: Instant, file: &FileReport) {
         if let Some(source) = &self.source {
-            core.endpoint.send_datagram(now, source, FilePacket::Complete { hash: hash.0 }.encode());
+            core.endpoint.send_datagram(
+                now,
+                source,
+                FilePacket::Complete { hash: file.offer.hash.0 }.encode_for(file),
+            );
         }
     }
 

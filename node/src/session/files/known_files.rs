@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{Incarnation, UserName};
 
 use super::FILES_MAX;
+use super::packet::OfferTag;
 use crate::session::chat::Chat;
 use crate::session::core::Core;
 use crate::session::file_offer::{FileHash, FileOffer};
@@ -72,9 +73,18 @@ impl KnownFiles {
         self.iter().any(|file| file.offer.hash == hash && is_in_group(file))
     }
 
-    /// Returns a file with this hash that a node may get from this one.
-    pub(super) fn served(&self, core: &Core, hash: FileHash, to: Incarnation) -> Option<&FileReport> {
-        self.iter().rev().find(|file| file.offer.hash == hash && file.is_there() && may_get(core, file, to))
+    /// Returns a file with this hash that a node may get from this one, and whether it is the offer that the node means.
+    pub(super) fn served(
+        &self,
+        core: &Core,
+        hash: FileHash,
+        tag: Option<OfferTag>,
+        to: Incarnation,
+    ) -> Option<(&FileReport, bool)> {
+        let files =
+            self.iter().filter(|file| file.offer.hash == hash && file.is_there() && may_get(core, file, to));
+        let files = files.map(|file| (file, tag.is_none_or(|tag| tag == OfferTag::of(file))));
+        files.max_by_key(|&(file, is_meant)| (is_meant, file.number))
     }
 }
 

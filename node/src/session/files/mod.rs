@@ -31,7 +31,7 @@ use super::{Chat, ErrorCode, JournalRecord, SessionEvent};
 use incoming::IncomingFile;
 use known_files::KnownFiles;
 use outgoing::{Fetched, OutgoingFiles};
-use packet::{FilePacket, PieceRequest};
+use packet::{FilePacket, OfferTag, PieceRequest};
 pub use task::{FileReply, FileTask, FoundFile};
 
 /// Files that a session remembers, besides those on their way.
@@ -69,7 +69,7 @@ impl Files {
     /// Restores the files of a former session, and continues those that were on their way.
     pub(super) fn new(former: Vec<FileReport>) -> Files {
         let running = former.iter().filter(|file| file.state == FileState::Running);
-        let tasks = running.map(begin).collect();
+        let tasks = running.map(|file| begin(file, None)).collect();
         Files { known: KnownFiles::new(former), tasks, ..Files::default() }
     }
 
@@ -170,8 +170,10 @@ impl Files {
                 format!("this file has arrived already; to get it again, type !cancel {} first", file.number)
             }
             FileState::Offered | FileState::Cancelled | FileState::Failed => {
-                (file.path, file.done) = (path, 0);
-                self.tasks.push_back(begin(file));
+                let former =
+                    std::mem::replace(&mut file.path, path).filter(|_| file.state == FileState::Failed);
+                file.done = 0;
+                self.tasks.push_back(begin(file, former));
                 return set_state(core, re, file, FileState::Running);
             }
         };
@@ -235,7 +237,7 @@ impl Files {
             FileReply::Finished { number, path, modified_us } => {
                 let incoming = self.incoming.remove(&number);
                 if let Some(file) = self.known.get_mut(number) {
-                    incoming.iter().for_each(|incoming| incoming.say_complete(core, now, file.offer.hash));
+                    incoming.iter().for_each(|incoming| incoming.say_complete(core, now, file));
                     (file.path, file.done, file.modified_us) =
                         (Some(path), file.offer.bytes, Some(modified_us));
                     set_state(core, None, file, FileState::Complete);
@@ -252,10 +254,10 @@ impl Files {
 
     fn fail(&mut self, core: &mut Core, number: u32, why: String) {
         if self.incoming.remove(&number).is_some() {
-            self.tasks.push_back(FileTask::Interrupt { number });
+            self.tasks.extend(self.known.get(number).map(discard));
         }
         if let Some(file) = self.known.get_mut(number).filter(|file| file.state != FileState::Cancelled) {
-            (file.why, file.modified_us) = (Some(why), None);
+            (file.why, file.done, file.modified_us) = (Some(why), 0, None);
             set_state(core, None, file, FileState::Failed);
         }
     }
@@ -304,15 +306,18 @@ impl Files {
             }
         }
         // The same content may be at another place.
-        self.handle_request(core, now, to, request);
+        self.handle_request(core, now, to, request, None);
     }
 
     /// Handles a datagram about a file.
     pub(super) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
         let from = datagram.from;
-        match FilePacket::decode(&datagram.payload) {
-            Some(FilePacket::Want(request)) => self.handle_request(core, now, from, request),
-            Some(FilePacket::Piece { file, number: piece, bytes }) => {
+        let Some((packet, tag)) = FilePacket::decode(&datagram.payload) else {
+            return log::debug!("dropped a datagram about a file that does not decode");
+        };
+        match packet {
+            FilePacket::Want(request) => self.handle_request(core, now, from, request, tag),
+            FilePacket::Piece { file, number: piece, bytes } => {
                 for number in self.incoming_of(file) {
                     if let Some(incoming) = self.incoming.get_mut(&number) {
                         incoming.download.handle_piece(now, piece, bytes);
@@ -320,7 +325,7 @@ impl Files {
                 }
                 self.pump(core, now);
             }
-            Some(FilePacket::Lacking { file }) => {
+            FilePacket::Lacking { file } => {
                 for number in self.incoming_of(file) {
                     if let Some(incoming) = self.incoming.get_mut(&number)
                         && let Some(file) = self.known.get(number)
@@ -330,8 +335,8 @@ impl Files {
                 }
                 self.pump(core, now);
             }
-            Some(FilePacket::Complete { hash }) => {
-                if let Some(file) = self.known.served(core, FileHash(hash), from)
+            FilePacket::Complete { hash } => {
+                if let Some((file, true)) = self.known.served(core, FileHash(hash), tag, from)
                     && let Some(by) = self.outgoing.finish(core, file.number, from)
                 {
                     let done = file.offer.bytes;
@@ -339,7 +344,6 @@ impl Files {
                     core.emit(SessionEvent::File { re: None, file: Box::new(file) });
                 }
             }
-            None => log::debug!("dropped a datagram about a file that does not decode"),
         }
     }
 
@@ -349,8 +353,15 @@ impl Files {
         self.incoming.keys().copied().filter(is_it).collect()
     }
 
-    fn handle_request(&mut self, core: &mut Core, now: Instant, from: Incarnation, request: PieceRequest) {
-        let Some(file) = self.known.served(core, request.hash(), from).cloned() else {
+    fn handle_request(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        from: Incarnation,
+        request: PieceRequest,
+        tag: Option<OfferTag>,
+    ) {
+        let Some((file, is_meant)) = self.known.served(core, request.hash(), tag, from) else {
             // A member may be outside of this node's view for a moment. It then gets no answer, and asks again.
             if !self.known.is_offered_to_group(request.hash()) {
                 outgoing::refuse(core, now, from, &request);
@@ -358,14 +369,15 @@ impl Files {
             return;
         };
         let (at, len) = request.range(file.offer.bytes);
-        if let Some(Fetched { by, done, bytes_per_s }) =
-            self.outgoing.note_progress(core, now, file.number, from, at.min(file.offer.bytes))
+        if is_meant
+            && let Some(Fetched { by, done, bytes_per_s }) =
+                self.outgoing.note_progress(core, now, file.number, from, at.min(file.offer.bytes))
         {
             let file =
                 FileReport { state: FileState::Running, by: Some(by), done, bytes_per_s, ..file.clone() };
             core.emit(SessionEvent::File { re: None, file: Box::new(file) });
         }
-        if let (Some(path), Some(modified_us)) = (file.path, file.modified_us)
+        if let (Some(path), Some(modified_us)) = (file.path.clone(), file.modified_us)
             && self.outgoing.begin_read()
         {
             let (number, bytes) = (file.number, file.offer.bytes);
@@ -433,8 +445,8 @@ impl Files {
 }
 
 /// Returns the task that begins or continues to write a file.
-fn begin(file: &FileReport) -> FileTask {
-    FileTask::Begin { number: file.number, path: file.path.clone(), offer: file.offer.clone() }
+fn begin(file: &FileReport, former: Option<PathBuf>) -> FileTask {
+    FileTask::Begin { number: file.number, path: file.path.clone(), former, offer: file.offer.clone() }
 }
 
 /// Returns the task that deletes what has arrived of a file.

@@ -1,9 +1,12 @@
 //! The datagrams that nodes exchange about files.
 
 use bytes::Bytes;
+use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
+use crate::session::chat::Chat;
 use crate::session::file_offer::FileHash;
+use crate::session::file_report::FileReport;
 
 /// Bytes of one piece of a file.
 pub(super) const PIECE: usize = 1_100;
@@ -33,6 +36,24 @@ pub struct PieceRequest {
     first: u32,
     /// The wanted pieces: a bit for each, the lowest for the first one.
     wanted: u64,
+}
+
+/// Tells offers of equal content apart: a hash of the offer's author, group and file name.
+///
+/// It follows [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct OfferTag([u8; 8]);
+
+impl OfferTag {
+    pub(super) fn of(file: &FileReport) -> OfferTag {
+        let group = match &file.to {
+            Chat::Group(group) => group.as_str(),
+            Chat::User(_) => "",
+        };
+        let hash =
+            digest(&SHA256, format!("{}/{group}/{}", file.from.unmarked(), file.offer.name).as_bytes());
+        OfferTag(std::array::from_fn(|n| hash.as_ref()[n]))
+    }
 }
 
 impl PieceRequest {
@@ -78,8 +99,14 @@ impl FilePacket<'_> {
         postcard::to_stdvec(self).unwrap_or_default().into()
     }
 
-    pub(super) fn decode(bytes: &[u8]) -> Option<FilePacket<'_>> {
-        postcard::from_bytes(bytes).ok()
+    /// Encodes the packet, followed by the offer that it is about.
+    pub(super) fn encode_for(&self, file: &FileReport) -> Bytes {
+        [&self.encode()[..], &OfferTag::of(file).0].concat().into()
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Option<(FilePacket<'_>, Option<OfferTag>)> {
+        let (packet, rest) = postcard::take_from_bytes(bytes).ok()?;
+        Some((packet, rest.first_chunk().copied().map(OfferTag)))
     }
 }
 
@@ -94,7 +121,17 @@ mod tests {
         let piece = FilePacket::Piece { file: u64::MAX, number: u32::MAX, bytes: &[7; PIECE] };
         let encoded = piece.encode();
         assert!(encoded.len() <= APP_DATAGRAM_MAX, "{}", encoded.len());
-        assert_eq!(FilePacket::decode(&encoded), Some(piece));
+        assert_eq!(FilePacket::decode(&encoded), Some((piece, None)));
+    }
+
+    #[test]
+    fn a_node_that_knows_no_tags_reads_a_tagged_packet() {
+        let offer = crate::session::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
+        let file = FileReport::new(1, "ann".parse().unwrap(), Chat::User("bob".parse().unwrap()), offer);
+        let want = FilePacket::Want(PieceRequest::new(file.offer.hash, 0, 1));
+        let encoded = want.encode_for(&file);
+        assert_eq!(postcard::from_bytes(&encoded), Ok(want));
+        assert_eq!(FilePacket::decode(&encoded), Some((want, Some(OfferTag::of(&file)))));
     }
 
     #[test]

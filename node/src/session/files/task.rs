@@ -43,6 +43,8 @@ pub enum FileTask {
         number: u32,
         /// The directory or the new file that the user has named, if any.
         path: Option<PathBuf>,
+        /// The place of an attempt that has failed. If it is another one, the incomplete file there is deleted.
+        former: Option<PathBuf>,
         /// The file's name, size and hash.
         offer: FileOffer,
     },
@@ -57,11 +59,6 @@ pub enum FileTask {
     },
     /// Check the hash of a complete file, and give it its name. [`FileReply::Finished`] answers it.
     Finish {
-        /// The file's number.
-        number: u32,
-    },
-    /// Stop writing a file, and leave it for another attempt.
-    Interrupt {
         /// The file's number.
         number: u32,
     },

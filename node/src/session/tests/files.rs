@@ -213,3 +213,43 @@ fn a_file_is_withdrawn_if_its_offer_is_refused() {
     let states: Vec<_> = files.iter().map(|file| file.state).collect();
     assert_eq!(states, [FileState::Failed, FileState::Offered, FileState::Failed]);
 }
+
+#[test]
+fn offers_of_equal_content_each_have_their_own_state() {
+    let (ann, bob) = (ScratchDir::new(), ScratchDir::new());
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    let [first, _] = ["first.txt", "second.txt"].map(|name| {
+        offer(&mut world, 0, "lobby", &ann.write(name, 10_000));
+        let event = world.wait(1, |event| report(event).is_some_and(|file| file.offer.name == name));
+        report(&event).unwrap().number
+    });
+    world.submit(1, Command::AcceptFile { number: Some(first), path: Some(bob.to_owned()) });
+    assert_eq!(wait_for(&mut world, 1, FileState::Complete).path, Some(bob.join("first.txt")));
+    let fetched = wait_for(&mut world, 0, FileState::Complete);
+    assert_eq!((fetched.offer.name.as_str(), bob.count()), ("first.txt", 1));
+}
+
+#[test]
+fn a_transfer_that_fails_halfway_leaves_nothing_behind() {
+    for is_withdrawn in [false, true] {
+        let (ann, bob) = (ScratchDir::new(), ScratchDir::new());
+        let mut world = SessionWorld::with(&["ann", "bob"]);
+        (0..2).for_each(|node| world.join(node, "!j lobby"));
+        offer(&mut world, 0, "bob", &ann.write("film.mkv", 2_000_000));
+        let own = wait_for(&mut world, 0, FileState::Offered);
+        wait_for(&mut world, 1, FileState::Offered);
+        accept(&mut world, 1, &bob);
+        while bob.part_size() < 100_000 {
+            world.pass(Duration::from_millis(1));
+        }
+        match is_withdrawn {
+            true => _ = world.submit(0, Command::CancelFile { number: own.number }),
+            false => bob.remove(&format!("film.mkv.{}.part", &own.offer.hash.to_string()[..16])),
+        }
+        let why = wait_for(&mut world, 1, FileState::Failed).why.unwrap();
+        assert!(why.contains(if is_withdrawn { "does not offer it" } else { "was deleted" }), "{why}");
+        world.pass(Duration::from_millis(1));
+        assert_eq!(bob.count(), 0);
+    }
+}
