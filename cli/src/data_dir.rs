@@ -1,14 +1,15 @@
 //! A program's data directory: readable by its owner only, and locked by one running program at a time.
 
-use std::fs::{DirBuilder, File, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use etcetera::BaseStrategy as _;
 use thiserror::Error;
+
+use crate::private_file;
 
 /// Time to wait for a locked directory, since a program that was just killed may still be exiting.
 const FREE_WITHIN: Duration = Duration::from_millis(1_000);
@@ -42,8 +43,15 @@ impl DataDir {
     /// Blocks for up to a second while another program holds the lock.
     pub fn open(path: &Path) -> Result<DataDir, DataError> {
         let unusable = |error| DataError::Unusable(path.to_owned(), error);
-        DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(unusable)?;
-        let lock = File::options().create(true).write(true).truncate(false).open(path.join("lock"));
+        if path.starts_with("~") {
+            let shown = path.display();
+            log::error!(
+                "the data is in ./{shown}, below a directory named ~; move it to use your home directory"
+            );
+        }
+        private_file::create_dir_all(path).map_err(unusable)?;
+        let lock =
+            private_file::open(&path.join("lock"), File::options().create(true).write(true).truncate(false));
         let lock = lock.map_err(unusable)?;
         let deadline = Instant::now() + FREE_WITHIN;
         loop {
@@ -60,6 +68,12 @@ impl DataDir {
     pub fn path(&self) -> &Path {
         &self.path
     }
+}
+
+/// Whether the value of `--data` asks to keep nothing.
+pub fn is_memory(path: &Path) -> bool {
+    // Release 0.1 took another spelling for the name of a directory.
+    path.as_os_str() == ":memory:" || (path.as_os_str().eq_ignore_ascii_case(":memory:") && !path.exists())
 }
 
 /// Returns the directory below which programs keep their data unless told otherwise, as XDG says.

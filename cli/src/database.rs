@@ -3,6 +3,7 @@
 //! `PRAGMA user_version` is the number of the format. A file of an earlier format is converted step by step in one
 //! transaction, so a crash or a full disk leaves it unchanged. Damaged and foreign files and those of a newer version
 //! are refused as they are. The open file is in write-ahead mode, durable at each commit, and locked for this process.
+//! Only its owner can read it and its logs.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -11,6 +12,8 @@ use std::path::{Path, PathBuf};
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction};
 use thiserror::Error;
+
+use crate::private_file::{self, remove_if_there, with_suffix};
 
 /// The format of a program's file.
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +66,10 @@ impl FileFormat {
         start: impl FnOnce(&Transaction<'_>) -> Result<T, Error>,
     ) -> Result<(Connection, T), DatabaseError> {
         let explain = |error| explain(path, &error);
+        // SQLite gives a new log the permissions of its file.
+        for suffix in ["", "-wal", "-shm", "-journal"] {
+            private_file::repair(&with_suffix(path, suffix));
+        }
         self.find_or_create(path)?;
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let mut connection = Connection::open_with_flags(path, flags).map_err(explain)?;
@@ -109,11 +116,9 @@ impl FileFormat {
         let unusable = |error: io::Error| DatabaseError::Unusable(path.to_owned(), error.to_string());
         let aside = path.with_extension("new");
         for leftover in [aside.clone(), aside.with_extension("new-journal")] {
-            match fs::remove_file(leftover) {
-                Err(error) if error.kind() != ErrorKind::NotFound => return Err(unusable(error)),
-                _ => {}
-            }
+            remove_if_there(&leftover).map_err(unusable)?;
         }
+        private_file::create_new(&aside).map_err(unusable)?;
         self.fill(&aside).map_err(|error| explain(path, &error))?;
         fs::rename(&aside, path).map_err(unusable)?;
         let directory = path.parent().unwrap_or(Path::new("."));
@@ -173,9 +178,7 @@ fn merge_log_on_close(connection: &Connection, merges: bool) -> Result<(), Error
 
 /// Returns the path of a file's write-ahead log, which a program leaves behind only if it is killed.
 fn log_of(path: &Path) -> PathBuf {
-    let mut log = path.as_os_str().to_owned();
-    log.push("-wal");
-    log.into()
+    with_suffix(path, "-wal")
 }
 
 /// Asks the user to move the log together with its file, because SQLite would merge it into any other one.

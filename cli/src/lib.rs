@@ -1,59 +1,153 @@
-//! Parses command lines with configuration files, opens data directories and databases, and lists the signals that end a
-//! program.
+//! The things that both programs need to start: options, small files, paths, data directories, databases and signals.
 //!
-//! Each option is defined once, for clap. A setting in the [`file`](mod@file) becomes the *default* of its option, so
-//! that clap's own precedence holds: the command line, then the environment, then the file, then the option's own
-//! default. The option's own parser checks each setting separately, so that an error can name the line. The same
-//! precedence holds between options that cannot be used together (`arg_conflicts`).
+//! Each option is defined once, for clap. Its variable and its setting in the [`file`](mod@file) become further arguments,
+//! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
+//! line, the environment, the file. The option's own parser checks each setting separately, so that an error can name
+//! its source. Every option whose value is a `PathBuf` is read by [`typed_path`].
 
-mod apply;
+pub mod address;
 mod arg_conflicts;
 pub mod data_dir;
 pub mod database;
 pub mod file;
 mod hint;
 pub mod private_file;
+mod setting;
 pub mod signals;
 pub mod small_text;
 #[cfg(test)]
 mod temp_dir;
 pub mod typed_path;
+mod variable;
 
+use std::any::TypeId;
 use std::ffi::OsString;
+use std::fmt::Display;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 
+use clap::builder::{OsStringValueParser, Resettable, TypedValueParser as _};
 use clap::error::ErrorKind;
-use clap::{ArgMatches, Parser};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command, Id, Parser};
 use etcetera::BaseStrategy as _;
 
-use file::{ConfigFile, FileError};
+use setting::{OptionSource, Setting, Value};
 
 /// The option that names the configuration file. A program that supports one defines it as an `Option<PathBuf>`.
 const CONFIG: &str = "config";
 
-/// Parses this process's command line, environment and configuration file.
+/// Parses these arguments, which begin with the program's name, and this process's environment and configuration file.
 ///
 /// `name` is the name of the default file, in the directory `decury` where XDG keeps configuration. After `--help`
 /// and `--version` the process ends with code 0. If an input is invalid, it ends with code 2 and a line on stderr.
-pub fn parse<P: Parser>(name: &str) -> P {
-    parse_from(std::env::args_os().collect(), default_file(name)).unwrap_or_else(|error| end(&error))
+pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str) -> P {
+    parse_from(arguments, default_file(name)).unwrap_or_else(|error| end(&error))
 }
 
-/// Like [`parse`], with these arguments, which begin with the program's name.
+/// Like [`parse`], but returns errors.
 ///
 /// The file at `default` may be missing. A file that the arguments name must exist.
 pub fn parse_from<P: Parser>(arguments: Vec<OsString>, default: Option<PathBuf>) -> Result<P, clap::Error> {
-    let free = arg_conflicts::freed(P::command());
-    let matches = free.clone().try_get_matches_from(&arguments);
-    let matches = matches.map_err(|error| hint::with_equals_sign(&free, &arguments).unwrap_or(error))?;
-    let file = read(&matches, default).map_err(refused)?;
-    let losers = arg_conflicts::losers(&P::command(), &matches, file.as_ref())?;
-    let mut command = arg_conflicts::without(free, &losers);
-    if let Some(file) = file {
-        command = apply::with_defaults(command, &file, &losers).map_err(refused)?;
+    let defined = P::command();
+    // Rules between options hold for all sources together, so they are checked last.
+    let lenient = with_each_option(P::command(), |option| own_sources(option).requires(Resettable::Reset));
+    let typed =
+        lenient.clone().try_get_matches_from(&arguments).map_err(|error| match error.use_stderr() {
+            true => hint::with_equals_sign(&defined, &arguments).unwrap_or(error),
+            // Only the definition has the variables, which the help lists.
+            false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),
+        })?;
+
+    let mut settings = typed_and_variables(&defined, &typed)?;
+    settings.extend(configured(&typed, &settings, default)?);
+    let winners = arg_conflicts::winners(&defined, &settings)?;
+    let mut all = vec![OsString::from(defined.get_name())];
+    for setting in &settings {
+        let wins = winners.iter().any(|winner| std::ptr::eq(*winner, setting));
+        let option = match setting.source {
+            OptionSource::File(..) => Some(setting.option(&lenient)?),
+            OptionSource::Variable(_) if wins => setting::find(&lenient, &setting.key),
+            _ => None,
+        };
+        let added = option.map(|option| setting.arguments(&lenient, option, &all[..1])).transpose()?;
+        all.extend(added.filter(|_| wins).into_iter().flatten());
     }
-    P::from_arg_matches(&command.try_get_matches_from(&arguments)?)
+    let of_subcommand = subcommand_variables(&defined, &lenient, &typed, &arguments)?;
+    all.extend(setting::inserted(&arguments, of_subcommand).into_iter().skip(1));
+    P::from_arg_matches(&with_each_option(defined, own_sources).try_get_matches_from(all)?)
+}
+
+/// Changes all options, also those of subcommands.
+fn with_each_option(command: Command, change: fn(Arg) -> Arg) -> Command {
+    command.mut_args(change).mut_subcommands(|subcommand| with_each_option(subcommand, change))
+}
+
+/// Takes from clap what this crate does in its place: variables, conflicts and paths.
+fn own_sources(option: Arg) -> Arg {
+    let option = option.env(Resettable::Reset).conflicts_with(Resettable::<Id>::Reset);
+    match is_path(&option) {
+        true => option.value_parser(OsStringValueParser::new().try_map(typed_path::of_option)),
+        false => option,
+    }
+}
+
+fn is_path(option: &Arg) -> bool {
+    option.get_value_parser().type_id() == TypeId::of::<PathBuf>()
+}
+
+/// Returns the options of a command that the command line names, followed by the others that have a variable.
+fn typed_and_variables(command: &Command, typed: &ArgMatches) -> Result<Vec<Setting>, clap::Error> {
+    let is_typed =
+        |option: &&Arg| typed.value_source(option.get_id().as_str()) == Some(ValueSource::CommandLine);
+    let (named, others): (Vec<&Arg>, Vec<&Arg>) = command.get_arguments().partition(is_typed);
+    let named = named.into_iter().filter_map(Arg::get_long).map(|key| {
+        Ok(Setting { source: OptionSource::CommandLine, key: key.to_owned(), value: Value::Switch(true) })
+    });
+    named.chain(others.into_iter().filter_map(variable::read)).collect()
+}
+
+/// Returns the arguments that variables add to the chosen subcommand.
+fn subcommand_variables(
+    defined: &Command,
+    lenient: &Command,
+    typed: &ArgMatches,
+    arguments: &[OsString],
+) -> Result<Vec<OsString>, clap::Error> {
+    let Some((name, typed)) = typed.subcommand() else { return Ok(Vec::new()) };
+    let Some(defined) = defined.find_subcommand(name) else { return Ok(Vec::new()) };
+    if typed.subcommand().is_some() {
+        return subcommand_variables(defined, lenient, typed, arguments);
+    }
+    let mut added = Vec::new();
+    for setting in typed_and_variables(defined, typed)? {
+        if let (OptionSource::Variable(_), Some(option)) =
+            (&setting.source, setting::find(defined, &setting.key))
+        {
+            added.extend(setting.arguments(lenient, option, arguments)?);
+        }
+    }
+    Ok(added)
+}
+
+/// Reads the configuration file that the command line or one of these `settings` names, or else the default one.
+fn configured(
+    typed: &ArgMatches,
+    settings: &[Setting],
+    default: Option<PathBuf>,
+) -> Result<Vec<Setting>, clap::Error> {
+    let named = match settings.iter().find(|setting| setting.key == CONFIG) {
+        Some(setting @ Setting { value: Value::Texts(texts), .. }) => {
+            let path = texts.first().cloned().map(typed_path::of_option).transpose();
+            path.map_err(|bad| setting.refuse(&bad.to_string()))?
+        }
+        _ => typed.get_one::<PathBuf>(CONFIG).cloned(),
+    };
+    match (named, default) {
+        (Some(path), _) => file::read(&path).map_err(refused),
+        (None, Some(path)) => file::read_if_there(&path).map_err(refused),
+        (None, None) => Ok(Vec::new()),
+    }
 }
 
 /// Ends the process: with code 0 after `--help` and `--version`, with code 2 and one line on stderr after an error.
@@ -72,7 +166,12 @@ fn one_line(error: &clap::Error) -> String {
     let parts = text.lines().map(str::trim).filter(|part| !part.is_empty());
     let parts =
         parts.take_while(|part| !part.starts_with("Usage:") && !part.starts_with("For more information"));
-    format!("{} (see --help)", parts.collect::<Vec<_>>().join("; ").replace(":;", ":"))
+    format!("{} (see --help)", harmless(&parts.collect::<Vec<_>>().join("; ").replace(":;", ":")))
+}
+
+/// Makes a user's words safe to print on a terminal.
+fn harmless(text: &str) -> String {
+    text.replace('\r', "\\r").replace(char::is_control, "\u{fffd}")
 }
 
 /// Returns the default path of a program's configuration file; `None` if there is no home directory.
@@ -81,18 +180,7 @@ pub fn default_file(name: &str) -> Option<PathBuf> {
     Some(strategy.config_dir().join("decury").join(name))
 }
 
-/// Reads the configuration file, unless a subcommand is used: the file is for the program itself.
-fn read(matches: &ArgMatches, default: Option<PathBuf>) -> Result<Option<ConfigFile>, FileError> {
-    if matches.subcommand_name().is_some() {
-        return Ok(None);
-    }
-    match (matches.get_one::<PathBuf>(CONFIG), default) {
-        (Some(path), _) => ConfigFile::read(path).map(Some),
-        (None, Some(path)) => ConfigFile::read_if_there(&path),
-        (None, None) => Ok(None),
-    }
-}
-
-fn refused(error: FileError) -> clap::Error {
-    clap::Error::raw(ErrorKind::ValueValidation, format!("{error}\n"))
+/// Returns a usage error with this reason.
+pub fn refused(why: impl Display) -> clap::Error {
+    clap::Error::raw(ErrorKind::ValueValidation, format!("{why}\n"))
 }

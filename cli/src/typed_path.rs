@@ -54,6 +54,17 @@ pub fn read(typed: impl AsRef<OsStr>) -> Result<PathBuf, BadPath> {
     }
 }
 
+/// Like [`read`], for the value of an option.
+///
+/// Release 0.1 took `~/chat` for a directory named `~`. Data that it has stored there stays in use.
+pub(crate) fn of_option(typed: OsString) -> Result<PathBuf, BadPath> {
+    if Path::new(&typed).starts_with("~") && exists(Path::new(&typed)) {
+        Ok(typed.into())
+    } else {
+        read(typed)
+    }
+}
+
 fn exists(path: &Path) -> bool {
     path.symlink_metadata().is_ok()
 }

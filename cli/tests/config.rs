@@ -30,6 +30,10 @@ struct TestArgs {
     #[arg(long)]
     port: Option<u16>,
     #[arg(long)]
+    data: Option<PathBuf>,
+    #[arg(long, requires = "port", env = "DECURY_CLI_TEST_USER", hide_env_values = true, value_parser = seconds)]
+    password: Option<Duration>,
+    #[arg(long)]
     config: Option<PathBuf>,
 }
 
@@ -185,4 +189,40 @@ fn the_command_line_wins_over_a_conflicting_option_in_the_file() {
     );
     let error = parse(&["--alone", "--tracker", "a:1"], None).unwrap_err();
     assert_eq!(error, "error: --alone cannot be used with --tracker\n");
+}
+
+#[test]
+fn a_file_means_the_same_however_an_editor_saves_it() {
+    let scratch = ConfigDir::new();
+    let clean = "name = 'ann'\njoin = 'a,b'\nstay = true\n";
+    let expected = parse(&[], Some(&scratch.file(clean))).unwrap();
+    let windows = format!("\u{feff}{}", clean.replace('\n', " \r\n"));
+    let utf_16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let loose = "Name = ' ann '\rJOIN = 'a, b,'\rstay = true";
+    for bytes in [windows.into_bytes(), utf_16, loose.into()] {
+        assert_eq!(parse(&[], Some(&scratch.file(bytes))).unwrap(), expected);
+    }
+    assert!(refusal("```toml\nname = 'ann'\n```").contains("FILE:1: this line is a fence"));
+    assert!(refusal("name = “ann”").contains("FILE:1: these are typographic quotes"));
+    assert!(refusal("name\u{a0}= 'ann'").contains("FILE:1: this line has a no-break"));
+    assert!(refusal("name = 'ann'\nName = 'bob'").contains("FILE:2: duplicate key"));
+}
+
+#[test]
+fn a_tilde_means_the_home_directory_in_every_source() {
+    let scratch = ConfigDir::new();
+    let chat = std::env::home_dir().map(|home| home.join("chat"));
+    assert_eq!(parse(&[], Some(&scratch.file("data = \"~/chat\""))).unwrap().data, chat);
+    assert_eq!(parse(&["--data=~/chat"], None).unwrap().data, chat);
+    assert!(refusal("data = '~bob/chat'").contains("~bob is not expanded"));
+}
+
+#[test]
+fn an_option_that_needs_another_one_finds_it_in_any_source() {
+    let scratch = ConfigDir::new();
+    assert!(parse(&[], Some(&scratch.file("password = '1s'\nport = 1"))).is_ok());
+    assert!(parse(&["--password", "1s"], Some(&scratch.file("port = 1"))).is_ok());
+    assert!(parse(&["--port", "1"], Some(&scratch.file("password = '1s'"))).is_ok());
+    assert!(parse(&[], Some(&scratch.file("password = '1s'"))).unwrap_err().contains("--port"));
+    assert!(!refusal("password = 'horse'\nport = 1").contains("horse"));
 }

@@ -1,29 +1,32 @@
 //! The command line and the environment, parsed and checked.
 
-use std::io::{self, BufRead, Write};
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
+mod values;
+
+use std::io::{self, BufRead, Read as _, Write};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
 use clap::Parser;
-use clap::builder::FalseyValueParser;
-use decury::base::address::canonical;
-use decury::base::duration::parse_duration;
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
+use decury_cli::{data_dir, small_text};
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
 use crate::limit_args::PeerLimitArgs;
-use crate::session::{Alerts, FaultRule, HostName, Invitation, TRACKER_PORT, TrackerChoice};
+use crate::session::{Alerts, FaultRule, HostName, Invitation, TrackerChoice};
+use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker, user_name};
 
-/// The range of accepted suspicion times.
-const SUSPECT_AFTER: std::ops::RangeInclusive<Duration> =
-    Duration::from_millis(10)..=Duration::from_secs(3600);
+/// A history below this size cannot hold one long message.
+const HISTORY_SMALL: u64 = 64 * 1024;
+
+/// Longest answer to the question for a name, in bytes.
+const ANSWER_MAX: u64 = 4096;
 
 /// The path of the configuration file, below the XDG configuration directory's `decury`.
-pub const CONFIG_FILE: &str = "node.toml";
+const CONFIG_FILE: &str = "node.toml";
 
 /// The tracker's address if `--host` names none.
 pub const HOSTED_AT: &str = "127.0.0.1:7400";
@@ -57,11 +60,11 @@ Set RUST_LOG=info to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 )]
 pub struct NodeArgs {
     /// Invitation to a group, as !invite shows it. Nothing else is needed to join: no --join, --tracker or --peer
-    #[arg(value_name = "INVITATION")]
+    #[arg(value_name = "INVITATION", value_parser = InvitationParser)]
     pub invitation: Option<Invitation>,
 
-    /// Your user name: 1 to 50 letters, digits, '.', '_' or '-' [default: the program asks for it]
-    #[arg(long, env = "DECURY_NAME", value_name = "USER", global = true, value_parser = UserName::unmarked_from)]
+    /// Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-' [default: the program asks for it]
+    #[arg(long, env = "DECURY_NAME", value_name = "USER", global = true, value_parser = user_name)]
     pub name: Option<UserName>,
 
     /// Address of the tracker, as in 192.0.2.7 or tracker.example:7401; the default port is 7400. Several, separated by
@@ -80,8 +83,7 @@ pub struct NodeArgs {
     pub host: Option<SocketAddr>,
 
     /// Use no tracker; find peers with --peer, !peer or --discover instead
-    #[arg(long, env = "DECURY_NO_TRACKER", value_parser = FalseyValueParser::new(),
-        conflicts_with_all = ["tracker", "host"])]
+    #[arg(long, env = "DECURY_NO_TRACKER", conflicts_with_all = ["tracker", "host"])]
     pub no_tracker: bool,
 
     /// Address of a peer, as in 192.0.2.7:40715 or ann.example:40715. One is enough, because it introduces the peers
@@ -90,7 +92,7 @@ pub struct NodeArgs {
     pub peer: Vec<HostName>,
 
     /// Find peers in the local network, and let them find this node (IP multicast, port 7468)
-    #[arg(long, env = "DECURY_DISCOVER", value_parser = FalseyValueParser::new())]
+    #[arg(long, env = "DECURY_DISCOVER")]
     pub discover: bool,
 
     /// Local UDP address. `[::]` means all addresses, IPv4 included. Port 0 means the port of the last run, or any free
@@ -109,9 +111,9 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_DATA", value_name = "DIR", global = true)]
     pub data: Option<PathBuf>,
 
-    /// Size limit of the stored messages, for each group and each private conversation, in bytes or as in 500K, 64M or
-    /// 2G. The oldest messages are deleted first
-    #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", default_value = "64M", value_parser = size)]
+    /// Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G.
+    /// The oldest messages are deleted first
+    #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", default_value = "64M", value_parser = history)]
     pub history: u64,
 
     /// Group to join at the start, as in lobby, or as in ops:total to create it with that order (fifo, causal, total or
@@ -139,11 +141,11 @@ pub struct NodeArgs {
     pub fault: Vec<FaultRule>,
 
     /// Keep running after the end of the input
-    #[arg(long, env = "DECURY_STAY", value_parser = FalseyValueParser::new())]
+    #[arg(long, env = "DECURY_STAY")]
     pub stay: bool,
 
     /// Configuration file to use instead of ~/.config/decury/node.toml
-    #[arg(long, env = "DECURY_CONFIG", value_name = "FILE")]
+    #[arg(long, env = "DECURY_CONFIG", value_name = "FILE", global = true)]
     pub config: Option<PathBuf>,
 
     /// Also serve a page for your browser, and print its address. Only this computer can open it, unless ADDR says
@@ -195,7 +197,7 @@ impl FromStr for Ui {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Ui, String> {
-        match text {
+        match text.to_ascii_lowercase().as_str() {
             "auto" | "line" => Ok(Ui::Line),
             "json" => Ok(Ui::Json),
             "tui" => Err("the full-screen interface is not available in this version".to_owned()),
@@ -213,12 +215,34 @@ impl FromStr for JoinArg {
             None => (text, None),
         };
         let group = group.strip_prefix('#').unwrap_or(group);
-        let group = group.parse().map_err(|bad: decury::base::id::BadName| bad.to_string())?;
+        let group = group.parse().map_err(|bad: BadName| bad.explain(group))?;
         Ok(JoinArg { group, order })
     }
 }
 
 impl NodeArgs {
+    /// Reads this process's arguments, environment and configuration file.
+    ///
+    /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
+    pub fn read() -> NodeArgs {
+        let arguments = values::with_whole_invitation(std::env::args_os().collect());
+        let mut args: NodeArgs = decury_cli::parse(arguments, CONFIG_FILE);
+        if args.data.as_deref().is_some_and(data_dir::is_memory) {
+            args.data = Some(":memory:".into());
+        }
+        args
+    }
+
+    /// Returns a warning about an option that is valid, but probably not meant.
+    pub fn warning(&self) -> Option<String> {
+        (self.command.is_none() && self.history < HISTORY_SMALL).then(|| {
+            format!(
+                "--history is only {} bytes, so few or no messages are kept; the default is 64M",
+                self.history
+            )
+        })
+    }
+
     /// Returns the only tracker key to accept, if an option or the invitation names one.
     ///
     /// An invitation replaces none of the `known` keys.
@@ -273,61 +297,15 @@ pub fn ask_name(input: &mut impl BufRead, screen: &mut impl Write) -> io::Result
     loop {
         write!(screen, "your name: ")?;
         screen.flush()?;
-        let mut line = String::new();
-        if input.read_line(&mut line)? == 0 {
+        let mut line = Vec::new();
+        if input.take(ANSWER_MAX).read_until(b'\n', &mut line)? == 0 {
             return Ok(None);
         }
-        match UserName::unmarked_from(line.trim()) {
+        match user_name(small_text::trim(&String::from_utf8_lossy(&line))) {
             Ok(name) => return Ok(Some(name)),
             Err(bad) => writeln!(screen, "{bad}")?,
         }
     }
-}
-
-/// Parses an IP address with an optional port, which defaults to 0.
-fn address(text: &str) -> Result<SocketAddr, String> {
-    let with_port = text.parse().or_else(|_| text.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, 0)));
-    with_port
-        .map(canonical)
-        .map_err(|_| "expected an IP address, as in 192.0.2.7 or 192.0.2.7:40715".to_owned())
-}
-
-/// Parses an address with its port. A host name resolves to its first address.
-fn address_and_port(text: &str) -> Result<SocketAddr, String> {
-    let found = text.to_socket_addrs().ok().and_then(|mut addrs| addrs.next());
-    found.ok_or_else(|| "expected HOST:PORT, as in 0.0.0.0:7400".to_owned())
-}
-
-fn tracker(text: &str) -> Result<HostName, String> {
-    let host = HostName::parse(text, TRACKER_PORT);
-    host.map_err(|_| "expected HOST or HOST:PORT, as in 192.0.2.7 or tracker.example:7401".to_owned())
-}
-
-fn peer(text: &str) -> Result<HostName, String> {
-    text.parse::<HostName>().map_err(|bad| bad.to_string())
-}
-
-/// Parses a number of bytes, with units in powers of 1024.
-fn size(text: &str) -> Result<u64, String> {
-    let wrong = || "expected a number of bytes, as in 500K, 64M or 2G".to_owned();
-    let digits = text.trim_end_matches(['K', 'M', 'G']);
-    let unit = match &text[digits.len()..] {
-        "" => 1,
-        "K" => 1 << 10,
-        "M" => 1 << 20,
-        "G" => 1 << 30,
-        _ => return Err(wrong()),
-    };
-    let number = digits.parse::<u32>().map_err(|_| wrong())?;
-    Ok(u64::from(number) * unit)
-}
-
-fn suspect_after(text: &str) -> Result<Duration, String> {
-    let duration = parse_duration(text).map_err(|bad| bad.to_string())?;
-    if SUSPECT_AFTER.contains(&duration) {
-        return Ok(duration);
-    }
-    Err("expected a time from 10ms to 3600s".to_owned())
 }
 
 #[cfg(test)]
@@ -453,7 +431,13 @@ mod tests {
             (&["--join", "a:sorted"], "fifo, causal"),
             (&["--ui", "tui"], "not available in this version"),
             (&["--ui", "web"], "auto, line or json"),
-            (&["--history", "64 MB"], "64M"),
+            (&["--history", "64"], "write 64M"),
+            (&["--name", "José"], "'é' is not allowed"),
+            (&["--join", "café:total"], "'é' is not allowed"),
+            (&["--tracker", "x:70000"], "up to 65535"),
+            (&["--peer", "x:0"], "port 0 cannot be reached"),
+            (&["--bind", "127.0.0.1:70000"], "up to 65535"),
+            (&["--user-nodes", "5000000000"], "from 1 to 4294967295"),
             (&["--history", "1KM"], "64M"),
             (&["--suspect-after", "2"], "500ms"),
             (&["--suspect-after=-2s"], "500ms"),
@@ -472,6 +456,27 @@ mod tests {
             let error = parse(arguments).unwrap_err();
             assert!(error.contains(words), "{arguments:?}: {error}");
         }
+    }
+
+    #[test]
+    fn keywords_ignore_case() {
+        let args = parse(&["--ui", "JSON", "--join", "Ops:Total", "--history", "2g"]).unwrap();
+        assert_eq!((args.ui, args.join[0].order, args.history), (Ui::Json, Some(Order::Total), 2 << 30));
+    }
+
+    #[test]
+    fn an_invitation_that_a_shell_has_split_is_read_whole_and_never_repeated() {
+        let group = ("lobby".parse().unwrap(), Order::Causal, None);
+        let whole = Invitation::new(Incarnation(1), group, &[], "192.0.2.1:7400".parse().ok()).to_string();
+        let (first, second) = whole.split_at(20);
+        let read = |arguments: &[&str]| {
+            let arguments = values::with_whole_invitation(arguments.iter().map(Into::into).collect());
+            NodeArgs::try_parse_from(arguments).map_err(|error| error.to_string())
+        };
+        let args = read(&["node", "--stay", first, second, "--name", "ann"]).unwrap();
+        assert_eq!((args.invitation.unwrap().to_string(), args.name), (whole.clone(), "ann".parse().ok()));
+        let error = read(&["node", first, &second[1..]]).unwrap_err();
+        assert!(!error.contains(&second[1..]) && !error.contains(first), "{error}");
     }
 
     #[test]

@@ -1,8 +1,6 @@
 //! `node identity`: shows the user's key, and takes it to another computer.
 
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
@@ -11,12 +9,17 @@ use decury::identity::UserSecret;
 use decury::io::{NoEntropy, random_bytes};
 use decury_cli::data_dir::{DataDir, DataError};
 use decury_cli::database::DatabaseError;
+use decury_cli::private_file;
+use decury_cli::small_text::{self, TextError};
 use thiserror::Error;
 
 use crate::data_dir::default_path;
-use crate::identity_file::{IdentityFile, SealedIdentity};
+use crate::identity_file::{BadIdentityFile, IdentityFile, SealedIdentity};
 use crate::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError, PassPhrases};
 use crate::store::{STORE_FILE, exchange_user};
+
+/// Largest identity file in bytes. It leaves room for a mail around the key.
+const FILE_MAX: u64 = 64 * 1024;
 
 /// A task with the user's key.
 #[derive(Clone, Debug, Subcommand)]
@@ -61,12 +64,15 @@ pub enum IdentityError {
         "{0} has no identity yet: {1} does not exist. It is created when {0} starts `node` for the first time"
     )]
     Missing(UserName, PathBuf),
-    /// The file cannot be read or written.
-    #[error("cannot use {0}: {1}")]
-    File(PathBuf, io::Error),
+    /// The file cannot be written.
+    #[error("cannot write {0}: {1}")]
+    Write(PathBuf, io::Error),
+    /// The file cannot be read, or is no short text.
+    #[error("cannot read an identity from {0}: {1}")]
+    Read(PathBuf, TextError),
     /// The file does not contain an exported key.
-    #[error("{0} contains no identity; expected a file that `node identity export` has written")]
-    NoIdentity(PathBuf),
+    #[error("{0} {1}")]
+    NoIdentity(PathBuf, BadIdentityFile),
     /// The pass phrase does not open the file.
     #[error("wrong pass phrase for {0}")]
     WrongPassPhrase(PathBuf),
@@ -116,7 +122,7 @@ pub fn run(
             };
             write(file, &identity)?;
             let advice = match identity {
-                IdentityFile::Open(_) => "keep it to yourself",
+                IdentityFile::Open(_) => "it has no pass phrase, so keep it to yourself",
                 IdentityFile::Sealed(_) => "only the pass phrase opens it",
             };
             format!("wrote the secret key of {name} to {}; {advice}\n", file.display())
@@ -142,32 +148,27 @@ pub fn run(
 
 /// Writes a key to a new file that only its owner can read.
 fn write(path: &Path, identity: &IdentityFile) -> Result<(), IdentityError> {
-    let create = || {
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
-        write!(file, "{identity}")?;
-        file.sync_all()
-    };
-    create().map_err(|error| IdentityError::File(path.to_owned(), error))
+    private_file::write_new(path, identity.to_string().as_bytes())
+        .map_err(|error| IdentityError::Write(path.to_owned(), error))
 }
 
 /// Reads a key. If the file is protected, `phrases` must have its pass phrase.
 fn read(path: &Path, phrases: &PassPhrases<'_>) -> Result<UserSecret, IdentityError> {
-    let no_identity = || IdentityError::NoIdentity(path.to_owned());
-    let text = fs::read_to_string(path).map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => no_identity(),
-        _ => IdentityError::File(path.to_owned(), error),
-    })?;
-    match text.parse().map_err(|_| no_identity())? {
+    let text =
+        small_text::read(path, FILE_MAX).map_err(|error| IdentityError::Read(path.to_owned(), error))?;
+    match text.parse().map_err(|bad| IdentityError::NoIdentity(path.to_owned(), bad))? {
         IdentityFile::Open(secret) => Ok(secret),
         IdentityFile::Sealed(sealed) => {
-            let phrase = phrases.for_import(path)?;
-            sealed.open(&phrase).ok_or_else(|| IdentityError::WrongPassPhrase(path.to_owned()))
+            let secret = phrases.for_import(path)?.iter().find_map(|phrase| sealed.open(phrase));
+            secret.ok_or_else(|| IdentityError::WrongPassPhrase(path.to_owned()))
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
@@ -203,7 +204,7 @@ mod tests {
         fs::write(&file, "hello").unwrap();
         assert!(matches!(
             run(IdentityCommand::Import { file, phrase: PassPhraseArgs::default() }, &there),
-            Err(IdentityError::NoIdentity(_))
+            Err(IdentityError::NoIdentity(..))
         ));
         fs::remove_dir_all(scratch).unwrap();
     }

@@ -38,10 +38,22 @@ pub struct SealedIdentity {
     key: [u8; KEY],
 }
 
-/// The text is no exported identity.
+/// The reason why a text is no exported identity. The message follows the file's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("not an exported identity")]
-pub struct BadIdentityFile;
+pub enum BadIdentityFile {
+    /// The first line is missing.
+    #[error("contains no identity; expected a file that `node identity export` has written")]
+    Missing,
+    /// The first line has an unknown version.
+    #[error("is in a format that this version does not know; update the program")]
+    Version,
+    /// The key has this number of digits, in place of that one.
+    #[error("is damaged: its key has {0} hexadecimal digits in place of {1}; copy the whole file again")]
+    Length(usize, usize),
+    /// There are several first lines.
+    #[error("contains several identities; keep one in each file")]
+    Several,
+}
 
 impl SealedIdentity {
     /// Seals a key with a pass phrase. `salt` must be random.
@@ -101,18 +113,39 @@ impl fmt::Display for IdentityFile {
 impl FromStr for IdentityFile {
     type Err = BadIdentityFile;
 
+    /// Finds the identity in a text, which a mail program may have wrapped, indented, quoted or surrounded.
     fn from_str(text: &str) -> Result<IdentityFile, BadIdentityFile> {
-        let text = text.replace("\r\n", "\n");
-        if let Some(secret) = text.strip_prefix(OPEN) {
-            let secret: UserKey = secret.trim().parse().map_err(|_| BadIdentityFile)?;
-            return Ok(IdentityFile::Open(UserSecret::from_bytes(&secret.0)));
+        let text = text.to_ascii_lowercase();
+        let words: Vec<&str> =
+            text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+        let is_number = |word: &str| word.bytes().all(|byte| byte.is_ascii_digit());
+        let mut found = (0..words.len()).filter_map(|at| match &words[at..] {
+            ["decury", "identity", version, rest @ ..] if is_number(version) => Some((false, *version, rest)),
+            ["decury", "sealed", "identity", version, rest @ ..] if is_number(version) => {
+                Some((true, *version, rest))
+            }
+            _ => None,
+        });
+        match (found.next().ok_or(BadIdentityFile::Missing)?, found.next()) {
+            (_, Some(_)) => Err(BadIdentityFile::Several),
+            ((false, "1", rest), None) => Ok(IdentityFile::Open(UserSecret::from_bytes(&from_hex(rest)?))),
+            ((true, "1", rest), None) => {
+                let bytes: [u8; SALT + KEY] = from_hex(rest)?;
+                let (salt, key) =
+                    (std::array::from_fn(|n| bytes[n]), std::array::from_fn(|n| bytes[SALT + n]));
+                Ok(IdentityFile::Sealed(SealedIdentity { salt, key }))
+            }
+            _ => Err(BadIdentityFile::Version),
         }
-        let sealed = text.strip_prefix(SEALED).ok_or(BadIdentityFile)?;
-        let sealed = HEXLOWER.decode(sealed.trim().as_bytes()).map_err(|_| BadIdentityFile)?;
-        let (&salt, key) = sealed.split_first_chunk().ok_or(BadIdentityFile)?;
-        let key = key.try_into().map_err(|_| BadIdentityFile)?;
-        Ok(IdentityFile::Sealed(SealedIdentity { salt, key }))
     }
+}
+
+/// Decodes the first words, which must have exactly the digits of `N` bytes.
+fn from_hex<const N: usize>(words: &[&str]) -> Result<[u8; N], BadIdentityFile> {
+    let is_hex = |word: &&str| word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let digits: String = words.iter().copied().take_while(is_hex).collect();
+    let bytes = HEXLOWER.decode(digits.as_bytes()).ok().and_then(|bytes| bytes.try_into().ok());
+    bytes.ok_or(BadIdentityFile::Length(digits.len(), 2 * N))
 }
 
 #[cfg(test)]
@@ -138,11 +171,27 @@ mod tests {
         let open = IdentityFile::Open(UserSecret::from_bytes(&[7; 32]));
         let text = open.to_string();
         assert_eq!(text.parse(), Ok(open.clone()));
-        assert_eq!(text.replace('\n', "\r\n").parse(), Ok(open), "copied by way of Windows");
-        for bad in
-            ["", "hello", OPEN, SEALED, &text[1..], &text[..40], &format!("{SEALED}00"), &format!("{text}00")]
-        {
-            assert_eq!(bad.parse::<IdentityFile>(), Err(BadIdentityFile), "{bad:?}");
+        let (first, second) = text.split_at(50);
+        for copied in [
+            text.replace('\n', "\r\n"),
+            text.replace('\n', " "),
+            text.to_uppercase(),
+            format!("\u{feff}\n  {text}"),
+            format!("Here it is:\n\n> {}\n> {second}\nRegards", first.replace('\n', "\n> ")),
+        ] {
+            assert_eq!(copied.parse(), Ok(open.clone()), "{copied}");
+        }
+        for (bad, cause) in [
+            ("", BadIdentityFile::Missing),
+            (&text[1..], BadIdentityFile::Missing),
+            (OPEN, BadIdentityFile::Length(0, 64)),
+            (&text[..40], BadIdentityFile::Length(22, 64)),
+            (&format!("{text}00"), BadIdentityFile::Length(66, 64)),
+            (&format!("{SEALED}00"), BadIdentityFile::Length(2, 160)),
+            (&text.replace("identity 1", "identity 2"), BadIdentityFile::Version),
+            (&text.repeat(2), BadIdentityFile::Several),
+        ] {
+            assert_eq!(bad.parse::<IdentityFile>(), Err(cause), "{bad:?}");
         }
     }
 }

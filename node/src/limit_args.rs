@@ -37,5 +37,5 @@ impl From<PeerLimitArgs> for PeerLimits {
 }
 
 fn positive(text: &str) -> Result<u32, &'static str> {
-    text.parse().ok().filter(|&number| number > 0).ok_or("expected a whole number, at least 1")
+    text.parse().ok().filter(|&number| number > 0).ok_or("expected a whole number from 1 to 4294967295")
 }

@@ -3,14 +3,14 @@
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
-use decury_node::cli::{CONFIG_FILE, NodeArgs, NodeCommand, ask_name};
+use decury_node::cli::{NodeArgs, NodeCommand, ask_name};
 use decury_node::{identity, pass_phrase, runtime};
 
 /// Exit code for wrong usage.
 const USAGE: u8 = 2;
 
 fn main() -> ExitCode {
-    let args = decury_cli::parse::<NodeArgs>(CONFIG_FILE);
+    let args = NodeArgs::read();
     env_logger::init();
     let name = match args.name {
         Some(name) => Some(name),
@@ -22,6 +22,9 @@ fn main() -> ExitCode {
     let Some(name) = name else {
         return failed("no user name given; use --name USER", USAGE);
     };
+    if let Some(warning) = args.warning() {
+        say(&warning);
+    }
     let done = match &args.command {
         None => runtime::run(&args, name).map_err(|error| error.to_string()),
         Some(NodeCommand::Identity { command }) => {
@@ -35,9 +38,14 @@ fn main() -> ExitCode {
     }
 }
 
-/// Writes one line to the user and returns the exit code. If stderr is closed, the line is lost.
+/// Says why the program has failed, and returns the exit code.
 fn failed(why: &str, code: u8) -> ExitCode {
-    use io::Write as _;
-    _ = io::stderr().write_all(format!("node: {why}\n").as_bytes());
+    say(why);
     ExitCode::from(code)
+}
+
+/// Writes one line to the user. If stderr is closed, the line is lost.
+fn say(line: &str) {
+    use io::Write as _;
+    _ = io::stderr().write_all(format!("node: {line}\n").as_bytes());
 }

@@ -1,15 +1,19 @@
 //! Pass phrases for exported keys: from a file, from the environment, or typed at the terminal.
 
+use std::env;
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 use clap::Args;
+use decury_cli::small_text::{self, BOM, TextError, trim};
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use thiserror::Error;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// The environment variable that may have the pass phrase.
 const VARIABLE: &str = "DECURY_PASS_PHRASE";
+/// Largest file with a pass phrase, in bytes.
+const FILE_MAX: u64 = 1024 * 1024;
 
 /// Asks for a pass phrase, after this text and without showing what is typed. Returns `None` without a terminal.
 pub type Ask = dyn Fn(&str) -> io::Result<Option<String>>;
@@ -28,7 +32,13 @@ pub struct PassPhraseArgs {
 pub enum PassPhraseError {
     /// The file cannot be read.
     #[error("cannot read the pass phrase from {0}: {1}")]
-    File(PathBuf, io::Error),
+    File(PathBuf, TextError),
+    /// The variable is in an old encoding such as Latin-1.
+    #[error("{VARIABLE} is not valid UTF-8; set it in UTF-8, or use --pass-phrase-file FILE")]
+    Encoding,
+    /// The variable has nothing but spaces and line ends.
+    #[error("{VARIABLE} has only blanks; give it the pass phrase, or unset it")]
+    Blank,
     /// The first line of the file is empty.
     #[error("the first line of {0} is empty; it must be the pass phrase")]
     Empty(PathBuf),
@@ -49,6 +59,14 @@ pub struct PassPhrases<'a> {
     ask: &'a Ask,
 }
 
+/// A pass phrase as its source has it.
+struct GivenPhrase {
+    /// The phrase without the invisible characters that an editor may have put around it.
+    meant: String,
+    /// The phrase with them, as release 0.1 has read it.
+    verbatim: String,
+}
+
 impl PassPhraseArgs {
     /// Adds the terminal as the last source.
     pub fn with<'a>(&'a self, ask: &'a Ask) -> PassPhrases<'a> {
@@ -60,7 +78,7 @@ impl PassPhrases<'_> {
     /// Returns the pass phrase for a new file, or `None` if it stays open.
     pub fn for_export(&self, file: &Path) -> Result<Option<String>, PassPhraseError> {
         if let Some(phrase) = self.given()? {
-            return Ok(Some(phrase));
+            return self.not_empty(phrase.meant).map(Some);
         }
         let question = format!("pass phrase for {} (empty for none): ", file.display());
         let Some(phrase) = self.typed(&question)?.filter(|phrase| !phrase.is_empty()) else {
@@ -72,27 +90,64 @@ impl PassPhrases<'_> {
         }
     }
 
-    /// Returns the pass phrase of a file that has one.
-    pub fn for_import(&self, file: &Path) -> Result<String, PassPhraseError> {
-        if let Some(phrase) = self.given()? {
-            return Ok(phrase);
+    /// Returns the spellings that the pass phrase of a sealed file may have, the most likely first.
+    ///
+    /// The user cannot see the differences: release 0.1 has sealed files with the byte order mark or the carriage return
+    /// of the phrase's source, and systems compose accents in two ways.
+    pub fn for_import(&self, file: &Path) -> Result<Vec<String>, PassPhraseError> {
+        let GivenPhrase { meant, verbatim } = match self.given()? {
+            Some(GivenPhrase { meant, verbatim }) if verbatim.is_empty() => {
+                GivenPhrase { meant: self.not_empty(meant)?, verbatim }
+            }
+            Some(phrase) => phrase,
+            None => {
+                let typed = self.typed(&format!("pass phrase for {}: ", file.display()))?;
+                let verbatim = typed.ok_or_else(|| PassPhraseError::Missing(file.to_owned()))?;
+                GivenPhrase { meant: as_meant(&verbatim), verbatim }
+            }
+        };
+        let (composed, decomposed) = (meant.nfc().collect(), meant.nfd().collect());
+        let (marked, with_return) = (format!("{BOM}{meant}"), format!("{meant}\r"));
+        let mut spellings = Vec::new();
+        for spelling in [meant, verbatim, composed, decomposed, marked, with_return] {
+            if !spelling.is_empty() && !spellings.contains(&spelling) {
+                spellings.push(spelling);
+            }
         }
-        let phrase = self.typed(&format!("pass phrase for {}: ", file.display()))?;
-        phrase.ok_or_else(|| PassPhraseError::Missing(file.to_owned()))
+        Ok(spellings)
     }
 
-    fn given(&self) -> Result<Option<String>, PassPhraseError> {
+    fn given(&self) -> Result<Option<GivenPhrase>, PassPhraseError> {
         let Some(path) = &self.args.pass_phrase_file else {
-            return Ok(env::var(VARIABLE).ok().filter(|phrase| !phrase.is_empty()));
+            let Some(value) = env::var_os(VARIABLE).filter(|value| !value.is_empty()) else {
+                return Ok(None);
+            };
+            let verbatim = value.into_string().map_err(|_| PassPhraseError::Encoding)?;
+            return Ok(Some(GivenPhrase { meant: as_meant(&verbatim), verbatim }));
         };
-        let text = fs::read_to_string(path).map_err(|error| PassPhraseError::File(path.clone(), error))?;
-        let phrase = text.lines().next().filter(|phrase| !phrase.is_empty());
-        phrase.map(|phrase| Some(phrase.to_owned())).ok_or_else(|| PassPhraseError::Empty(path.clone()))
+        let unreadable = |error| PassPhraseError::File(path.clone(), error);
+        let bytes = small_text::read_bytes(path, FILE_MAX).map_err(unreadable)?;
+        let first_line = |text: &str| text.lines().next().unwrap_or_default().to_owned();
+        let meant = as_meant(&first_line(&small_text::decode(&bytes).map_err(unreadable)?));
+        Ok(Some(GivenPhrase { meant, verbatim: first_line(str::from_utf8(&bytes).unwrap_or_default()) }))
+    }
+
+    fn not_empty(&self, phrase: String) -> Result<String, PassPhraseError> {
+        match &self.args.pass_phrase_file {
+            _ if !phrase.is_empty() => Ok(phrase),
+            Some(path) => Err(PassPhraseError::Empty(path.clone())),
+            None => Err(PassPhraseError::Blank),
+        }
     }
 
     fn typed(&self, question: &str) -> Result<Option<String>, PassPhraseError> {
         (self.ask)(question).map_err(PassPhraseError::Terminal)
     }
+}
+
+/// Removes the blanks around a phrase, and makes a no-break space from a web page the one that the user would type.
+fn as_meant(phrase: &str) -> String {
+    trim(phrase).replace('\u{a0}', " ")
 }
 
 /// Asks at the terminal, if the input is one.

@@ -1,13 +1,14 @@
 //! The command line of `tracker`.
 
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::error::ErrorKind;
 use clap::{Args, Parser, Subcommand};
 use decury::base::duration::parse_duration;
-use decury::base::id::UserName;
+use decury::base::id::{BadName, UserName};
+use decury_cli::address::look_up;
+use decury_cli::refused;
 
 use crate::data::DataPlace;
 use crate::host::TrackerOptions;
@@ -30,7 +31,7 @@ pub struct Cli {
 
     /// Directory for accounts and for the key by which nodes recognise the tracker; ':memory:' keeps nothing
     /// [default: ~/.local/state/decury-tracker/PORT]
-    #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA")]
+    #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA", global = true)]
     data: Option<PathBuf>,
 
     /// Address at which to serve the tracker's status for Prometheus, at /metrics. Everyone who reaches it can read it
@@ -38,7 +39,7 @@ pub struct Cli {
     metrics: Option<SocketAddr>,
 
     /// Configuration file to use instead of ~/.config/decury/tracker.toml
-    #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_CONFIG")]
+    #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_CONFIG", global = true)]
     config: Option<PathBuf>,
 
     #[command(flatten)]
@@ -69,7 +70,7 @@ enum TrackerCommand {
     /// Remove a user's account from a running tracker, so that the name is free
     Forget {
         /// The user's name
-        #[arg(value_name = "NAME")]
+        #[arg(value_name = "NAME", value_parser = user_name)]
         user: UserName,
         #[command(flatten)]
         tracker: OperatorArgs,
@@ -81,8 +82,9 @@ enum TrackerCommand {
 /// The options of every query to a running tracker.
 #[derive(Debug, Args)]
 struct QuestionArgs {
-    /// Address of the tracker to query; several, separated by commas, are tried in turn
-    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER", value_delimiter = ',', default_value = "127.0.0.1:7400", value_parser = ResolvedAddresses::parse)]
+    /// Address of the tracker to query; several, separated by commas, are tried in turn [default: the one that
+    /// --listen is configured for, or 127.0.0.1:7400]
+    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER", value_delimiter = ',', value_parser = ResolvedAddresses::parse)]
     tracker: Vec<ResolvedAddresses>,
 
     /// Print one JSON object per line
@@ -90,33 +92,16 @@ struct QuestionArgs {
     json: bool,
 }
 
-impl QuestionArgs {
-    fn trackers(self) -> Vec<SocketAddr> {
-        self.tracker.into_iter().flat_map(|ResolvedAddresses(addresses)| addresses).collect()
-    }
-}
-
 /// The options of every command that only a tracker's operator may give.
 #[derive(Debug, Args)]
 struct OperatorArgs {
-    /// Address of the tracker
-    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER", default_value = "127.0.0.1:7400", value_parser = ResolvedAddresses::parse)]
-    tracker: ResolvedAddresses,
-
-    /// The tracker's data directory, which holds its key [default: ~/.local/state/decury-tracker/PORT]
-    #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA")]
-    data: Option<PathBuf>,
+    /// Address of the tracker [default: the one that --listen is configured for, or 127.0.0.1:7400]
+    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER", value_parser = ResolvedAddresses::parse)]
+    tracker: Option<ResolvedAddresses>,
 
     /// Print the result as a JSON object
     #[arg(long)]
     json: bool,
-}
-
-impl OperatorArgs {
-    fn task(self, operation: OperatorTask) -> TrackerTask {
-        let OperatorArgs { tracker: ResolvedAddresses(trackers), data, json } = self;
-        TrackerTask::Operate { operation, trackers, data: DataPlace::of_option(data), json }
-    }
 }
 
 /// The addresses of a host name.
@@ -184,20 +169,31 @@ impl Cli {
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a
     /// line on stderr.
     pub fn read() -> TrackerTask {
-        Cli::task(decury_cli::parse(CONFIG_FILE)).unwrap_or_else(|error| decury_cli::end(&error))
+        Cli::task(decury_cli::parse(std::env::args_os().collect(), CONFIG_FILE))
+            .unwrap_or_else(|error| decury_cli::end(&error))
     }
 
-    fn task(self) -> Result<TrackerTask, clap::Error> {
-        match self.command {
+    fn task(mut self) -> Result<TrackerTask, clap::Error> {
+        let operate = |operation, OperatorArgs { tracker, json }| TrackerTask::Operate {
+            operation,
+            trackers: to_ask(tracker, self.listen),
+            data: DataPlace::of_option(self.data.clone()),
+            json,
+        };
+        match self.command.take() {
             None => self.options().map(TrackerTask::Serve),
-            Some(TrackerCommand::Reports(asked)) => {
-                Ok(TrackerTask::Reports { json: asked.json, trackers: asked.trackers() })
+            Some(TrackerCommand::Reports(QuestionArgs { tracker, json })) => {
+                Ok(TrackerTask::Reports { trackers: to_ask(tracker, self.listen), json })
             }
-            Some(TrackerCommand::Status(asked)) => {
-                Ok(TrackerTask::Status { json: asked.json, trackers: asked.trackers() })
+            Some(TrackerCommand::Status(QuestionArgs { tracker, json })) => {
+                Ok(TrackerTask::Status { trackers: to_ask(tracker, self.listen), json })
             }
-            Some(TrackerCommand::Backup { file, tracker }) => Ok(tracker.task(OperatorTask::Backup(file))),
-            Some(TrackerCommand::Forget { user, tracker }) => Ok(tracker.task(OperatorTask::Forget(user))),
+            Some(TrackerCommand::Backup { file, tracker }) => {
+                Ok(operate(OperatorTask::Backup(file), tracker))
+            }
+            Some(TrackerCommand::Forget { user, tracker }) => {
+                Ok(operate(OperatorTask::Forget(user), tracker))
+            }
             Some(TrackerCommand::Other(words)) => Err(unknown(words.first().map_or("", String::as_str))),
         }
     }
@@ -221,29 +217,39 @@ impl Cli {
 }
 
 fn unknown(command: &str) -> clap::Error {
-    refused(&format!("unknown command `{command}`"))
+    refused(format_args!("unknown command `{command}`; the commands are reports, status, backup and forget"))
 }
 
 impl ResolvedAddresses {
     /// Looks up the address that the user has typed. The default port is that of trackers.
     fn parse(text: &str) -> Result<ResolvedAddresses, String> {
-        let has_port = text.parse::<IpAddr>().is_err() && text.contains(':');
-        let found = if has_port { text.to_socket_addrs() } else { (text, PORT).to_socket_addrs() };
-        let found: Vec<SocketAddr> = found.into_iter().flatten().collect();
-        if found.is_empty() { Err(NO_ADDRESS.to_owned()) } else { Ok(ResolvedAddresses(found)) }
+        look_up(text, Some(PORT)).map(ResolvedAddresses)
     }
 }
 
-const NO_ADDRESS: &str = "expected HOST:PORT, as in 127.0.0.1:7400 or [::]:7400";
-
-fn refused(why: &str) -> clap::Error {
-    clap::Error::raw(ErrorKind::ValueValidation, format!("{why}\n"))
+/// Returns the addresses of the `named` trackers, or else those of the one that is configured to `listen` here.
+fn to_ask(named: impl IntoIterator<Item = ResolvedAddresses>, listen: SocketAddr) -> Vec<SocketAddr> {
+    let named: Vec<SocketAddr> =
+        named.into_iter().flat_map(|ResolvedAddresses(addresses)| addresses).collect();
+    let port = listen.port();
+    match listen.ip() {
+        _ if !named.is_empty() => named,
+        _ if port == 0 => vec![(Ipv4Addr::LOCALHOST, PORT).into()],
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => vec![(Ipv4Addr::LOCALHOST, port).into()],
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => {
+            vec![(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()]
+        }
+        _ => vec![listen],
+    }
 }
 
 /// Looks up an address with a port. A host name stands for its first address.
 fn address(text: &str) -> Result<SocketAddr, String> {
-    let found = text.to_socket_addrs().ok().and_then(|mut addresses| addresses.next());
-    found.ok_or_else(|| NO_ADDRESS.to_owned())
+    look_up(text, None).map(|found| found[0])
+}
+
+fn user_name(text: &str) -> Result<UserName, String> {
+    text.parse().map_err(|bad: BadName| bad.explain(text))
 }
 
 #[cfg(test)]
@@ -284,6 +290,9 @@ mod tests {
             (&["reports", "--tracker", "nonsense"], "HOST:PORT"),
             (&["reports", "ann"], "unexpected argument 'ann'"),
             (&["forget", "a/b"], "a name has 1 to 50"),
+            (&["forget", "José"], "'é' is not allowed"),
+            (&["--listen", "127.0.0.1:99999"], "up to 65535"),
+            (&["--mail-budget", "1G"], "a whole number of MiB"),
         ] {
             let error = task(arguments).unwrap_err();
             assert!(error.contains(expected), "{arguments:?}: {error}");
@@ -299,6 +308,8 @@ mod tests {
     fn a_query_goes_to_the_given_trackers() {
         for (arguments, trackers, as_json) in [
             (&["reports"][..], &["127.0.0.1:7400"][..], false),
+            (&["--listen", "0.0.0.0:7401", "reports"], &["127.0.0.1:7401"], false),
+            (&["--listen", "[::]:1", "reports"], &["127.0.0.1:1", "[::1]:1"], false),
             (&["reports", "--json", "--tracker", "10.0.0.1:1,[::1]:2"], &["10.0.0.1:1", "[::1]:2"], true),
         ] {
             let Ok(TrackerTask::Reports { trackers: asked, json }) = task(arguments) else { panic!() };

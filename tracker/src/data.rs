@@ -1,18 +1,21 @@
 //! The tracker's data directory, which holds its key and its accounts.
 
 use std::ffi::OsStr;
-use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use decury::identity::KeyPair;
 use decury::io::random_bytes;
-use decury_cli::data_dir::{DataDir, DataError, state_dir};
+use decury_cli::data_dir::{DataDir, DataError, is_memory, state_dir};
+use decury_cli::private_file;
+use decury_cli::small_text::{self, TextError};
 use thiserror::Error;
 
 use crate::protocol::tracker_key::TrackerKey;
 use crate::store::sqlite::TRACKER_FILE;
+
+/// Largest file with a key, in bytes.
+const KEY_FILE_MAX: u64 = 4096;
 
 /// The place of a tracker's data.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,7 +68,7 @@ impl DataPlace {
     pub(crate) fn of_option(data: Option<PathBuf>) -> DataPlace {
         match data {
             None => DataPlace::OfPort,
-            Some(path) if path.as_os_str() == ":memory:" => DataPlace::Memory,
+            Some(path) if is_memory(&path) => DataPlace::Memory,
             Some(path) => DataPlace::Directory(path),
         }
     }
@@ -112,6 +115,9 @@ impl TrackerData {
         };
         let directory = DataDir::open(&path)?;
         let key = path.join("key");
+        // A key that was restored from a copy may have other permissions.
+        private_file::repair(&key);
+        private_file::repair(&path.join("key.former"));
         let known = read(&key)?;
         let is_new = known.is_none();
         let pair = known.map_or_else(|| create(&key), Ok)?;
@@ -146,14 +152,15 @@ impl TrackerData {
 
 /// Reads the keys, or returns `None` if the file is missing.
 fn read(path: &Path) -> Result<Option<KeyPair>, KeyError> {
-    match fs::read_to_string(path) {
+    match small_text::read(path, KEY_FILE_MAX) {
         // The secret has the same form as the public key.
-        Ok(text) => match text.trim().parse::<TrackerKey>() {
+        Ok(text) => match small_text::trim(&text).parse::<TrackerKey>() {
             Ok(secret) => Ok(Some(KeyPair::from_bytes(secret.0))),
             Err(_) => Err(KeyError::Damaged(path.to_owned())),
         },
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(KeyError::Unusable(path.to_owned(), error)),
+        Err(TextError::Unreadable(error)) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(TextError::Unreadable(error)) => Err(KeyError::Unusable(path.to_owned(), error)),
+        Err(_) => Err(KeyError::Damaged(path.to_owned())),
     }
 }
 
@@ -163,20 +170,14 @@ fn create(path: &Path) -> Result<KeyPair, KeyError> {
     Ok(pair)
 }
 
-/// Writes a key under a temporary name first, so that a crash leaves no partial one.
 fn save(path: &Path, pair: &KeyPair) -> Result<(), KeyError> {
-    let aside = path.with_extension("new");
-    let write = || {
-        let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&aside)?;
-        writeln!(file, "{}", TrackerKey(pair.to_bytes()))?;
-        file.sync_all()?;
-        fs::rename(&aside, path)
-    };
-    write().map_err(|error| KeyError::Unusable(path.to_owned(), error))
+    private_file::replace(path, |file, _| writeln!(file, "{}", TrackerKey(pair.to_bytes())))
+        .map_err(|error| KeyError::Unusable(path.to_owned(), error))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;

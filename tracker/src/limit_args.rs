@@ -21,7 +21,7 @@ pub(crate) struct LimitArgs {
     relay_rate: u32,
 
     /// MiB that may wait in all mailboxes together
-    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_MAIL_BUDGET", default_value = "1024")]
+    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_MAIL_BUDGET", default_value = "1024", value_parser = mebibytes)]
     mail_budget: usize,
 
     /// Groups created by one network that may exist at a time
@@ -33,7 +33,7 @@ pub(crate) struct LimitArgs {
     network_accounts: usize,
 
     /// MiB that one network may put into mailboxes in a day
-    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_NETWORK_MAIL", default_value = "256")]
+    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_NETWORK_MAIL", default_value = "256", value_parser = mebibytes)]
     network_mail: usize,
 
     /// Names under which one user's key is signed in at a time
@@ -45,7 +45,7 @@ pub(crate) struct LimitArgs {
     user_accounts: usize,
 
     /// MiB that one user's key may put into mailboxes in a day
-    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_USER_MAIL", default_value = "64")]
+    #[arg(long, value_name = "MIB", env = "DECURY_TRACKER_USER_MAIL", default_value = "64", value_parser = mebibytes)]
     user_mail: usize,
 }
 
@@ -65,4 +65,8 @@ impl LimitArgs {
             user_mail_bytes: self.user_mail.saturating_mul(1024 * 1024),
         }
     }
+}
+
+fn mebibytes(text: &str) -> Result<usize, &'static str> {
+    text.parse().map_err(|_| "expected a whole number of MiB, without a unit, as in 1024")
 }

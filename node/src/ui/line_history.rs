@@ -1,9 +1,10 @@
 //! The lines that the user has typed, stored in a file for the next start. Losing them is not an error.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
+
+use decury_cli::private_file;
 
 use crate::session::sanitise;
 
@@ -23,7 +24,7 @@ pub struct LineHistory {
 }
 
 impl LineHistory {
-    /// Opens the file, or creates one that only its owner can read. Also returns its lines, the oldest first.
+    /// Opens or creates the file, which only its owner can read. Also returns its lines, the oldest first.
     ///
     /// A file that has grown too long is shortened.
     pub fn open(path: PathBuf) -> (LineHistory, Vec<String>) {
@@ -59,7 +60,7 @@ impl LineHistory {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
-        let mut file = open_for(&self.path, OpenOptions::new().read(true).append(true))?;
+        let mut file = private_file::open(&self.path, File::options().read(true).append(true).create(true))?;
         let length = file.metadata()?.len();
         let from = length.saturating_sub(READ_MAX);
         file.seek(SeekFrom::Start(from))?;
@@ -77,21 +78,15 @@ impl LineHistory {
 
     /// Replaces the whole file, so that a crash leaves either the old or the new one.
     fn rewritten(&self, lines: &[String]) -> io::Result<File> {
-        let new = self.path.with_extension("new");
-        let mut file = open_for(&new, OpenOptions::new().write(true).truncate(true))?;
-        file.write_all(lines.iter().map(|line| format!("{line}\n")).collect::<String>().as_bytes())?;
-        fs::rename(&new, &self.path)?;
-        open_for(&self.path, OpenOptions::new().append(true))
+        let text: String = lines.iter().map(|line| format!("{line}\n")).collect();
+        private_file::replace(&self.path, |file, _| file.write_all(text.as_bytes()))?;
+        private_file::open(&self.path, File::options().append(true))
     }
 
     fn give_up(&mut self, error: &io::Error) {
         log::warn!("cannot save typed lines in {}: {error}", self.path.display());
         self.file = None;
     }
-}
-
-fn open_for(path: &std::path::Path, options: &mut OpenOptions) -> io::Result<File> {
-    options.create(true).mode(0o600).open(path)
 }
 
 /// Splits the end of the file into lines. If it is cut, the first line is incomplete and left out.
@@ -105,6 +100,7 @@ fn lines(bytes: &[u8], is_cut: bool) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;

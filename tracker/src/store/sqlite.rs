@@ -1,14 +1,14 @@
 //! A store in an SQLite file, written by a thread. Changes that arrive during one commit share the next one.
 
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
-use std::{fs, io};
 
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, FileFormat, explain};
+use decury_cli::private_file;
 use rusqlite::{Connection, Error, ErrorCode, OptionalExtension as _, Statement, params};
 
 use super::{ChangeResult, DirectoryStore, KeyValue, SEALED, StoreChange, StoreEvent};
@@ -170,20 +170,10 @@ impl StoreWriter {
 
     /// Copies the file as it is now. Only a complete copy replaces an earlier one.
     fn copy(&self, path: &Path) -> io::Result<()> {
-        let mut aside = path.as_os_str().to_owned();
-        aside.push(".new");
-        let aside = Path::new(&aside);
-        match fs::remove_file(aside) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
-        let name = aside.to_str().ok_or(io::ErrorKind::InvalidFilename)?;
-        let file = fs::File::options().write(true).create_new(true).mode(0o600).open(aside)?;
-        let copied = self.connection.execute("VACUUM INTO ?", params![name]).map_err(io::Error::other);
-        let renamed = copied.and_then(|_| file.sync_all()).and_then(|()| fs::rename(aside, path));
-        // A part of a copy would keep the disk full.
-        renamed.inspect_err(|_| _ = fs::remove_file(aside))?;
-        path.parent().map_or(Ok(()), |directory| fs::File::open(directory)?.sync_all())
+        private_file::replace(path, |_, aside| {
+            let name = aside.to_str().ok_or(io::ErrorKind::InvalidFilename)?;
+            self.connection.execute("VACUUM INTO ?", params![name]).map(drop).map_err(io::Error::other)
+        })
     }
 
     /// Reports the first failure of a series, and its end.
@@ -257,6 +247,8 @@ fn entries(connection: &Connection) -> Result<Vec<KeyValue>, Error> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use decury::io::Driver;
 
     use super::*;

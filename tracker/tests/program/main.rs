@@ -5,6 +5,7 @@ mod accounts;
 mod clients;
 mod hosted;
 mod reports;
+mod settings;
 mod starting;
 mod status;
 mod support;

@@ -1,0 +1,135 @@
+//! Tests of variables, configuration and paths as people write them, and of the permissions of the data.
+
+use std::ffi::OsStr;
+use std::fs::{self, Permissions};
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::run::{NodeProgram, ProgramDir, program};
+
+/// A user's home directory, which is also the current one of the programs.
+pub(crate) struct UserHome(ProgramDir);
+
+impl UserHome {
+    pub(crate) fn new() -> UserHome {
+        let home = UserHome(ProgramDir::new());
+        fs::create_dir_all(home.join(".config/decury")).unwrap();
+        home.configure("");
+        home
+    }
+
+    pub(crate) fn join(&self, name: &str) -> PathBuf {
+        Path::new(self.0.path()).join(name)
+    }
+
+    /// Writes the configuration of ann, who is alone, with these further lines.
+    pub(crate) fn configure(&self, lines: &str) {
+        let text = format!("name = 'ann'\nno-tracker = true\nbind = '127.0.0.1'\nui = 'json'\n{lines}");
+        fs::write(self.join(".config/decury/node.toml"), text).unwrap();
+    }
+
+    pub(crate) fn node(&self, arguments: &[&str]) -> Command {
+        let mut command = program(arguments);
+        command.current_dir(self.0.path()).env("HOME", self.0.path());
+        command.env_remove("XDG_CONFIG_HOME").env_remove("XDG_STATE_HOME");
+        command
+    }
+}
+
+/// Runs a program without input. Returns its output, or its exit code with its one line of error.
+pub(crate) fn result(command: &mut Command) -> Result<String, String> {
+    let output = command.output().unwrap();
+    let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    if output.status.success() {
+        return Ok(stdout + &stderr);
+    }
+    assert_eq!(stderr.lines().count(), 1, "{stderr}");
+    Err(format!("{}: {stderr}", output.status.code().unwrap()))
+}
+
+#[test]
+fn variables_mean_the_same_with_quotes_spaces_and_carriage_returns() {
+    let home = UserHome::new();
+    home.configure("stay = true");
+    let variables = [
+        ("DECURY_STAY", "False\r"),
+        ("DECURY_WEB", "0"),
+        ("DECURY_NAME", "\"bob\"\r"),
+        ("DECURY_JOIN", "a, b:Total, \r"),
+        ("DECURY_SUSPECT_AFTER", " 3s "),
+        ("DECURY_DATA", "'~/my chat'\r"),
+    ];
+    let mut command = home.node(&[]);
+    command.envs(variables);
+    let end = NodeProgram::spawn(command, ProgramDir::new()).ended();
+    assert_eq!(end.code(), Some(0), "{}", end.stderr);
+    assert!(end.events.iter().any(|event| event["event"] == "ready" && event["user"] == "bob"));
+    assert!(end.events.iter().any(|event| event["group"] == "b" && event["order"] == "total"));
+    assert!(home.join("my chat/node.db").exists());
+}
+
+#[test]
+fn a_bad_variable_is_refused_by_name_with_its_cause() {
+    let home = UserHome::new();
+    for (name, value, cause) in [
+        ("DECURY_NO_TRACKER", &b"flase"[..], "use true or false"),
+        ("DECURY_TRACKER_KEY", b"", "is empty"),
+        ("DECURY_NAME", b"Jos\xe9", "is not valid UTF-8"),
+        ("DECURY_NAME", "José".as_bytes(), "'é' is not allowed"),
+        ("DECURY_HISTORY", b"64", "write 64M"),
+        ("DECURY_CONFIG", b"$NO_SUCH_VARIABLE/a.toml", "NO_SUCH_VARIABLE is not set"),
+    ] {
+        let error = result(home.node(&[]).env(name, OsStr::from_bytes(value))).unwrap_err();
+        assert!(error.starts_with(&format!("2: error: {name}")) && error.contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn a_history_without_a_unit_is_refused_and_a_small_one_gets_a_warning() {
+    let home = UserHome::new();
+    home.configure("history = 64");
+    let error = result(&mut home.node(&[])).unwrap_err();
+    assert!(error.contains("node.toml:5") && error.contains("write 64M"), "{error}");
+    home.configure("history = 4096");
+    assert!(result(&mut home.node(&[])).unwrap().contains("--history is only 4096 bytes"));
+    home.configure("history = 1000000");
+    assert!(!result(&mut home.node(&[])).unwrap().contains("--history"));
+}
+
+#[test]
+fn a_tilde_is_the_home_directory_unless_a_former_release_has_stored_data_under_that_name() {
+    let home = UserHome::new();
+    home.configure("data = '~/chat'");
+    result(&mut home.node(&[])).unwrap();
+    assert!(home.join("chat/node.db").exists() && !home.join("~").exists());
+    let key = result(&mut home.node(&["identity", "show"])).unwrap();
+    fs::create_dir(home.join("~")).unwrap();
+    fs::rename(home.join("chat"), home.join("~/chat")).unwrap();
+    let said = result(&mut home.node(&["identity", "show"])).unwrap();
+    assert!(said.starts_with(&key) && said.contains("a directory named ~"), "{said}");
+}
+
+#[test]
+fn memory_is_a_keyword_in_any_case() {
+    let home = UserHome::new();
+    result(&mut home.node(&["--data", ":MEMORY:"])).unwrap();
+    assert!(!home.join(":MEMORY:").exists());
+}
+
+#[test]
+fn only_the_owner_can_read_the_data_also_in_a_directory_that_existed() {
+    let home = UserHome::new();
+    fs::create_dir(home.join("d")).unwrap();
+    let files = ["d/node.db", "d/node.db-wal"].map(|name| home.join(name));
+    for _ in ["new", "left by a release that made them readable"] {
+        let mut node = NodeProgram::spawn(home.node(&["--data", "d", "--join", "a"]), ProgramDir::new());
+        node.wait_for("joined");
+        drop(node);
+        for file in &files {
+            assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600, "{file:?}");
+            fs::set_permissions(file, Permissions::from_mode(0o644)).unwrap();
+        }
+    }
+}
