@@ -17,6 +17,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use crate::identity::IdentityCommand;
 use crate::limit_args::PeerLimitArgs;
 use crate::session::{Alerts, FaultRule, HostName, Invitation, TrackerChoice};
+use crate::web::PublicUrl;
 use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker, user_name};
 
 /// A history below this size cannot hold one long message.
@@ -154,6 +155,16 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_WEB", value_name = "ADDR", num_args = 0..=1,
         default_missing_value = PAGE_AT, value_parser = address)]
     pub web: Option<SocketAddr>,
+
+    /// The page's public address behind a proxy.
+    #[arg(
+        long,
+        env = "DECURY_WEB_URL",
+        value_name = "URL",
+        requires = "web",
+        help = "The page's public address, if browsers open it through a proxy, as in https://chat.example.org/"
+    )]
+    pub web_url: Option<PublicUrl>,
 
     /// The limits for other nodes.
     #[command(flatten)]
@@ -442,6 +453,7 @@ mod tests {
             (&["--suspect-after", "2"], "500ms"),
             (&["--suspect-after=-2s"], "500ms"),
             (&["--suspect-after", "1us"], "10ms to 3600s"),
+            (&["--web-url", "https://chat.example.org/"], "--web "),
             (&["--web", "8000"], "IP address"),
             (&["--no-tracker", "--tracker", "x:1"], "cannot be used with"),
             (&["--no-tracker", "--host"], "cannot be used with"),
