@@ -15,7 +15,6 @@ mod page_files;
 mod page_json;
 mod page_lines;
 mod page_socket;
-#[allow(unreachable_pub)]
 mod public_url;
 mod request;
 mod routing;
@@ -41,7 +40,6 @@ use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 use access::Access;
 pub(crate) use page_files::delete_unused_uploads;
-#[allow(unreachable_pub)]
 pub use public_url::PublicUrl;
 use routing::PageEvent;
 use server::{PageDirectories, PageServer};
@@ -83,6 +81,7 @@ struct PageFlags {
 
 impl Pages {
     /// Starts to serve the page at `addr`, without a public address.
+    #[allow(dead_code)]
     pub(crate) fn start(
         addr: SocketAddr,
         port: u16,
@@ -145,6 +144,7 @@ impl Pages {
     }
 
     /// Returns the address to open in a browser, with the secret that opens the page.
+    #[allow(dead_code)]
     pub(crate) fn url(&self) -> &str {
         &self.url
     }

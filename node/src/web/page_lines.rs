@@ -11,7 +11,7 @@ use decury::base::id::MessageId;
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
-use crate::session::{Chat, Command, ErrorCode, MessageRef};
+use crate::session::{Chat, Command, ErrorCode, Invitation, MessageRef};
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 
@@ -114,9 +114,14 @@ fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool
         [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
         _ => false,
     };
+    let is_unknown = matches!(
+        command,
+        Command::Refuse { code: ErrorCode::BadCommand, .. }
+            | Command::RefuseJoin { code: ErrorCode::BadCommand, .. }
+    );
     match text_for(command, chat) {
         Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),
-        None => is_code && matches!(command, Command::Refuse { code: ErrorCode::BadCommand, .. }),
+        None => is_code && is_unknown && Invitation::find_all(typed).next().is_none(),
     }
 }
 
