@@ -75,7 +75,9 @@ pub fn parse_from<P: Parser>(arguments: Vec<OsString>, default: Option<PathBuf>)
     }
     let of_subcommand = subcommand_variables(&defined, &lenient, &typed, &arguments)?;
     all.extend(setting::inserted(&arguments, of_subcommand).into_iter().skip(1));
-    P::from_arg_matches(&with_each_option(defined, own_sources).try_get_matches_from(all)?)
+    // A subcommand need not repeat the arguments that complete the program's configuration.
+    let last = if typed.subcommand().is_some() { lenient } else { with_each_option(defined, own_sources) };
+    P::from_arg_matches(&last.try_get_matches_from(all)?)
 }
 
 /// Changes all options, also those of subcommands.

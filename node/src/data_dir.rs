@@ -1,14 +1,30 @@
-//! The place of a user's data directory.
+//! The place of a user's data directory, and the permissions of its files.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury_cli::data_dir::{DataError, state_dir};
+use decury_cli::private_file;
 
 /// Returns a user's default data directory, below the XDG state directory.
 pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
     Ok(find(&state_dir()?.join("decury"), &directory_name(name)))
+}
+
+/// Makes the typed lines and the former keys of a user private, since not every run opens them.
+///
+/// `data` is the value of `--data`. The directory may have other files, which stay as they are.
+pub fn repair(data: Option<&Path>, name: UserName) {
+    let Some(directory) = data.map(Path::to_owned).or_else(|| default_path(name).ok()) else { return };
+    let is_former_key = |name: &str| {
+        name.strip_prefix("identity-").is_some_and(|key| key.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    };
+    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+        if entry.file_name().to_str().is_some_and(|name| name == "input-history" || is_former_key(name)) {
+            private_file::repair(&entry.path());
+        }
+    }
 }
 
 /// Finds the directory of this name below `parent`, ignoring case, since earlier versions distinguished `Ann` from

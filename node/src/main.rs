@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use decury_node::cli::{NodeArgs, NodeCommand, ask_name};
-use decury_node::{identity, pass_phrase, runtime};
+use decury_node::{data_dir, identity, pass_phrase, runtime};
 
 /// Exit code for wrong usage.
 const USAGE: u8 = 2;
@@ -25,6 +25,7 @@ fn main() -> ExitCode {
     if let Some(warning) = args.warning() {
         say(&warning);
     }
+    data_dir::repair(args.data.as_deref(), name);
     let done = match &args.command {
         None => runtime::run(&args, name).map_err(|error| error.to_string()),
         Some(NodeCommand::Identity { command }) => {

@@ -34,7 +34,7 @@ fn a_key_is_imported_where_the_configuration_has_the_data() {
     result(&mut home.node(&[])).unwrap();
     result(&mut home.node(&["identity", "import", "'~/key'"])).unwrap();
     assert!(has_the_key(result(&mut home.node(&["identity", "show", "--data", "chat"]))));
-    fs::write(home.join("other.toml"), "name = 'bob'").unwrap();
+    fs::write(home.join("other.toml"), "name = 'bob'\nweb-url = 'https://chat.example.org/'").unwrap();
     let error = result(&mut home.node(&["identity", "show", "--config", "other.toml"])).unwrap_err();
     assert!(error.contains("bob has no identity yet"), "{error}");
 }

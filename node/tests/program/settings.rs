@@ -122,7 +122,11 @@ fn memory_is_a_keyword_in_any_case() {
 fn only_the_owner_can_read_the_data_also_in_a_directory_that_existed() {
     let home = UserHome::new();
     fs::create_dir(home.join("d")).unwrap();
-    let files = ["d/node.db", "d/node.db-wal"].map(|name| home.join(name));
+    let files =
+        ["d/node.db", "d/node.db-wal", "d/input-history", "d/identity-7f3a91c2"].map(|name| home.join(name));
+    for restored in &files[2..] {
+        fs::write(restored, "").unwrap();
+    }
     for _ in ["new", "left by a release that made them readable"] {
         let mut node = NodeProgram::spawn(home.node(&["--data", "d", "--join", "a"]), ProgramDir::new());
         node.wait_for("joined");
