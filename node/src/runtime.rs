@@ -132,7 +132,7 @@ pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
     let anywhere = group.is_some() || !restored.groups.is_empty();
     let offer_groups = !anywhere && args.ui == Ui::Line && terminal_modes::is_interactive();
     delete_unused_uploads(&data.uploads(), &restored.files);
-    let pages = serve_pages(args.web, network.port(), &data, &restored, &driver)?;
+    let pages = serve_pages(args, network.port(), &data, &restored, &driver)?;
     let FrontEndHandles { output, input, edited_terminal } =
         front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
     let files = UserFiles::start(driver.waker())?;
@@ -223,21 +223,16 @@ fn input_ended() -> String {
 
 /// Starts to serve the page if the user wants it, and prints its address.
 fn serve_pages(
-    at: Option<SocketAddr>,
+    args: &NodeArgs,
     port: u16,
     data: &DataLocation,
     restored: &Restored,
     driver: &Driver,
 ) -> Result<Option<Pages>, RunError> {
-    let Some(at) = at else { return Ok(None) };
-    let pages = Pages::start(at, port, &data.uploads(), restored.files.clone(), driver.waker());
+    let Some(at) = args.web else { return Ok(None) };
+    let pages = Pages::serve(at, args.web_url.clone(), port, &data.uploads(), restored, driver.waker());
     let pages = pages.map_err(|error| RunError::Web(at, error))?;
-    print_status(&format!("open {} in your browser", pages.url()));
-    if !at.ip().is_loopback() {
-        print_status(
-            "what the page and your browser send each other is not encrypted; use this only in a trusted network",
-        );
-    }
+    pages.greeting().iter().for_each(|line| print_status(line));
     Ok(Some(pages))
 }
 
