@@ -403,6 +403,10 @@ pub(super) fn may_change_group(line: &str) -> bool {
     if let Some(spec) = find(&name) {
         return changes_group(spec);
     }
+    // Other text, such as `/* a comment */` or `! watch out`, is too far from a command.
+    if !line.starts_with(char::is_alphanumeric) {
+        return false;
+    }
     let is_glued = !name.starts_with("wh") && group_changes().any(|known| name.starts_with(known));
     let is_wrong_key = name.chars().count() <= 2 && !name.starts_with("me") && words.next().is_some();
     is_glued || is_wrong_key || is_near_group_change(&name)

@@ -425,7 +425,9 @@ fn a_refusal_says_whether_the_line_may_be_meant_to_change_the_group() {
     {
         assert!(matches!(parse(line), Some(Command::RefuseJoin { .. })), "{line:?}");
     }
-    for line in ["!hlep", "!who", "/me waves", "/tmp", "!x", "!p bob", "!lm a/b"] {
+    for line in
+        ["!hlep", "!who", "/me waves", "/* a comment */", "! watch out", "/tmp", "!x", "!p bob", "!lm a/b"]
+    {
         assert!(matches!(parsed(line), Command::Refuse { .. }), "{line}");
     }
 }
