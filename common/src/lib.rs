@@ -27,7 +27,7 @@
 //! | `Fifo` | Each sender's messages arrive in the order of sending. | none |
 //! | `Causal` | An answer never arrives before its question. | none |
 //! | `Total` | All members deliver one sequence. | three one-way trips |
-//! | `Safe` | The same, and no member delivers a message that another may lack after a crash. | four one-way trips |
+//! | `Safe` | The same, and every member has a message before any delivers it, or it is marked: [`Message::uniform`]. | four one-way trips |
 //!
 //! # Two doors
 //!

@@ -27,10 +27,10 @@ pub struct Message {
     /// `total` and `safe`: position in the group's sequence, starting at 1. It is the same at all
     /// members of a view.
     pub position: Option<u64>,
-    /// `safe`: whether the uniformity promise covers this delivery.
+    /// `safe`: whether every member of the view is known to hold the message and its position.
     ///
-    /// `Some(false)` marks the message. Its sender is gone and no member here knows its position, so others may
-    /// have delivered it at another one. `None` for caught-up messages.
+    /// `Some(false)` marks a message with which a view ends that has lost a member: the lost members may lack it, or have
+    /// it in another position. Those that continue together agree on it. `None` for caught-up messages.
     pub uniform: Option<bool>,
     /// `total` and `safe`: the step that fixed its position, for diagnosis. `None` for caught-up messages.
     pub placed: Option<Placed>,

@@ -62,11 +62,11 @@ pub struct Ordered {
 pub enum Placed {
     /// The sender's decision, which arrived during the view.
     BySender,
-    /// The sender's decision, which arrived with the install that ended the view.
+    /// A decision that a participant of the view change knew: the sender's, or in `safe` that of an earlier attempt.
     AtTheEnd,
     /// The view change that ended the view.
     ///
-    /// None of its participants knew a decision of the sender.
+    /// None of its participants knew a decision.
     ByTheChange,
 }
 

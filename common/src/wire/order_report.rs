@@ -69,7 +69,7 @@ pub struct SenderTable {
     /// For the messages after `stable`, without gaps: the largest of the promisers' proposals. A promiser that has
     /// not proposed counts with (clock + 1, rank).
     pub proposals: List<Agreed, REPORT_RANGES_MAX>,
-    /// `safe`: whether the sender is not among the promisers. Its messages without a final priority are then marked
-    /// and come last, because no promiser can decide about them.
+    /// `safe`: whether the sender is not among the promisers. Its messages without a final priority then come
+    /// last, because no promiser can decide about them.
     pub absent: bool,
 }

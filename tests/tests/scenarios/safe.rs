@@ -27,8 +27,35 @@ fn have(stage: &GroupStage, hosts: &[HostId], wanted: &[(MessageId, bool)]) {
     }
 }
 
-/// Two messages are pending when their senders are separated: each side delivers its own one first and the other one
-/// marked. No two unmarked messages are delivered in opposite orders.
+/// A member is cut off, and then sends. Only it ever has the message in this view, so it marks it.
+#[test]
+fn a_member_that_is_cut_off_marks_its_message() {
+    let mut stage = safe(3);
+    stage.partition(&[&N[..1], &N[1..3]]);
+    let message = said(&mut stage, N[0]);
+    stage.until_view(&N[..1]);
+    stage.until_view(&N[1..3]);
+    have(&stage, &N[..1], &[(message, false)]);
+    have(&stage, &N[1..3], &[]);
+    stage.ends_well();
+}
+
+/// All members take part in a leave, so the install proves that all have a message that was still undecided.
+#[test]
+fn a_leave_marks_nothing() {
+    let mut stage = safe(3);
+    let lost = stage.lose(FrameKind::Proposals, Hosts::ALL, Hosts::ALL);
+    let message = said(&mut stage, N[0]);
+    stage.pass(millis(50));
+    stage.leave(N[2]);
+    stage.until_view(&N[..2]);
+    have(&stage, &N[..2], &[(message, true)]);
+    stage.discard(lost);
+    stage.ends_well();
+}
+
+/// Two messages are pending when their senders are separated: each side delivers its own one first, and marks
+/// both.
 #[test]
 fn two_sided_cut() {
     let mut stage = safe(4);
@@ -39,13 +66,13 @@ fn two_sided_cut() {
     stage.discard(lost);
     stage.until_view(&N[..2]);
     stage.until_view(&N[2..4]);
-    have(&stage, &N[..2], &[(m0, true), (m2, false)]);
-    have(&stage, &N[2..4], &[(m2, true), (m0, false)]);
+    have(&stage, &N[..2], &[(m0, false), (m2, false)]);
+    have(&stage, &N[2..4], &[(m2, false), (m0, false)]);
     stage.ends_well();
 }
 
 /// As in two-sided-cut, but both messages are decided, and only acknowledgements are missing: both sides deliver the
-/// same sequence, and no message is marked.
+/// same sequence. Neither side can know that, so both mark it.
 #[test]
 fn two_sided_cut_after_the_decisions() {
     let mut stage = safe(4);
@@ -59,7 +86,7 @@ fn two_sided_cut_after_the_decisions() {
     stage.until_view(&N[2..4]);
     let sequence = stage.marks(N[0]);
     assert!(
-        [[m0, m2], [m2, m0]].iter().any(|either| sequence == either.map(|id| (id, true))),
+        [[m0, m2], [m2, m0]].iter().any(|either| sequence == either.map(|id| (id, false))),
         "{sequence:?}"
     );
     have(&stage, &N[..4], &sequence);
@@ -67,7 +94,7 @@ fn two_sided_cut_after_the_decisions() {
 }
 
 /// A sender's decision reaches two members that have promised a view change without the sender. They do not
-/// acknowledge it, so no member delivers the message unmarked because of them while they are about to mark it.
+/// acknowledge it, so no member delivers the message unmarked because of them while they are about to put it last.
 #[test]
 fn ack_after_promise() {
     let mut stage = safe(5);
@@ -92,7 +119,7 @@ fn ack_after_promise() {
     stage.until_view(side);
     have(&stage, side, &[(message, false)]);
     stage.until_view(others);
-    have(&stage, others, &[(message, true)]);
+    have(&stage, others, &[(message, false)]);
     stage.ends_well();
 }
 
@@ -109,15 +136,15 @@ fn safe_sender_ready() {
     let prepare = stage.lose(FrameKind::Prepare, outsider, Hosts::ALL);
     stage.kill(dead);
     vanish_with_y(&mut stage, &[a, sender]);
-    have(&stage, &[a], &[(ours, true), (theirs, false)]);
+    have(&stage, &[a], &[(ours, false), (theirs, false)]);
     stage.release_all([promise, prepare]);
     stage.until_view(&[outsider, sender]);
-    have(&stage, &[outsider, sender], &[(ours, true), (theirs, true)]);
+    have(&stage, &[outsider, sender], &[(ours, false), (theirs, false)]);
     stage.ends_well();
 }
 
 /// Y decides about a dead member's message without that member's decision, which a member outside of Y knows. Members
-/// of Y deliver the message marked, and members that know the decision deliver it in its place.
+/// of Y deliver the message last, and members that know the decision deliver it in its place.
 #[test]
 fn outsider_ahead() {
     let mut stage = safe(4);
@@ -131,15 +158,15 @@ fn outsider_ahead() {
     let promise = stage.lose(FrameKind::Promise, outsider, a);
     stage.kill(sender);
     vanish_with_y(&mut stage, &[a, c]);
-    have(&stage, &[a], &[(m1, true), (m0, false)]);
+    have(&stage, &[a], &[(m1, false), (m0, false)]);
     stage.release(promise);
     stage.until_view(&[c, outsider]);
-    have(&stage, &[c, outsider], &[(m0, true), (m1, true)]);
+    have(&stage, &[c, outsider], &[(m0, false), (m1, false)]);
     stage.ends_well();
 }
 
 /// In `total`, a member that was not in Y and has left again may reverse the order of Y. `safe` has no such
-/// exception: a message that no member knows to be decided is marked on all sides.
+/// exception: a message that no member knows to be decided comes last on all sides.
 #[test]
 fn adopted_through_outsider() {
     let mut stage = safe(5);
@@ -187,9 +214,11 @@ fn the_first_member_to_deliver_crashes_at_once() {
         assert!(N[..3].iter().all(|host| stage.deliveries(*host).is_empty()));
         stage.release_all(lost);
         stage.until_view(&N[..3]);
-        let first = stage.marks(N[3]);
+        let first: Vec<MessageId> =
+            stage.marks(N[3]).iter().filter(|(_, uniform)| *uniform).map(|(id, _)| *id).collect();
+        assert!(first.len() >= 3);
         for host in &N[..3] {
-            assert_eq!(stage.marks(*host)[..first.len()], first);
+            assert_eq!(stage.deliveries(*host)[..first.len()], first);
             assert!(said.iter().all(|message| stage.has_delivered(*host, *message)));
         }
         stage.ends_well();

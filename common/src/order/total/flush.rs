@@ -12,7 +12,7 @@
 
 use super::Total;
 use super::priorities::{PriorityBase, PriorityRun, PriorityRuns};
-use super::safe::MARKED;
+use super::safe::UNPLACED;
 use super::stream::{Stream, UndecidedMessage};
 use crate::base::id::Rank;
 use crate::base::limits::MEMBERS_MAX;
@@ -48,7 +48,7 @@ impl Total {
         let adopted: Vec<PriorityRuns> =
             of.map(|(rank, stream)| decisions(rank, known(rank), beyond, stream)).collect();
         let stamps = adopted.iter().flat_map(|runs| runs.from(0)).map(|run| run.stamp);
-        let highest = stamps.filter(|&stamp| stamp != MARKED).max();
+        let highest = stamps.filter(|&stamp| stamp != UNPLACED).max();
         match self.uniform {
             true => self.keep_finals(table, &adopted),
             false => self.propose(&adopted),
@@ -78,7 +78,7 @@ fn decisions(sender: Rank, known: &SenderTable, beyond: PriorityBase, stream: &S
     for UndecidedMessage { index, proposal, .. } in stream.pending() {
         let stamp = find(&finals, *index).unwrap_or_else(|| {
             if known.absent {
-                return MARKED;
+                return UNPLACED;
             }
             let promised = find(&proposals, *index).unwrap_or(beyond);
             promised.max((*proposal, sender)).max(previous)

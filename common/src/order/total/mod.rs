@@ -71,6 +71,8 @@ pub(super) struct Total {
     adopted: Option<Vec<PriorityRuns>>,
     /// The final priorities that the promisers knew for that cut, by sender.
     decided: Vec<Vec<PriorityRun>>,
+    /// `safe`: each sender's last message that all members hold, if that cut is installed.
+    everywhere: Vec<u64>,
     /// Whether the view has ended, which makes the adopted decisions final.
     finished: bool,
     refused: u64,
@@ -95,6 +97,7 @@ impl Total {
             frozen: false,
             adopted: None,
             decided: Vec::new(),
+            everywhere: Vec::new(),
             finished: false,
             refused: 0,
         }
@@ -242,9 +245,9 @@ impl Total {
             return None;
         }
         let rank = self.next_sender()?;
-        let uniform = self.uniform.then(|| !self.is_marked(rank));
         let placed = self.streams[rank].front().map(|pending| self.placed(rank, pending.index));
         let UndecidedMessage { index, count, payload, sent_at, clock, .. } = self.streams[rank].deliver()?;
+        let uniform = self.uniform.then(|| self.is_everywhere(rank, index));
         self.delivered[rank] = index;
         self.position = self.position.saturating_add(1);
         let position = Some(self.position);

@@ -9,10 +9,9 @@
 //! Two rules make this hold. A member acknowledges nothing after its promise (a frozen member sends nothing). A view
 //! change decides only priorities above everything that any promiser has seen.
 //!
-//! Only its sender decides about a message, at the latest by being ready for a cut in which the sender has promised.
-//! If the sender is absent from a view change and no participant knows the message's final priority, the message may
-//! be delivered elsewhere in a position that no participant can know. The participants then deliver it last and mark
-//! it as outside the promise.
+//! A view's last messages cannot wait for acknowledgements. If all members take part in the view change, an install
+//! proves that all hold the cut and its decisions. Otherwise only the messages that a participant had delivered are known
+//! to be everywhere, and the rest is marked as outside the promise.
 
 use super::Total;
 use super::priorities::{PriorityBase, PriorityRuns};
@@ -20,10 +19,10 @@ use crate::base::id::Rank;
 use crate::base::time::Instant;
 use crate::wire::order_report::TotalTable;
 
-/// The stamp of marked messages, which come after all others.
+/// The stamp of an absent sender's messages whose priority no participant knows. They come after all others.
 ///
-/// No counter of a correct member is as high. Each sender's marked messages are in order.
-pub(super) const MARKED: PriorityBase = (u64::MAX, 0);
+/// The sender may have delivered them anywhere. No counter of a correct member is as high.
+pub(super) const UNPLACED: PriorityBase = (u64::MAX, 0);
 
 impl Total {
     /// Returns a member that has not acknowledged the message's final priority.
@@ -42,24 +41,27 @@ impl Total {
         self.announcer.asks(now, member, waits)
     }
 
-    /// Whether the sender's next message is delivered marked.
-    pub(super) fn is_marked(&self, sender: Rank) -> bool {
-        let adopted = self.adopted.as_ref().filter(|_| self.finished);
-        let stamp =
-            adopted.zip(self.streams[sender].front()).and_then(|(all, next)| all[sender].get(next.index));
-        stamp == Some(MARKED)
+    /// Whether every member of the view is known to hold a message that is delivered now, and its final priority.
+    pub(super) fn is_everywhere(&self, sender: Rank, index: u64) -> bool {
+        !self.finished || self.everywhere.get(sender).is_none_or(|&upto| index <= upto)
     }
 
-    /// Keeps the decisions of a cut that are final.
+    /// Keeps the decisions of a cut that are final, and notes which messages its install would prove to be everywhere.
     ///
-    /// Once this member is ready for the cut, the cut's decisions about its own messages are final, because another
-    /// member may install by this cut and vanish. Decisions about other senders' messages are final only if a
-    /// promiser got them from the sender.
+    /// Once this member is ready for the cut, another one may install by it and vanish. If all members take part, that one
+    /// has delivered everything unmarked, so all decisions are final, and replace those of attempts that have failed.
+    /// Otherwise only the decisions about this member's own messages are, and those that were final before.
     pub(super) fn keep_finals(&mut self, table: &TotalTable, adopted: &[PriorityRuns]) {
+        let is_whole_view = table.of.iter().all(|of| !of.absent);
+        self.everywhere =
+            table.of.iter().map(|of| if is_whole_view { u64::MAX } else { of.stable }).collect();
         for (rank, (stream, runs)) in self.streams.iter_mut().zip(adopted).enumerate() {
+            if is_whole_view {
+                stream.finals.truncate(runs.floor());
+            }
             let known = table.of.get(rank).and_then(|of| of.finals.last()).map_or(0, |last| last.last());
-            let upto = if rank == self.me { u64::MAX } else { known };
-            let decided = runs.from(stream.finals.upto() + 1).take_while(|run| run.stamp != MARKED);
+            let upto = if is_whole_view || rank == self.me { u64::MAX } else { known };
+            let decided = runs.from(stream.finals.upto() + 1).take_while(|run| run.stamp != UNPLACED);
             let decided: Vec<_> = decided.take_while(|run| run.first <= upto).collect();
             for run in decided {
                 stream.finals.extend(run.last.min(upto), run.stamp);

@@ -46,9 +46,9 @@ pub(super) struct MemberSequence {
 }
 
 impl MemberSequence {
-    /// The messages delivered before the view ended.
-    pub(super) fn live(&self) -> impl Iterator<Item = &DeliveryPlace> {
-        self.places.iter().take_while(|place| place.is_live())
+    /// The messages before the first marked one.
+    pub(super) fn unmarked(&self) -> impl Iterator<Item = &DeliveryPlace> {
+        self.places.iter().take_while(|place| !place.is_marked())
     }
 }
 

@@ -4,8 +4,8 @@
 //!
 //! `total` has one exception. Two members that left the view by different installs, or by a crash, may differ on a
 //! pair of messages if a view change, not the sender, fixed the priority of one of them for one of the two members.
-//! Each delivery says what fixed its priority, so only such pairs are excused. `safe` has no exception: only marked
-//! messages are outside its promise.
+//! Each delivery says what fixed its priority, so only such pairs are excused. In `safe` the exception applies to
+//! marked messages only.
 //!
 //! A view's positions begin where the longest of its members' previous sequences ended. Messages that two members
 //! deliver during the view have equal positions, even if the members part later.
@@ -191,9 +191,8 @@ fn agrees(view: &ViewLines, a: (MemberId, &MemberSequence), b: (MemberId, &Membe
 
 /// Returns the deliveries that the promise covers even between members that parted.
 fn promised(order: Order, line: &MemberSequence) -> impl Iterator<Item = &DeliveryPlace> {
-    let is_promised = move |place: &&DeliveryPlace| match order {
-        Order::Safe => !place.is_marked(),
-        _ => place.placed != Some(Placed::ByTheChange),
+    let is_promised = move |place: &&DeliveryPlace| {
+        place.placed != Some(Placed::ByTheChange) || (order == Order::Safe && !place.is_marked())
     };
     line.places.iter().filter(is_promised)
 }

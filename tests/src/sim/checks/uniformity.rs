@@ -1,16 +1,16 @@
-//! Uniformity (`safe`): if one member delivers a message, all members that continue deliver it too.
+//! Uniformity (`safe`): if one member delivers a message unmarked, all members that continue deliver it too.
 //!
-//! This covers the messages that a member delivers in a view before the view ends for it. Every member of the view
-//! that installs a next one delivers them in the view too, unmarked and in the same place, even if the first member
+//! This covers every unmarked delivery, also those with which a view ends, and on every side of a partition. Each member
+//! of the view that continues delivers the message in that view and in the same position, even if the first member
 //! crashes or is cut off right after delivering.
 //!
-//! Only messages whose priority a view change has fixed may be marked. They come after all others, and none is from a
-//! sender that takes part in that view change.
+//! Marks must be rare, or the promise would be empty. Only the last messages of a view may have one, and only if a
+//! member took no part in the view change.
 
 use decury::base::id::MemberId;
-use decury::order::{Order, Placed};
+use decury::order::Order;
 
-use super::delivery_sequences::{DeliveryPlace, MemberSequence, Sequences, ViewLines};
+use super::delivery_sequences::{MemberSequence, Sequences, ViewLines};
 use super::{Check, Verdict};
 use crate::sim::host_event::HistoryRecord;
 use crate::sim::members::SimMembers;
@@ -45,6 +45,7 @@ impl Check for Uniformity {
         for view in self.lines.views().filter(|view| view.order == Order::Safe) {
             for (member, line) in &view.of {
                 marks(view, *member, line)?;
+                self.all_have_installed(view, *member, line)?;
                 for (other, others) in &view.of {
                     if other != member && (others.next.is_some() || view.has(roster, *other)) {
                         is_beginning(view, (*member, line), (*other, others))?;
@@ -56,39 +57,46 @@ impl Check for Uniformity {
     }
 }
 
-/// Checks that a member has marked only messages that it may mark.
-fn marks(view: &ViewLines, member: MemberId, line: &MemberSequence) -> Verdict {
-    let is_wrong = |place: &&DeliveryPlace| place.is_marked() && place.placed != Some(Placed::ByTheChange);
-    if let Some(place) = line.places.iter().find(is_wrong) {
-        return Err(format!("{member} marks {} in {}, though no change has fixed it", place.id, view.id));
-    }
-    let along = |sender: &MemberId| {
-        let next = view.of.get(sender).and_then(|of| of.next);
-        *sender == member || line.leavers.contains(sender) || (next.is_some() && next == line.next)
-    };
-    match line.places.iter().find(|place| place.is_marked() && along(&place.id.sender)) {
-        Some(place) => Err(format!("{member} marks {} in {}, whose sender took part", place.id, view.id)),
-        None => Ok(()),
+impl Uniformity {
+    /// Checks that no member has continued without a view in which another one delivered an unmarked message.
+    fn all_have_installed(&self, view: &ViewLines, member: MemberId, line: &MemberSequence) -> Verdict {
+        let Some(place) = line.unmarked().next() else { return Ok(()) };
+        let later = || self.lines.views().filter(|later| later.group == view.group && later.id > view.id);
+        let skips =
+            |id: &MemberId| !view.of.contains_key(id) && later().any(|later| later.of.contains_key(id));
+        match view.members.iter().map(|other| other.id).find(skips) {
+            Some(other) => {
+                Err(format!("{member} delivered {} in {}, which {other} never had", place.id, view.id))
+            }
+            None => Ok(()),
+        }
     }
 }
 
-/// Checks that one member's live deliveries are the beginning of the other's deliveries.
+/// Checks that a member has marked only messages that it may mark.
+fn marks(view: &ViewLines, member: MemberId, line: &MemberSequence) -> Verdict {
+    let Some(place) = line.places.iter().find(|place| place.is_marked()) else { return Ok(()) };
+    if place.is_live() {
+        return Err(format!("{member} marks {} before {} has ended", place.id, view.id));
+    }
+    let took_part = |other: MemberId| {
+        let next = view.of.get(&other).and_then(|of| of.next);
+        other == member || line.leavers.contains(&other) || (next.is_some() && next == line.next)
+    };
+    match view.members.iter().all(|other| took_part(other.id)) {
+        true => Err(format!("{member} marks {} in {}, though all members took part", place.id, view.id)),
+        false => Ok(()),
+    }
+}
+
+/// Checks that one member's unmarked deliveries are the beginning of the other's deliveries.
 fn is_beginning(view: &ViewLines, a: (MemberId, &MemberSequence), b: (MemberId, &MemberSequence)) -> Verdict {
-    for (n, place) in a.1.live().enumerate() {
-        let (one, two, id) = (a.0, b.0, place.id);
-        match b.1.places.get(n) {
-            Some(other) if other.id == id && !other.is_marked() => {}
-            Some(other) if other.id == id => {
-                return Err(format!("{one} delivered {id} in {}, which {two} has marked", view.id));
-            }
-            other => {
-                let has = other.map_or("nothing".to_owned(), |other| other.id.to_string());
-                let n = n + 1;
-                return Err(format!(
-                    "{one} delivered {id} as number {n} in {}, {two} has {has} there",
-                    view.id
-                ));
-            }
+    for (n, place) in a.1.unmarked().enumerate() {
+        let there = b.1.places.get(n).map(|other| other.id);
+        if there != Some(place.id) {
+            let has = there.map_or("nothing".to_owned(), |other| other.to_string());
+            let (one, two, id, n) = (a.0, b.0, place.id, n + 1);
+            return Err(format!("{one} delivered {id} as number {n} in {}, {two} has {has} there", view.id));
         }
     }
     Ok(())
@@ -144,26 +152,40 @@ mod tests {
     }
 
     #[test]
-    fn a_marked_delivery_is_detected() {
+    fn the_others_may_not_know_that_all_had_a_lost_member_s_delivery() {
         let mut story = beginning();
         story.mark(true);
         story.view_with(1, (2, &[1]), &[3], 1);
         story.end();
-        story.breaks(PROMISE);
+        story.holds();
     }
 
     #[test]
-    fn a_message_fixed_only_by_a_view_change_may_be_marked_at_members_that_parted() {
+    fn a_member_that_is_cut_off_must_mark_what_only_it_has() {
+        for is_marked in [true, false] {
+            let mut story = ScriptedHistory::new(Order::Safe);
+            story.view(1, &[0, 1, 2]);
+            story.send(0, 1);
+            story.wait(Duration::from_millis(1));
+            story.mark(is_marked);
+            story.view_with(0, (2, &[0]), &[0], 1);
+            story.view(3, &[1, 2]);
+            story.end();
+            if is_marked { story.holds() } else { story.breaks(PROMISE) }
+        }
+    }
+
+    #[test]
+    fn an_unmarked_delivery_in_a_view_that_another_member_skips_is_detected() {
         let mut story = ScriptedHistory::new(Order::Safe);
-        story.view(1, &[0, 1, 2]);
+        story.view(1, &[0, 1]);
+        story.view_with(0, (2, &[0, 1]), &[], 1);
         story.send(0, 1);
-        story.wait(Duration::from_millis(1));
-        story.view_with(0, (2, &[0, 1]), &[0], 1);
-        story.view_with(1, (2, &[0, 1]), &[0], 1);
-        story.mark(true);
-        story.view_with(2, (3, &[2]), &[0], 1);
+        story.deliver_at(0, 0, 1, 1);
+        story.kill(0);
+        story.view(3, &[1]);
         story.end();
-        story.holds();
+        story.breaks(PROMISE);
     }
 
     #[test]
@@ -189,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_marked_message_of_a_member_that_continues_is_detected() {
+    fn a_mark_although_all_members_continue_is_detected() {
         let mut story = ScriptedHistory::new(Order::Safe);
         story.view(1, &[0, 1]);
         story.send(0, 1);
@@ -201,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_marked_message_of_a_leaver_that_took_part_in_the_view_change_is_detected() {
+    fn a_mark_although_the_leaver_took_part_in_the_view_change_is_detected() {
         for was_silent in [true, false] {
             let mut story = ScriptedHistory::new(Order::Safe);
             story.view(1, &[0, 1]);

@@ -76,7 +76,7 @@ fn no_acknowledgement_is_given_after_a_promise() {
 }
 
 #[test]
-fn a_message_delivered_by_one_member_keeps_its_position_and_is_unmarked_at_all() {
+fn a_message_delivered_by_one_member_keeps_its_position_at_all() {
     let mut all = members(3);
     let (m0, m1) = (message(&mut all[0]), message(&mut all[1]));
     all.iter_mut().for_each(|total| total.accept(m1.clone()));
@@ -89,12 +89,74 @@ fn a_message_delivered_by_one_member_keeps_its_position_and_is_unmarked_at_all()
     let table = promise(&mut all, &[0, 1]);
     install(&mut all, &[0, 1], &table);
     for rank in [0, 1] {
-        assert_eq!(marks(&mut all[rank]), [(1, 1, true), (0, 1, true)]);
+        assert_eq!(marks(&mut all[rank]), [(1, 1, false), (0, 1, false)]);
     }
 }
 
 #[test]
-fn undecided_messages_of_an_absent_sender_are_marked_and_come_last() {
+fn a_member_that_is_cut_off_marks_what_the_others_have_not_acknowledged() {
+    let mut all = members(3);
+    let first = message(&mut all[0]);
+    all[0].accept(first);
+    let table = promise(&mut all, &[0]);
+    install(&mut all, &[0], &table);
+    assert_eq!(marks(&mut all[0]), [(0, 1, false)]);
+}
+
+#[test]
+fn a_message_that_a_participant_has_delivered_is_unmarked_at_all_participants() {
+    let mut all = members(3);
+    let first = message(&mut all[0]);
+    all.iter_mut().for_each(|total| total.accept(first.clone()));
+    for (from, to) in [(1, 0), (2, 0), (0, 1), (0, 2), (1, 0), (2, 0)] {
+        tell(&mut all, from, to);
+    }
+    assert_eq!((marks(&mut all[0]), marks(&mut all[1])), (vec![(0, 1, true)], vec![]));
+    let table = promise(&mut all, &[0, 1]);
+    install(&mut all, &[0, 1], &table);
+    assert_eq!(marks(&mut all[1]), [(0, 1, true)]);
+}
+
+/// Returns three members that hold an undecided message of member 0 and one of member 1.
+fn undecided() -> Vec<Total> {
+    let mut all = members(3);
+    let both = [message(&mut all[0]), message(&mut all[1])];
+    all.iter_mut().for_each(|total| both.iter().for_each(|message| total.accept(message.clone())));
+    all
+}
+
+#[test]
+fn a_member_that_misses_an_install_of_the_whole_view_keeps_its_sequence() {
+    let mut all = undecided();
+    let whole = promise(&mut all, &[0, 1, 2]);
+    all[1].adopt(&whole);
+    install(&mut all, &[0, 2], &whole);
+    assert_eq!(marks(&mut all[0]), [(0, 1, true), (1, 1, true)]);
+    let alone = promise(&mut all, &[1]);
+    install(&mut all, &[1], &alone);
+    assert_eq!(marks(&mut all[1]), [(0, 1, false), (1, 1, false)]);
+}
+
+#[test]
+fn a_cut_of_the_whole_view_replaces_the_decisions_of_failed_attempts() {
+    let mut all = undecided();
+    // Only member 0 gets ready for the first attempt. Then member 1 tries alone, and puts its own message first.
+    all[2].see(1000);
+    let first = promise(&mut all, &[0, 1, 2]);
+    all[0].adopt(&first);
+    let second = promise(&mut all, &[1]);
+    all[1].adopt(&second);
+    let whole = promise(&mut all, &[0, 1, 2]);
+    all[1].adopt(&whole);
+    install(&mut all, &[0, 2], &whole);
+    assert_eq!(marks(&mut all[0]), [(0, 1, true), (1, 1, true)]);
+    let alone = promise(&mut all, &[1]);
+    install(&mut all, &[1], &alone);
+    assert_eq!(marks(&mut all[1]), [(0, 1, false), (1, 1, false)]);
+}
+
+#[test]
+fn undecided_messages_of_an_absent_sender_come_last() {
     let mut all = members(4);
     // Member 0 decides about its first message, and only member 1 learns it. Then member 0 sends two more.
     let first = message(&mut all[0]);
@@ -110,7 +172,7 @@ fn undecided_messages_of_an_absent_sender_are_marked_and_come_last() {
     let going = [1, 2, 3];
     let table = promise(&mut all, &going);
     install(&mut all, &going, &table);
-    let sequence = [(0, 1, true), (2, 1, true), (0, 2, false), (0, 3, false)];
+    let sequence = [(0, 1, false), (2, 1, false), (0, 2, false), (0, 3, false)];
     for rank in going {
         assert_eq!(marks(&mut all[rank]), sequence);
         assert_eq!(all[rank].position, 4, "marked messages count, so there is no gap");
@@ -131,12 +193,16 @@ fn a_sender_that_was_ready_takes_the_decision_of_that_cut_as_final() {
     [0, 1, 2].into_iter().for_each(|rank| all[rank].adopt(&y));
     all[2].finish();
     // No participant of Y can decide about m3, because member 3 is absent.
-    assert_eq!(marks(&mut all[2]), [(0, 1, true), (3, 1, false)]);
+    assert_eq!(marks(&mut all[2]), [(0, 1, false), (3, 1, false)]);
     all[3].see(1000);
     let x = promise(&mut all, &[0, 3]);
     install(&mut all, &[0, 3], &x);
-    assert_eq!(marks(&mut all[0]), [(0, 1, true), (3, 1, true)], "m0 must keep the priority that Y gave it");
-    assert_eq!(marks(&mut all[3]), [(0, 1, true), (3, 1, true)]);
+    assert_eq!(
+        marks(&mut all[0]),
+        [(0, 1, false), (3, 1, false)],
+        "m0 must keep the priority that Y gave it"
+    );
+    assert_eq!(marks(&mut all[3]), [(0, 1, false), (3, 1, false)]);
     // Member 1 was ready for Y too, but only a sender decides. Without member 0, no participant knows whether the
     // priority became final.
     let alone = promise(&mut all, &[1]);
@@ -158,7 +224,7 @@ fn a_decision_listed_in_a_cut_is_kept() {
     let x = promise(&mut all, &[1, 2]);
     install(&mut all, &[1, 2], &x);
     for rank in [1, 2] {
-        assert_eq!(marks(&mut all[rank]), [(0, 1, true)]);
+        assert_eq!(all[rank].poll_deliver().unwrap().placed, Some(Placed::AtTheEnd));
     }
 }
 
