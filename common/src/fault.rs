@@ -25,10 +25,12 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use crate::base::rng::Rng;
 
 /// A probability as a fraction: numerator and denominator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ratio(pub u32, pub u32);
 
 impl Ratio {
@@ -39,7 +41,7 @@ impl Ratio {
 }
 
 /// One defect of a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fault {
     /// No datagram passes.
     Cut,

@@ -15,6 +15,7 @@ use crate::protocol::messages::{
 use crate::protocol::stream;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::time::Instant;
+use decury::base::version::OtherVersion;
 use decury::machine::Wakeup;
 use thiserror::Error;
 
@@ -39,8 +40,11 @@ pub enum QueryError {
     #[error("the backup has not finished within {} minutes; check the disk", BACKUP_WITHIN.as_secs() / 60)]
     Unfinished,
     /// The answer does not follow the tracker's protocol.
-    #[error("this server is not a tracker, or has an incompatible version")]
+    #[error("this server is not a tracker")]
     NoTracker,
+    /// The tracker speaks another version of the protocol.
+    #[error("the tracker {0}")]
+    Version(OtherVersion),
     /// The tracker closed the connection.
     #[error("{0}")]
     Closing(#[from] Closing),
@@ -220,7 +224,8 @@ impl StreamMachine for Query {
             };
             match frame {
                 Ok(frame) => self.handle_frame(now, frame),
-                Err(_) => self.give_up(now, QueryError::NoTracker),
+                Err(error) => self
+                    .give_up(now, error.other_version().map_or(QueryError::NoTracker, QueryError::Version)),
             }
         }
     }
@@ -329,6 +334,18 @@ mod tests {
         query.handle_stream_timeout(end);
         assert_eq!(query.outcome(), Some(Err(QueryError::NoAnswer)));
         assert_eq!(query_to(&[]).outcome(), Some(Err(QueryError::NoConnection)));
+    }
+
+    #[test]
+    fn a_tracker_of_another_version_is_named_as_such() {
+        for (theirs, version) in
+            [(stream::VERSION - 1, OtherVersion::Older), (stream::VERSION + 1, OtherVersion::Newer)]
+        {
+            let mut query = query_to(&[HERE]);
+            query.handle_opened(at(0), StreamId(0), HERE);
+            query.handle_bytes(at(0), StreamId(0), &[theirs]);
+            assert_eq!(query.outcome(), Some(Err(QueryError::Version(version))));
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Types that every layer shares: time, seeded randomness, identities, bounded lists and limits.
 
 pub mod address;
+pub mod audit;
 pub mod duration;
 pub mod id;
 pub mod limits;
@@ -11,3 +12,4 @@ pub mod order;
 pub mod rng;
 pub mod time;
 pub mod user_name;
+pub mod version;

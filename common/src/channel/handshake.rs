@@ -1,13 +1,14 @@
 //! The two messages that agree on the keys of a session: Noise's pattern IK.
 //!
 //! The initiator knows the responder's key, and shows its own, encrypted. Both prove that they own their keys, and
-//! both show their user's certificate.
+//! both show their user's certificate and announce their capabilities.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::base::id::Incarnation;
+use crate::base::version::Capabilities;
 use crate::identity::{Certificate, KeyPair, NodeKeys, PublicNodeKey};
 use crate::noise::{Handshake, HandshakePattern, HandshakeSetup, TrafficKey};
 
@@ -19,6 +20,9 @@ pub(super) struct Offer {
     /// The number by which the responder names the session.
     pub(super) session: u32,
     pub(super) certificate: Certificate,
+    /// These follow the other fields on the wire, if there are any.
+    #[serde(skip)]
+    pub(super) capabilities: Capabilities,
 }
 
 /// The content of the second message, from the responder.
@@ -27,6 +31,9 @@ pub(super) struct Answer {
     /// The number by which the initiator names the session.
     pub(super) session: u32,
     pub(super) certificate: Certificate,
+    /// These follow the other fields on the wire, if there are any.
+    #[serde(skip)]
+    pub(super) capabilities: Capabilities,
 }
 
 /// The keys of a session, one for each direction.
@@ -63,7 +70,7 @@ impl Initiation {
     fn begin(&mut self) -> Option<Vec<u8>> {
         let prologue = prologue(self.me, self.peer.incarnation());
         let mut state = setup(&self.pair, self.random, &prologue).initiate(Some(&self.peer.0))?;
-        let message = state.write(&self.offer)?;
+        let message = state.write_announcing(&self.offer, self.offer.capabilities)?;
         self.state = Some(state);
         Some(message)
     }
@@ -76,7 +83,8 @@ impl Initiation {
     /// Completes the session with the peer's answer. A wrong answer changes nothing.
     pub(super) fn finish(&mut self, message: &[u8]) -> Option<(Answer, SessionKeys)> {
         let state = self.state.as_mut()?;
-        let answer: Answer = state.read(message)?;
+        let (answer, capabilities) = state.read_announced(message)?;
+        let answer = Answer { capabilities, ..answer };
         if !answer.certificate.is_for(self.peer) {
             return None;
         }
@@ -118,14 +126,15 @@ impl Response {
     ) -> Option<Response> {
         let prologue = prologue(from, keys.incarnation());
         let mut state = setup(keys.pair(), random, &prologue).respond()?;
-        let offer: Offer = state.read(message)?;
+        let (offer, capabilities) = state.read_announced(message)?;
+        let offer = Offer { capabilities, ..offer };
         let key = PublicNodeKey(state.peer()?);
         (key.incarnation() == from && offer.certificate.is_for(key)).then_some(Response { state, offer })
     }
 
     /// Accepts the session. Returns the second message and the keys.
     pub(super) fn accept(mut self, answer: &Answer) -> Option<(Vec<u8>, SessionKeys)> {
-        let message = self.state.write(answer)?;
+        let message = self.state.write_announcing(answer, answer.capabilities)?;
         let (receive, send) = self.state.finish()?;
         Some((message, SessionKeys { send, receive }))
     }
@@ -152,8 +161,9 @@ mod tests {
     #[test]
     fn a_node_can_take_neither_the_number_nor_the_user_of_another() {
         let [ann, bob, eve] = [1, 2, 3].map(keys);
+        let capabilities = Capabilities::NONE;
         let begin = |number, certificate| {
-            let offer = Offer { number: 1, session: 1, certificate };
+            let offer = Offer { number: 1, session: 1, certificate, capabilities };
             let (mut initiation, _) = Initiation::new(&eve, bob.public(), [5; 32], offer).unwrap();
             initiation.me = number;
             (initiation.begin().unwrap(), initiation)
@@ -166,7 +176,7 @@ mod tests {
         assert!(read(eve.incarnation(), ann.certificate()).is_none(), "another user");
         for (certificate, is_true) in [(ann.certificate(), false), (bob.certificate(), true)] {
             let (response, mut initiation) = read(eve.incarnation(), eve.certificate()).unwrap();
-            let (message, _) = response.accept(&Answer { session: 1, certificate }).unwrap();
+            let (message, _) = response.accept(&Answer { session: 1, certificate, capabilities }).unwrap();
             assert_eq!(initiation.finish(&message).is_some(), is_true, "{certificate:?} answers");
         }
     }

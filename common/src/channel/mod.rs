@@ -22,6 +22,7 @@ use thiserror::Error;
 use crate::base::id::Incarnation;
 use crate::base::limits::PeerLimits;
 use crate::base::time::Instant;
+use crate::base::version::Capabilities;
 use crate::identity::{Certificate, NodeKeys, NodeProof};
 use crate::machine::Transmit;
 use crate::wire::{DatagramKind, DecodeError, Header, Packer};
@@ -212,6 +213,23 @@ impl Channel {
     /// Returns the certificate of the user behind a node, if the node has proven it.
     pub fn certificate(&self, node: Incarnation) -> Option<&Certificate> {
         self.sessions.as_ref()?.certificate(node)
+    }
+
+    /// Announces only these of this version's capabilities. Call this before the first datagram.
+    pub fn limit_capabilities(&mut self, limit: Capabilities) {
+        if let Some(sessions) = &mut self.sessions {
+            sessions.capabilities = sessions.capabilities.shared_with(limit);
+        }
+    }
+
+    /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
+    pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
+        self.sessions.as_ref()?.shared_capabilities(node)
+    }
+
+    /// Returns a datagram that this node has just sealed as it would be without protection.
+    pub fn reveal(&self, datagram: &[u8]) -> Option<Vec<u8>> {
+        self.sessions.as_ref()?.reveal(datagram)
     }
 
     /// Iterates over the certificates of all nodes that have proven them.

@@ -13,6 +13,7 @@ use super::origin::PeerOrigin;
 use super::session::PeerSession;
 use crate::base::limits::ADDRESSES_MAX;
 use crate::base::time::Instant;
+use crate::base::version::Capabilities;
 use crate::identity::Certificate;
 
 /// Age at which the initiator replaces a session, so that stolen keys open little.
@@ -43,6 +44,8 @@ pub(super) struct PeerSessions {
     pub(super) newest_offer: Option<u64>,
     /// The user behind the peer. It stays the same for all sessions.
     pub(super) certificate: Option<Certificate>,
+    /// The capabilities that the peer announced with its certificate.
+    pub(super) capabilities: Capabilities,
     /// The place from which the peer proved its certificate, or is about to.
     pub(super) origin: Option<PeerOrigin>,
     /// The address that the peer's last direct datagram came from.
@@ -71,6 +74,7 @@ impl PeerSessions {
             patience: PATIENCE,
             newest_offer: None,
             certificate: None,
+            capabilities: Capabilities::NONE,
             origin: None,
             address: None,
             unanswered_since: None,
@@ -89,6 +93,11 @@ impl PeerSessions {
         self.current.as_mut()?.seal(datagram)?;
         self.unanswered_since.get_or_insert(now);
         Some(())
+    }
+
+    /// Decrypts a datagram that was just sealed for the peer, in place. Returns the length of its frames.
+    pub(super) fn reveal(&self, datagram: &mut [u8]) -> Option<usize> {
+        self.current.as_ref()?.reveal(datagram)
     }
 
     /// Opens a datagram of any session that is still readable.
@@ -174,6 +183,7 @@ impl PeerSessions {
         if *self.certificate.get_or_insert(answer.certificate) != answer.certificate {
             return false;
         }
+        self.capabilities = answer.capabilities;
         (self.attempt, self.patience, self.unanswered_since) = (None, PATIENCE, None);
         self.use_session(now, PeerSession::new(now, (session, answer.session), keys, true));
         true

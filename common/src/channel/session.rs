@@ -57,6 +57,12 @@ impl PeerSession {
         Some(())
     }
 
+    /// Decrypts a datagram that this node has sealed, in place. Returns the length of its frames.
+    pub(super) fn reveal(&self, datagram: &mut [u8]) -> Option<usize> {
+        let (_, counter) = Header::sealed(datagram)?;
+        self.send.open(counter, datagram.get_mut(Header::LEN..)?).map(|frames| frames.len())
+    }
+
     /// Decrypts a datagram in place and returns its frames.
     ///
     /// Returns `None` if it was forged, changed or opened before.

@@ -21,9 +21,10 @@ use super::shares::{PeerNeed, SessionShares};
 use crate::base::id::Incarnation;
 use crate::base::limits::{HANDSHAKE_ANSWERS_MAX, PeerLimits, SESSIONS_MAX};
 use crate::base::time::Instant;
+use crate::base::version::Capabilities;
 use crate::identity::{Certificate, NodeKeys, PublicNodeKey, SecretRng};
 use crate::machine::Transmit;
-use crate::wire::{DatagramKind, Header};
+use crate::wire::{CAPABILITIES, DatagramKind, Header};
 
 /// Length of the answer to a question. The question is as long, so that no forged one makes a node send more than it
 /// received.
@@ -49,6 +50,8 @@ pub struct OpenedSession {
 pub(super) struct Sessions {
     me: Incarnation,
     keys: NodeKeys,
+    /// The capabilities that this node announces.
+    pub(super) capabilities: Capabilities,
     rng: SecretRng,
     jar: CookieJar,
     peers: BTreeMap<Incarnation, PeerSessions>,
@@ -70,6 +73,7 @@ impl Sessions {
             me: keys.incarnation(),
             jar: CookieJar::new(&mut rng),
             keys,
+            capabilities: CAPABILITIES,
             rng,
             peers: BTreeMap::new(),
             limits,
@@ -171,6 +175,23 @@ impl Sessions {
     /// Returns the certificate of the user behind a node.
     pub(super) fn certificate(&self, node: Incarnation) -> Option<&Certificate> {
         self.peers.get(&node)?.certificate.as_ref()
+    }
+
+    /// Returns the capabilities that this node shares with a peer, once a handshake has shown them.
+    pub(super) fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
+        let peer = self.peers.get(&node).filter(|peer| peer.certificate.is_some())?;
+        Some(peer.capabilities.shared_with(self.capabilities))
+    }
+
+    /// Returns a datagram that was just sealed as it would be without protection.
+    pub(super) fn reveal(&self, datagram: &[u8]) -> Option<Vec<u8>> {
+        let Ok((DatagramKind::Sealed, header)) = Header::decode(datagram) else { return None };
+        let peer = self.peers.get(&header.to?).filter(|_| header.from == self.me)?;
+        let mut plain = datagram.to_vec();
+        let frames = peer.reveal(&mut plain)?;
+        plain.truncate(Header::LEN + frames);
+        plain[..Header::LEN].copy_from_slice(&header.encode(DatagramKind::Plain));
+        Some(plain)
     }
 
     /// Iterates over the certificates of all peers.
@@ -277,7 +298,8 @@ impl Sessions {
         // The clock only rises, and a restarted node is another one.
         let number = now.as_micros();
         let session = u32::from_le_bytes(self.rng.bytes());
-        let offer = Offer { number, session, certificate: self.keys.certificate() };
+        let offer =
+            Offer { number, session, certificate: self.keys.certificate(), capabilities: self.capabilities };
         let (initiation, message) = Initiation::new(&self.keys, key, self.rng.bytes(), offer)?;
         let round_trip = now.since(Instant::from_micros(u64::from_le_bytes(*asked_at)));
         self.peer(now, header.from)?.begin(now, initiation, round_trip);
@@ -306,7 +328,7 @@ impl Sessions {
         }
         let response = Response::new(&self.keys, header.from, self.rng.bytes(), message)?;
         let session = u32::from_le_bytes(self.rng.bytes());
-        let (me, certificate) = (self.me, self.keys.certificate());
+        let (me, certificate, capabilities) = (self.me, self.keys.certificate(), self.capabilities);
         let peer = self.peer(now, header.from)?;
         // If both begin at once, the handshake of the smaller number counts.
         if peer.is_trying(now) && me < header.from {
@@ -317,8 +339,9 @@ impl Sessions {
         if is_other_user || peer.newest_offer.is_some_and(|newest| newest >= offer.number) {
             return None;
         }
-        let (message, keys) = response.accept(&Answer { session, certificate })?;
+        let (message, keys) = response.accept(&Answer { session, certificate, capabilities })?;
         (peer.newest_offer, peer.certificate) = (Some(offer.number), Some(offer.certificate));
+        peer.capabilities = offer.capabilities;
         peer.expect(now, PeerSession::new(now, (session, offer.session), keys, false));
         if !peer.is_open() {
             peer.origin = Some(PeerOrigin::of(header, from));

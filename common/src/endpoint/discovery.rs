@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use super::relay::RelayedDatagram;
-use super::{Correspondent, Endpoint, FoundGroup, KnownGroup, UnreadableDatagram};
+use super::{Correspondent, Endpoint, ForeignDatagram, FoundGroup, KnownGroup};
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, UserName};
 use crate::base::member::{NamedNode, NodeContact};
@@ -15,7 +15,7 @@ use crate::group::ViewInfo;
 use crate::machine::Transmit;
 use crate::mesh::{Arrival, MeshEvent};
 use crate::order::Order;
-use crate::wire::gossip::GroupInfo;
+use crate::wire::gossip::{GroupInfo, LanAnnouncement};
 use crate::wire::{Frame, Packer};
 
 /// Shortest datagram for a former node that gets a greeting. The greeting is hardly longer.
@@ -108,7 +108,7 @@ impl Endpoint {
     pub fn handle_announcement(&mut self, now: Instant, from: SocketAddr, bytes: &[u8]) {
         self.now = now;
         if !self.gossip.handle_announcement(from, bytes) {
-            self.unreadable = Some(UnreadableDatagram { from, is_newer: false });
+            self.foreign = Some(ForeignDatagram { from, version: LanAnnouncement::other_version(bytes) });
         }
     }
 

@@ -11,6 +11,7 @@ mod flow;
 mod former_groups;
 mod group_history;
 mod group_search;
+mod inspection;
 mod private;
 mod reachability;
 mod refusals;
@@ -20,6 +21,7 @@ mod secret;
 mod sender_check;
 mod transmit;
 mod user_names;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -37,6 +39,8 @@ pub use api::{
 };
 pub use app_datagrams::ReceivedDatagram;
 pub use group_search::founding_delay;
+pub use inspection::LastAudit;
+pub use versions::ForeignDatagram;
 
 use crate::base::address::{Addresses, outside_node};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
@@ -138,7 +142,7 @@ pub struct Endpoint {
     now: Instant,
     stats: Stats,
     /// The newest datagram that is not Decury's or has another version.
-    unreadable: Option<UnreadableDatagram>,
+    foreign: Option<ForeignDatagram>,
 }
 
 impl Endpoint {
@@ -171,7 +175,7 @@ impl Endpoint {
             cursor: EventCursor::default(),
             now,
             stats: Stats::default(),
-            unreadable: None,
+            foreign: None,
             config,
         }
     }
@@ -334,11 +338,6 @@ impl Endpoint {
         }
     }
 
-    /// Returns the newest dropped datagram that is not Decury's or has another version, once.
-    pub fn take_unreadable(&mut self) -> Option<UnreadableDatagram> {
-        self.unreadable.take()
-    }
-
     /// Returns a group's counters since the start, including former stays in it.
     ///
     /// The counters of groups left long ago may be forgotten. [`Endpoint::stats`] forgets nothing.
@@ -445,8 +444,7 @@ impl Endpoint {
                 Ok(None) => break,
                 Err(_) => {
                     self.stats.datagrams_refused += 1;
-                    let unreadable = |from| UnreadableDatagram { from, is_newer: false };
-                    self.unreadable = arrival.address().map(unreadable);
+                    self.foreign = arrival.address().map(|from| ForeignDatagram { from, version: None });
                     break;
                 }
             };
@@ -517,7 +515,7 @@ impl Machine for Endpoint {
         self.now = now;
         self.schedule.handle_input();
         self.stats.datagrams_received += 1;
-        let is_newer = Header::is_newer(bytes);
+        let version = Header::other_version(bytes);
         if outside_node(&from).is_some() {
             // So all parts of this node see that the datagram was relayed.
             Header::count_hop(bytes);
@@ -533,7 +531,7 @@ impl Machine for Endpoint {
                 self.stats.datagrams_refused += 1;
                 // Others are late, forged, or were sent by this node to a former one at its address.
                 if matches!(error, OpenError::Decode(_)) && outside_node(&from).is_none() {
-                    self.unreadable = Some(UnreadableDatagram { from, is_newer });
+                    self.foreign = Some(ForeignDatagram { from, version });
                 }
                 return;
             }

@@ -26,7 +26,7 @@ pub(super) struct ActiveView {
     pub(super) names: Arc<[UserName]>,
     /// Whether delivery is paused because the application's queue is full.
     pub(super) paused: bool,
-    order: DeliveryOrder,
+    pub(super) order: DeliveryOrder,
     members: Vec<MemberId>,
     /// Count of each member's last delivered message, or 0 if there is none.
     counts: RankClock,

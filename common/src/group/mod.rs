@@ -5,6 +5,7 @@
 //! messages, and the events for it.
 
 mod active_view;
+mod audit;
 mod catch_up;
 mod conversation;
 mod deliveries;

@@ -19,6 +19,7 @@
 
 mod attempt;
 mod attempt_numbers;
+mod audit;
 mod blockers;
 mod bulk_transfer;
 mod coordinator;

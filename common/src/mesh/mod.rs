@@ -13,6 +13,7 @@
 //! known from sets of [`Links`], which all nodes pass on. These sets, and the pings that test whether a link works
 //! again, only travel directly.
 
+mod audit;
 mod clock_offset;
 mod departed;
 mod link;

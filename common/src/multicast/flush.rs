@@ -3,6 +3,7 @@
 use super::ranges::Ranges;
 use super::repair_requests::Fetch;
 use super::{Arrived, Multicast, MulticastPhase};
+use crate::base::audit::{BrokenInvariant, Trend};
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::list::List;
 use crate::base::time::Instant;
@@ -24,6 +25,12 @@ impl Multicast {
     /// Whether [`Multicast::freeze`] has been called, and [`Multicast::release`] has not.
     pub fn is_frozen(&self) -> bool {
         self.phase == MulticastPhase::Frozen
+    }
+
+    /// Checks the multicast's invariants, and returns the last fragment that this member has sent.
+    pub fn audit(&self, trend: &mut Trend) -> Result<u64, BrokenInvariant> {
+        self.windows.iter().try_for_each(|window| window.audit(self.is_frozen(), trend))?;
+        Ok(self.send.last())
     }
 
     /// Returns the messages held, for the `Promise`. Only whole messages count.

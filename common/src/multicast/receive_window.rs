@@ -8,6 +8,7 @@ use super::Arrived;
 use super::fragments;
 use super::ranges::Ranges;
 use super::ring::{Ring, Slot};
+use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::limits::{FRAGMENT_MAX, FRAGMENTS_MAX, RING_SLOTS};
 use crate::wire::membership::Holding;
@@ -98,6 +99,19 @@ impl ReceiveWindow {
 
     pub(super) fn contiguous(&self) -> u64 {
         self.contiguous
+    }
+
+    /// Checks the invariants of `docs/multicast.md`.
+    pub(super) fn audit(&self, is_frozen: bool, trend: &mut Trend) -> Audited {
+        let numbers = [self.ring.floor(), self.delivered, self.handed, self.whole, self.contiguous];
+        holds(numbers.is_sorted(), "freed <= delivered <= handed <= whole <= contiguous")?;
+        let highest = self.beyond.end().unwrap_or(self.contiguous);
+        holds(highest <= self.limit, "nothing outside a window is accepted")?;
+        if is_frozen {
+            let last = self.ring.get(self.holding().contiguous);
+            holds(last.is_none_or(|slot| slot.last), "a promise reports only whole messages")?;
+        }
+        trend.stays(is_frozen.then_some((0, self.delivered.into())), "a frozen member delivers nothing")
     }
 
     /// Whether fragments have arrived beyond a missing one.

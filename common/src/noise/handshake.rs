@@ -9,6 +9,7 @@ use snow::types::{Cipher, Dh, Hash, Random};
 use snow::{Builder, HandshakeState};
 
 use super::TrafficKey;
+use crate::base::version::Capabilities;
 use crate::identity::{KeyPair, SecretRng};
 
 /// Largest message of a handshake, in bytes.
@@ -76,7 +77,15 @@ impl HandshakeSetup<'_> {
 impl Handshake {
     /// Returns the next message, with this payload.
     pub fn write(&mut self, payload: &impl Serialize) -> Option<Vec<u8>> {
-        let payload = postcard::to_stdvec(payload).ok()?;
+        self.write_announcing(payload, Capabilities::NONE)
+    }
+
+    /// Returns the next message, with capabilities behind the payload. Release 0.1.0 ignores all bytes there.
+    pub fn write_announcing(&mut self, payload: &impl Serialize, ours: Capabilities) -> Option<Vec<u8>> {
+        let mut payload = postcard::to_stdvec(payload).ok()?;
+        if ours != Capabilities::NONE {
+            payload = postcard::to_extend(&ours, payload).ok()?;
+        }
         let mut message = vec![0; MESSAGE_MAX];
         let len = self.0.write_message(&payload, &mut message).ok()?;
         message.truncate(len);
@@ -85,12 +94,23 @@ impl Handshake {
 
     /// Reads the other side's next message, and returns its payload. A wrong message changes nothing.
     pub fn read<T: for<'de> Deserialize<'de>>(&mut self, message: &[u8]) -> Option<T> {
+        self.read_announced(message).map(|(payload, _)| payload)
+    }
+
+    /// Reads like [`Handshake::read`], and also returns the capabilities behind the payload.
+    ///
+    /// Further bytes are ignored, so that later versions can add more.
+    pub fn read_announced<T: for<'de> Deserialize<'de>>(
+        &mut self,
+        message: &[u8],
+    ) -> Option<(T, Capabilities)> {
         let mut payload = [0; MESSAGE_MAX];
         if message.len() > MESSAGE_MAX {
             return None;
         }
         let len = self.0.read_message(message, &mut payload).ok()?;
-        postcard::from_bytes(&payload[..len]).ok()
+        let (payload, rest) = postcard::take_from_bytes(&payload[..len]).ok()?;
+        Some((payload, postcard::from_bytes(rest).unwrap_or_default()))
     }
 
     /// Returns the other side's key, once it has proved that it owns it.
@@ -139,5 +159,33 @@ impl Random for SecretRng {
     fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), snow::Error> {
         self.fill(bytes);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::rng::Rng;
+
+    /// Returns what a responder reads in a first message.
+    fn passed(write: impl FnOnce(&mut Handshake) -> Option<Vec<u8>>) -> Option<(u8, Capabilities)> {
+        let keys = &KeyPair::from_bytes([1; 32]);
+        let setup =
+            HandshakeSetup { pattern: HandshakePattern::Strangers, keys, random: [2; 32], prologue: b"" };
+        let message = write(&mut setup.initiate(None)?)?;
+        setup.respond()?.read_announced(&message)
+    }
+
+    #[test]
+    fn capabilities_are_optional_and_any_bytes_may_follow_them() {
+        assert_eq!(passed(|side| side.write(&7_u8)), Some((7, Capabilities::NONE)));
+        let mut rng = Rng::from_seed(1);
+        for _ in 0..50 {
+            let ours = Capabilities::numbered(rng.below(64) as u32).with(Capabilities::NEGOTIATION);
+            let more = rng.bits().to_le_bytes();
+            assert_eq!(passed(|side| side.write_announcing(&7_u8, ours)), Some((7, ours)));
+            assert_eq!(passed(|side| side.write(&(7_u8, ours, more))), Some((7, ours)));
+            assert_eq!(passed(|side| side.write(&(7_u8, more, more))).map(|(payload, _)| payload), Some(7));
+        }
     }
 }

@@ -14,6 +14,7 @@ use bytes::Bytes;
 
 use super::rank_clock::{self, RankClock};
 use super::{Awaited, Ordered, OrderedLater};
+use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 use crate::multicast::Arrived;
@@ -116,6 +117,24 @@ impl Causal {
 
     pub(super) fn refused(&self) -> u64 {
         self.refused
+    }
+
+    /// Checks the invariants of `docs/causal.md`.
+    pub(super) fn audit(&self, trend: &mut Trend) -> Audited {
+        for (rank, sender) in self.senders.iter().enumerate() {
+            let next = sender.queue.front().map_or(sender.clock[rank] + 1, |next| next.index);
+            holds(
+                next == self.delivered[rank] + 1,
+                "a member has delivered exactly the messages up to its clock",
+            )?;
+            let is_covered =
+                !sender.queue.is_empty() || lacking(rank, &sender.clock, &self.delivered).is_none();
+            holds(is_covered, "a member's clock is at least that of every message that it has delivered")?;
+            for &entry in &sender.clock {
+                trend.rises(Some(entry.into()), "an entry of a sender's clock never goes back")?;
+            }
+        }
+        Ok(())
     }
 }
 

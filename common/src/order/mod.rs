@@ -27,6 +27,7 @@ use causal::Causal;
 use fifo::Fifo;
 use total::Total;
 
+use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
@@ -233,6 +234,18 @@ impl DeliveryOrder {
             OrderRule::Fifo(fifo) => fifo.refused(),
             OrderRule::Causal(causal) => causal.refused(),
             OrderRule::Total(total) => total.refused(),
+        }
+    }
+
+    /// Checks the order's invariants. `is_frozen` says whether a view change is promised.
+    pub fn audit(&self, is_frozen: bool, trend: &mut Trend) -> Audited {
+        match &self.rule {
+            OrderRule::Fifo(_) => Ok(()),
+            OrderRule::Causal(causal) => causal.audit(trend),
+            OrderRule::Total(total) => {
+                holds(total.is_frozen() == is_frozen, "the order is frozen from a promise to the install")?;
+                total.audit(trend)
+            }
         }
     }
 

@@ -8,6 +8,7 @@ use crate::base::limits::MEMBERS_MAX;
 use crate::base::list::List;
 use crate::base::member::NamedNode;
 use crate::base::order::Order;
+use crate::base::version::OtherVersion;
 
 /// The sender's identity. It is the first frame to an unknown node, and later a sign of life.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,6 +74,11 @@ impl LanAnnouncement {
         bytes.push(super::VERSION);
         bytes.extend(postcard::to_stdvec(self).unwrap_or_default());
         bytes
+    }
+
+    /// Returns the other version whose announcement these bytes are.
+    pub fn other_version(bytes: &[u8]) -> Option<OtherVersion> {
+        OtherVersion::of(*bytes.strip_prefix(&LanAnnouncement::MAGIC)?.first()?, super::VERSION)
     }
 
     /// Decodes an announcement. Returns `None` for anything else, and for other versions.

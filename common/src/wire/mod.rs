@@ -21,6 +21,7 @@ mod section;
 use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
+use crate::base::version::Capabilities;
 use crate::identity::KeyProof;
 pub use outgoing::Outgoing;
 pub use packet::{DatagramKind, Header, Packer, Unpacker};
@@ -28,6 +29,10 @@ pub use section::{Beacon, Section};
 
 /// The version of this wire format. Datagrams of other versions are refused.
 pub const VERSION: u8 = 3;
+/// The additions to this format that a node understands.
+///
+/// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION;
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

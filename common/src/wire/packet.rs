@@ -1,15 +1,15 @@
 //! A datagram: a header followed by frames.
 
 use std::net::SocketAddr;
-use std::ops::RangeInclusive;
 
 use super::{DecodeError, Frame, Section, VERSION};
 use crate::base::id::Incarnation;
 use crate::base::limits::{CHANNEL_OVERHEAD, DATAGRAM_MAX, HOPS_MAX};
+use crate::base::version::OtherVersion;
 use crate::machine::Transmit;
 
-/// Number of later versions that are recognised as such.
-const LATER_VERSIONS: u8 = 16;
+/// Length of the shortest header of any version. Each begins with the version and the hop count.
+const HEADER_MIN: usize = 18;
 
 /// The kinds of datagrams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,18 +87,15 @@ impl Header {
         Ok((kind, Header { from: Incarnation(number(3)), to, hops: header[Header::HOPS] }))
     }
 
-    /// Whether these bytes look like a datagram of a later version.
-    pub fn is_newer(bytes: &[u8]) -> bool {
-        Header::has_version(bytes, VERSION + 1..=VERSION + LATER_VERSIONS)
+    /// Returns the other version whose datagram these bytes look like.
+    pub fn other_version(bytes: &[u8]) -> Option<OtherVersion> {
+        let header: &[u8; HEADER_MIN] = bytes.first_chunk()?;
+        OtherVersion::of(header[0], VERSION).filter(|_| header[Header::HOPS] <= HOPS_MAX)
     }
 
-    /// Whether these bytes look like a datagram of an earlier version.
+    /// Whether these bytes look like a datagram of an earlier version, and a header would be no longer than they are.
     pub(crate) fn is_older(bytes: &[u8]) -> bool {
-        Header::has_version(bytes, 1..=VERSION - 1)
-    }
-
-    fn has_version(bytes: &[u8], versions: RangeInclusive<u8>) -> bool {
-        bytes.len() >= Header::LEN && versions.contains(&bytes[0]) && bytes[Header::HOPS] <= HOPS_MAX
+        bytes.len() >= Header::LEN && Header::other_version(bytes) == Some(OtherVersion::Older)
     }
 
     /// Marks an encoded header as that of a sealed datagram.

@@ -162,7 +162,7 @@ impl Session {
                 log::info!("no tracker at {tracker}: {why}");
                 match why {
                     ConnectionTrouble::Stream(error) => {
-                        self.foreign_traffic.report(&mut self.core, now, tracker, error.is_newer())
+                        self.foreign_traffic.report(&mut self.core, now, tracker, error.other_version())
                     }
                     ConnectionTrouble::Closing(Closing::TooManyConnections) => {
                         self.core.notice(None, Notice::TrackerFull { tracker });

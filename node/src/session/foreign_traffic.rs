@@ -4,7 +4,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::time::Instant;
-use decury::endpoint::UnreadableDatagram;
+use decury::base::version::OtherVersion;
+use decury::endpoint::ForeignDatagram;
 
 use super::Notice;
 use super::core::Core;
@@ -19,17 +20,23 @@ pub(super) struct ForeignTraffic(Option<Instant>);
 impl ForeignTraffic {
     /// Reports the last unreadable datagram, if there was one.
     pub(super) fn check(&mut self, core: &mut Core, now: Instant) {
-        if let Some(UnreadableDatagram { from, is_newer }) = core.endpoint.take_unreadable() {
-            self.report(core, now, from, is_newer);
+        if let Some(ForeignDatagram { from, version, .. }) = core.endpoint.take_foreign() {
+            self.report(core, now, from, version);
         }
     }
 
-    /// Reports that data from this address cannot be read, perhaps because it is of a later version, unless this was
+    /// Reports that data from this address cannot be read, perhaps because it is of another version, unless this was
     /// reported recently.
-    pub(super) fn report(&mut self, core: &mut Core, now: Instant, address: SocketAddr, is_newer: bool) {
+    pub(super) fn report(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        address: SocketAddr,
+        version: Option<OtherVersion>,
+    ) {
         if self.0.is_none_or(|until| until <= now) {
             self.0 = Some(now + REPORT_EVERY);
-            core.notice(None, Notice::Stranger { address, is_newer });
+            core.notice(None, Notice::Stranger { address, version });
         }
     }
 }

@@ -95,6 +95,7 @@ use std::net::SocketAddr;
 use decury::base::address::Addresses;
 use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
 use decury::endpoint::{self, Endpoint, Protection};
 use decury::identity::{Certificate, NodeKeys};
 use decury_tracker::protocol::frame_stream::StreamProtection;
@@ -356,6 +357,22 @@ impl Session {
     /// Whether events are queued, including those that wait for durable records.
     pub fn has_events(&self) -> bool {
         self.core.queued() > 0
+    }
+
+    /// Announces only these capabilities to peers and trackers, as an earlier version would. Call this first.
+    pub fn limit_capabilities(&mut self, limit: Capabilities) {
+        self.core.endpoint.limit_capabilities(limit);
+        self.core.tracker.limit_capabilities(limit);
+    }
+
+    /// Returns the capabilities that this node shares with the tracker that it is connected to.
+    pub fn tracker_capabilities(&self) -> Option<Capabilities> {
+        self.core.tracker.shared_capabilities()
+    }
+
+    /// Returns the protocol's state, for the simulator's checks.
+    pub fn endpoint(&self) -> &endpoint::Endpoint {
+        &self.core.endpoint
     }
 
     /// Returns the protocol's counters.

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::version::OtherVersion;
 use decury::order::Order;
 
 use super::account_notice::AccountNotice;
@@ -141,8 +142,8 @@ pub enum Notice {
     Stranger {
         /// The sender's address.
         address: SocketAddr,
-        /// Whether the data seems to be of a later version.
-        is_newer: bool,
+        /// The version of Decury that the data looks like, if any.
+        version: Option<OtherVersion>,
     },
     /// The tracker is back, and another user has registered this node's name there.
     NameTaken {

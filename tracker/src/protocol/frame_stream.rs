@@ -1,15 +1,16 @@
 //! One end of the stream between a client and the tracker: frames go in and out, encrypted bytes travel.
 //!
 //! After the version, three messages agree on keys (Noise's pattern XX): each side learns the key of the other one,
-//! which proves that it owns it. Then each frame is sealed with the number of its place, so none can be changed, left
-//! out, repeated or moved. All state is plain data: a handshake is computed again from its random bytes when its next
-//! message arrives.
+//! which proves that it owns it and announces its capabilities. Then each frame is sealed with the number of its place, so
+//! none can be changed, left out, repeated or moved. All state is plain data: a handshake is computed again from its
+//! random bytes when its next message arrives.
 
+use decury::base::version::Capabilities;
 use decury::identity::{KeyPair, SecretRng};
 use decury::noise::{HandshakePattern, HandshakeSetup, TrafficKey};
 use serde::Serialize;
 
-use super::stream::{self, FrameReader, StreamError, VERSION};
+use super::stream::{self, CAPABILITIES, FrameReader, StreamError, VERSION};
 
 /// Shortest message of a handshake, in bytes: a key.
 const HANDSHAKE_MIN: usize = 32;
@@ -30,6 +31,7 @@ pub struct StreamKeys {
     pair: KeyPair,
     /// Randomness for the handshakes.
     rng: SecretRng,
+    capabilities: Capabilities,
 }
 
 /// The result of reading from a stream.
@@ -69,6 +71,7 @@ enum StreamState {
 struct Ours {
     pair: KeyPair,
     random: [u8; 32],
+    capabilities: Capabilities,
 }
 
 /// The keys of an open stream, each with the number of its next frame.
@@ -76,12 +79,22 @@ struct Ours {
 struct Seals {
     send: (TrafficKey, u64),
     receive: (TrafficKey, u64),
+    /// The capabilities that both sides have announced.
+    shared: Capabilities,
 }
 
 impl StreamProtection {
     /// Creates the protection of a side with these keys, from 32 random bytes that are never used again.
     pub fn sealed(pair: KeyPair, random: [u8; 32]) -> StreamProtection {
-        StreamProtection::Sealed(Box::new(StreamKeys { pair, rng: SecretRng::from_seed(random) }))
+        let rng = SecretRng::from_seed(random);
+        StreamProtection::Sealed(Box::new(StreamKeys { pair, rng, capabilities: CAPABILITIES }))
+    }
+
+    /// Announces only these capabilities in later handshakes, as an earlier version would.
+    pub fn limit_capabilities(&mut self, limit: Capabilities) {
+        if let StreamProtection::Sealed(keys) = self {
+            keys.capabilities = keys.capabilities.shared_with(limit);
+        }
     }
 
     /// Returns this side's public key, if it has one.
@@ -108,9 +121,11 @@ impl StreamProtection {
 
     fn ours(&mut self) -> Option<Ours> {
         match self {
-            StreamProtection::Sealed(keys) => {
-                Some(Ours { pair: keys.pair.clone(), random: keys.rng.bytes() })
-            }
+            StreamProtection::Sealed(keys) => Some(Ours {
+                pair: keys.pair.clone(),
+                random: keys.rng.bytes(),
+                capabilities: keys.capabilities,
+            }),
             StreamProtection::Plain => None,
         }
     }
@@ -131,28 +146,32 @@ impl Ours {
     fn conclude(&self, second: &[u8]) -> Option<([u8; 32], Vec<u8>, Seals)> {
         let mut handshake = self.setup().initiate(None)?;
         handshake.write(&())?;
-        handshake.read::<()>(second)?;
-        let (peer, last) = (handshake.peer()?, handshake.write(&())?);
+        let ((), theirs) = handshake.read_announced(second)?;
+        let (peer, last) = (handshake.peer()?, handshake.write_announcing(&(), self.capabilities)?);
         let (send, receive) = handshake.finish()?;
-        Some((peer, last, Seals { send: (send, 0), receive: (receive, 0) }))
+        Some((peer, last, self.seals(send, receive, theirs)))
     }
 
     /// Reads a client's first message, and returns the answer to it.
     fn answer(&self, first: &[u8]) -> Option<Vec<u8>> {
         let mut handshake = self.setup().respond()?;
         handshake.read::<()>(first)?;
-        handshake.write(&())
+        handshake.write_announcing(&(), self.capabilities)
     }
 
     /// Reads a client's last message. Returns its key and the keys of the stream.
     fn complete(&self, first: &[u8], third: &[u8]) -> Option<([u8; 32], Seals)> {
         let mut handshake = self.setup().respond()?;
         handshake.read::<()>(first)?;
-        handshake.write(&())?;
-        handshake.read::<()>(third)?;
+        handshake.write_announcing(&(), self.capabilities)?;
+        let ((), theirs) = handshake.read_announced(third)?;
         let peer = handshake.peer()?;
         let (receive, send) = handshake.finish()?;
-        Some((peer, Seals { send: (send, 0), receive: (receive, 0) }))
+        Some((peer, self.seals(send, receive, theirs)))
+    }
+
+    fn seals(&self, send: TrafficKey, receive: TrafficKey, theirs: Capabilities) -> Seals {
+        Seals { send: (send, 0), receive: (receive, 0), shared: self.capabilities.shared_with(theirs) }
     }
 }
 
@@ -164,6 +183,12 @@ impl FrameStream {
     /// Whether frames can be sent. Otherwise [`StreamItem::Open`] follows.
     pub fn is_open(&self) -> bool {
         matches!(self.state, StreamState::Plain | StreamState::Open(_))
+    }
+
+    /// Returns the capabilities that both sides have, once the handshake has shown them.
+    pub fn shared_capabilities(&self) -> Option<Capabilities> {
+        let StreamState::Open(seals) = &self.state else { return None };
+        Some(seals.shared)
     }
 
     /// Returns the bytes that this side must send now: its version, and its part of the handshake.
@@ -248,7 +273,14 @@ mod tests {
 
     /// Creates the two ends of an open stream.
     fn open() -> (FrameStream, FrameStream) {
-        let (mut client, mut tracker) = (side(1).call(), side(2).accept());
+        open_between(side(1), side(2))
+    }
+
+    fn open_between(
+        mut client: StreamProtection,
+        mut tracker: StreamProtection,
+    ) -> (FrameStream, FrameStream) {
+        let (mut client, mut tracker) = (client.call(), tracker.accept());
         assert_eq!(pass(&mut tracker, &client.take_answer()), Ok(vec![]));
         let theirs = KeyPair::from_bytes([2; 32]).public();
         assert_eq!(pass(&mut client, &tracker.take_answer()), Ok(vec![StreamItem::Open(theirs)]));
@@ -275,6 +307,21 @@ mod tests {
                 };
                 assert_eq!(stream::decode::<String>(&frame), Ok(text));
             }
+        }
+    }
+
+    #[test]
+    fn both_sides_learn_which_capabilities_they_share() {
+        let limits = [Capabilities::NONE, CAPABILITIES];
+        for (one, other) in limits.into_iter().flat_map(|one| limits.map(|other| (one, other))) {
+            let (mut client, mut tracker) = (side(1), side(2));
+            client.limit_capabilities(one);
+            tracker.limit_capabilities(other);
+            let (client, tracker) = open_between(client, tracker);
+            assert_eq!(
+                [client, tracker].map(|end| end.shared_capabilities()),
+                [Some(one.shared_with(other)); 2]
+            );
         }
     }
 

@@ -4,6 +4,7 @@
 //! in postcard's encoding, which [`FrameStream`](super::frame_stream::FrameStream) encrypts. A stream can split the
 //! bytes anywhere, so [`FrameReader`] accepts whatever has arrived. It never holds more than one frame.
 
+use decury::base::version::{Capabilities, OtherVersion};
 use decury::noise::TAG;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -12,6 +13,10 @@ use crate::limits::STREAM_FRAME_MAX as FRAME_MAX;
 
 /// Version of the stream protocol. A stream that begins with another byte is refused.
 pub const VERSION: u8 = 4;
+/// The additions to the protocol that this version understands.
+///
+/// A request or frame that its receiver does not know closes the connection, so each new one needs a capability.
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION;
 
 /// Largest encrypted frame, in bytes.
 const SEALED_MAX: usize = FRAME_MAX + TAG;
@@ -22,7 +27,7 @@ pub(super) const LENGTH: usize = 2;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StreamError {
     /// The first byte is not [`VERSION`].
-    #[error("incompatible protocol version {0}; this program has version {VERSION}")]
+    #[error("{}", self.other_version().map_or("it is not Decury".to_owned(), |version| format!("it {version}")))]
     Version(u8),
     /// The length of a frame is 0 or exceeds the limit.
     #[error("invalid frame length {0}; expected 1 to {SEALED_MAX}")]
@@ -36,9 +41,10 @@ pub enum StreamError {
 }
 
 impl StreamError {
-    /// Whether the other side seems to have a later version.
-    pub fn is_newer(self) -> bool {
-        matches!(self, StreamError::Version(version) if (VERSION + 1..=VERSION + 16).contains(&version))
+    /// Returns the version that the other side seems to have, if that is the cause.
+    pub fn other_version(self) -> Option<OtherVersion> {
+        let StreamError::Version(theirs) = self else { return None };
+        OtherVersion::of(theirs, VERSION)
     }
 }
 

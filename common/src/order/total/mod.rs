@@ -14,6 +14,7 @@
 //! (report, decide, adopt), `safe` (rules that the order `safe` adds).
 
 mod announce;
+mod audit;
 mod flush;
 mod priorities;
 mod safe;
@@ -65,6 +66,8 @@ pub(super) struct Total {
     sent: u64,
     /// The sender to deliver from next, and its last message with the same final priority.
     next: Option<(Rank, u64)>,
+    /// The priority with which those messages begin. Only the audit reads it.
+    passed: Priority,
     /// Whether a view change is promised.
     frozen: bool,
     /// The decisions of the last cut this member was ready for, by sender.
@@ -94,6 +97,7 @@ impl Total {
             stamped: zero,
             sent: 0,
             next: None,
+            passed: Priority::default(),
             frozen: false,
             adopted: None,
             decided: Vec::new(),
@@ -275,7 +279,10 @@ impl Total {
         {
             return Some(rank);
         }
-        let ((_, rank, index), is_final) = self.head()?;
+        let (priority @ (_, rank, index), is_final) = self.head()?;
+        if is_final {
+            self.passed = priority;
+        }
         let last = if self.finished { index } else { self.final_upto(rank, index) };
         self.next = is_final.then_some((rank, last));
         is_final.then_some(rank)

@@ -170,11 +170,9 @@ impl Notice {
     /// Formats notices about the network and host names.
     fn fmt_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Notice::Stranger { address, is_newer: true } => {
-                write!(f, "{address} uses a newer version of Decury; update this program to talk to it")
-            }
-            Notice::Stranger { address, is_newer: false } => {
-                write!(f, "ignoring data from {address}: not Decury, or an incompatible version")
+            Notice::Stranger { address, version: Some(version) } => write!(f, "{address} {version}"),
+            Notice::Stranger { address, version: None } => {
+                write!(f, "ignoring data from {address}: not Decury")
             }
             Notice::NotFound { name, why } => {
                 write!(

@@ -6,15 +6,22 @@ use super::world::SessionWorld;
 use super::*;
 
 #[test]
-fn a_newer_version_is_named_as_such() {
-    let mut world = SessionWorld::with(&["ann"]);
+fn another_version_is_named_with_the_side_that_must_update() {
     let from = "192.0.2.9:5353".parse().unwrap();
-    let mut later = vec![0; 60];
-    later[0] = decury::wire::VERSION + 1;
-    world.nodes[0].session.handle_datagram(world.now, from, &mut later);
-    let notice = world.wait(0, |event| is_notice(event, "stranger"));
-    let SessionEvent::Notice { notice, .. } = notice else { panic!() };
-    assert!(notice.to_string().contains("uses a newer version"), "{notice}");
+    let ours = decury::wire::VERSION;
+    for (version, advice) in [(ours + 1, "update this program"), (ours - 1, "it must be updated")] {
+        for is_announcement in [false, true] {
+            let mut world = SessionWorld::with(&["ann"]);
+            let (now, session) = (world.now, &mut world.nodes[0].session);
+            match is_announcement {
+                true => session.handle_announcement(now, from, &[&b"dcry"[..], &[version; 9]].concat()),
+                false => session.handle_datagram(now, from, &mut [&[version][..], &[0; 20]].concat()),
+            }
+            let notice = world.wait(0, |event| is_notice(event, "stranger"));
+            let SessionEvent::Notice { notice, .. } = notice else { panic!() };
+            assert!(notice.to_string().contains(advice), "{notice}");
+        }
+    }
 }
 
 #[test]

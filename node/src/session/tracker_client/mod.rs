@@ -35,6 +35,7 @@ use decury::base::address::Addresses;
 use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
 use decury::machine::Wakeup;
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamItem;
@@ -121,6 +122,17 @@ impl TrackerClient {
         if self.tracker().is_some() {
             self.sign_in(now);
         }
+    }
+
+    /// Announces only these capabilities to trackers from now on.
+    pub fn limit_capabilities(&mut self, limit: Capabilities) {
+        self.config.protection.limit_capabilities(limit);
+    }
+
+    /// Returns the capabilities that this node shares with the tracker that it is connected to.
+    pub fn shared_capabilities(&self) -> Option<Capabilities> {
+        let TrackerLink::Open(open) = &self.link else { return None };
+        open.frames.shared_capabilities()
     }
 
     /// Returns the tracker that this node is signed in at.

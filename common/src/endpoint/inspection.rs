@@ -1,0 +1,37 @@
+//! Lets the simulator look into a node: at its invariants, and at the frames that it seals.
+
+use std::collections::BTreeMap;
+
+use super::Endpoint;
+use crate::base::audit::{Audited, Trend};
+use crate::base::id::{GroupId, ViewId};
+
+/// The state that the last audit of a node has seen.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct LastAudit {
+    mesh: Trend,
+    groups: BTreeMap<GroupId, (Option<ViewId>, Trend)>,
+}
+
+impl Endpoint {
+    /// Checks the invariants of all layers, and those of their changes since the last audit.
+    #[doc(hidden)]
+    pub fn audit(&self, last: &mut LastAudit) -> Audited {
+        self.mesh.audit(last.mesh.rewind())?;
+        for (id, group) in &self.groups {
+            let (view, trend) = last.groups.entry(*id).or_default();
+            if std::mem::replace(view, group.view_id()) != group.view_id() {
+                *trend = Trend::default();
+            }
+            group.audit(trend.rewind())?;
+        }
+        Ok(())
+    }
+
+    /// Returns a datagram that this node has just sealed as it would be without protection.
+    #[doc(hidden)]
+    pub fn reveal(&self, datagram: &[u8]) -> Option<Vec<u8>> {
+        self.channel.reveal(datagram)
+    }
+}

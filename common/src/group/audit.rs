@@ -1,0 +1,19 @@
+//! Checks the invariants of all layers of a group.
+
+use super::Group;
+use crate::base::audit::{Audited, Trend, holds};
+
+impl Group {
+    /// Checks the invariants of the current view. `trend` must be a new one for each view.
+    pub fn audit(&self, trend: &mut Trend) -> Audited {
+        let Some(live) = &self.live else { return Ok(()) };
+        let is_frozen = self.membership.is_frozen();
+        holds(
+            live.multicast.is_frozen() == is_frozen,
+            "a member acknowledges nothing between promise and install",
+        )?;
+        let sent = live.multicast.audit(trend)?;
+        live.order.audit(is_frozen, trend)?;
+        self.membership.audit(sent, trend)
+    }
+}
