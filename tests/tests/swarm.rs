@@ -1,31 +1,32 @@
 //! Runs a moderate number of simulations as an ordinary test. `--bin swarm` runs many more.
 
-use decury_tests::sim::plan::Plan;
+use std::fs;
+use std::path::Path;
+
+use decury_tests::sim::plan::{PinnedPlan, Plan};
 use decury_tests::sim::report;
 use decury_tests::sim::run;
 
-fn must_hold(seed: u64) {
-    let plan = Plan::from_seed(seed);
-    let outcome = run::run(&plan);
-    assert!(outcome.violation.is_none(), "{}", report::report(&plan, &outcome));
-}
-
-/// Parses a list of seeds, each with a comment after it.
-fn seeds(list: &str) -> impl Iterator<Item = u64> + '_ {
-    let lines = list.lines().filter(|line| !line.starts_with('#'));
-    lines.filter_map(|line| line.split_whitespace().next()?.parse().ok())
+/// Runs a plan, which these options of `swarm` select.
+fn must_hold(plan: &Plan, options: &str) {
+    let outcome = run::run(plan);
+    assert!(outcome.violation.is_none(), "{}{}", report::report(plan, &outcome), report::replay(options));
 }
 
 #[test]
 fn the_first_seeds_break_no_promise() {
-    (1..=60).for_each(must_hold);
+    (1..=60).for_each(|seed| must_hold(&Plan::from_seed(seed), &format!("--seed {seed} --runs 1")));
 }
 
 #[test]
-fn seeds_that_broke_a_promise_once_do_not_any_more() {
-    let seeds: Vec<u64> = seeds(include_str!("../regressions.txt")).collect();
-    assert!(!seeds.is_empty());
-    seeds.into_iter().for_each(must_hold);
+fn plans_that_broke_a_promise_once_do_not_any_more() {
+    let directory = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("regressions")).unwrap();
+    let files: Vec<_> = directory.map(|file| file.unwrap().path()).collect();
+    assert!(!files.is_empty());
+    for file in files {
+        let pinned = PinnedPlan::parse(&fs::read_to_string(&file).unwrap()).unwrap();
+        must_hold(&pinned.plan, &format!("--plan {}", file.display()));
+    }
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Runs the simulator with one seed after another, until one breaks a promise.
 
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -8,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::Parser;
 use decury_tests::sim::panics;
-use decury_tests::sim::plan::Plan;
+use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
 use decury_tests::sim::report;
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
@@ -40,11 +42,19 @@ struct SwarmArgs {
     /// Continue after a violation, and list the seeds of all violations.
     #[arg(long)]
     keep_going: bool,
+    /// Run the plan in this file once, in place of seeds.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
+    plan: Option<PathBuf>,
+    /// Write the first failing plan to this new file, for tests/regressions.
+    #[arg(long, value_name = "FILE")]
+    pin: Option<PathBuf>,
 }
 
 /// The state that all threads share.
 struct Swarm {
     args: SwarmArgs,
+    /// The plan to run in place of seeds.
+    pinned: Option<String>,
     started: Instant,
     next: AtomicU64,
     stop: AtomicBool,
@@ -57,7 +67,17 @@ struct Swarm {
 }
 
 fn main() -> ExitCode {
-    let args = SwarmArgs::parse();
+    let mut args = SwarmArgs::parse();
+    let pinned = match args.plan.as_deref().map(read_plan).transpose() {
+        Ok(pinned) => pinned,
+        Err(error) => {
+            eprintln!("swarm: cannot read the plan: {error}");
+            return ExitCode::from(2);
+        }
+    };
+    if pinned.is_some() {
+        args.runs = 1;
+    }
     panics::catch_panics();
     let swarm = Swarm {
         started: Instant::now(),
@@ -70,6 +90,7 @@ fn main() -> ExitCode {
         virtual_seconds: AtomicU64::new(0),
         failed: Mutex::new(Vec::new()),
         args,
+        pinned,
     };
     let jobs = if swarm.args.trace { 1 } else { swarm.args.jobs.max(1) };
     thread::scope(|scope| {
@@ -94,10 +115,17 @@ fn main() -> ExitCode {
     ExitCode::FAILURE
 }
 
+/// Returns the text of a valid plan. Threads cannot share the plan itself.
+fn read_plan(path: &Path) -> Result<String, PinError> {
+    let text = fs::read_to_string(path)?;
+    PinnedPlan::parse(&text).map(|_| text)
+}
+
 impl Swarm {
     fn work(&self) {
         while let Some(seed) = self.next_seed() {
-            let plan = Plan::from_seed(seed);
+            let pinned = self.pinned.as_deref().and_then(|text| PinnedPlan::parse(text).ok());
+            let plan = pinned.map_or_else(|| Plan::from_seed(seed), |pinned| pinned.plan);
             let print = self.args.trace && !self.args.shrink;
             let outcome = if print { run::run_printed(&plan) } else { run::run(&plan) };
             self.done.fetch_add(1, Ordering::Relaxed);
@@ -127,15 +155,28 @@ impl Swarm {
     }
 
     fn print_outcome(&self, plan: &Plan, outcome: &RunOutcome, is_first: bool) {
-        if !self.args.shrink || !is_first {
-            println!("{}\n", report::report(plan, outcome));
-            return;
+        let shrinks = self.args.shrink && is_first;
+        let smaller = shrinks.then(|| shrink(plan, outcome, SHRINK_RUNS));
+        let (plan, outcome) = smaller.as_ref().map_or((plan, outcome), |(plan, outcome)| (plan, outcome));
+        let options = match &self.args.plan {
+            Some(path) => format!("--plan {}", path.display()),
+            None => format!("--seed {} --runs 1", plan.seed),
+        };
+        let options = if shrinks { options + " --shrink" } else { options };
+        println!("{}{}\n", report::report(plan, outcome), report::replay(&options));
+        if let Some((path, violation)) =
+            self.args.pin.as_ref().filter(|_| is_first).zip(outcome.violation.as_ref())
+        {
+            let pinned = PinnedPlan { cause: violation.to_string(), plan: plan.clone() };
+            if let Err(error) =
+                File::create_new(path).map_err(PinError::from).and_then(|file| pinned.write(file))
+            {
+                eprintln!("swarm: cannot write {}: {error}", path.display());
+            }
         }
-        let (smaller, ended) = shrink(plan, outcome, SHRINK_RUNS);
-        println!("{} --shrink\n", report::report(&smaller, &ended));
-        if self.args.trace {
+        if shrinks && self.args.trace {
             println!("ALL OF THE SMALLER PLAN:");
-            run::run_printed(&smaller);
+            run::run_printed(plan);
         }
     }
 

@@ -98,8 +98,10 @@ impl EndpointHost {
             limits: decury::PeerLimits::default(),
             seed: boot.seed,
         };
+        let mut endpoint = Endpoint::new(config, boot.now);
+        endpoint.limit_capabilities(boot.capabilities);
         EndpointHost {
-            endpoint: Endpoint::new(config, boot.now),
+            endpoint,
             incarnation: boot.incarnation(),
             host: boot.host,
             is_sealed: boot.is_sealed(),
@@ -274,6 +276,10 @@ impl EndpointHost {
 impl HostProgram for EndpointHost {
     fn machine(&mut self) -> Option<&mut dyn Machine> {
         Some(&mut self.endpoint)
+    }
+
+    fn endpoint(&self) -> Option<&Endpoint> {
+        Some(&self.endpoint)
     }
 
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {

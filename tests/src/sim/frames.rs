@@ -7,9 +7,10 @@ use decury::base::id::{Incarnation, ViewId};
 use decury::wire::membership::{BulkFragment, BulkKind, BulkMessage, Holding};
 use decury::wire::multicast::{Ack, Span};
 use decury::wire::{Frame, Header, Packer, Section, Unpacker};
+use serde::{Deserialize, Serialize};
 
 /// The kinds of frames. Pieces are distinguished by their content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum FrameKind {
     /// [`Frame::Hello`].
     Hello,

@@ -5,15 +5,19 @@ use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
+use decury::endpoint::LastAudit;
 use decury::machine::Wakeup;
 use decury_tracker::stream_machine::StreamId;
+use serde::{Deserialize, Serialize};
 
 use super::host_clock::HostClock;
 use super::host_id::HostId;
 use super::program::{Disk, HostProgram, Starter};
 
 /// A host's behaviour, which stays the same for its whole life.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Habits {
     /// The host's clock.
     pub clock: HostClock,
@@ -22,6 +26,16 @@ pub struct Habits {
     pub gather: Duration,
     /// Whether the host also calls `handle_timeout` when nothing is due, which must be harmless.
     pub nudges: bool,
+    /// Whether the host's programs announce no capabilities, like those of release 0.1.0.
+    pub is_of_first_release: bool,
+}
+
+impl Habits {
+    /// Returns the limit of the capabilities that the host's programs announce.
+    pub fn capabilities(self) -> Capabilities {
+        let all = decury::wire::CAPABILITIES.with(decury_tracker::protocol::stream::CAPABILITIES);
+        if self.is_of_first_release { Capabilities::NONE } else { all }
+    }
 }
 
 /// Input at a host's sockets.
@@ -48,6 +62,7 @@ pub(crate) struct Host {
     pub(crate) habits: Habits,
     pub(crate) starter: Starter,
     pub(crate) program: Option<Box<dyn HostProgram>>,
+    pub(crate) last_audit: LastAudit,
     pub(crate) boots: u32,
     pub(crate) disk: Option<Disk>,
     /// Input that has not been read yet.
@@ -70,6 +85,7 @@ impl Host {
             habits,
             starter,
             program: None,
+            last_audit: LastAudit::default(),
             boots: 0,
             disk: None,
             inbox: Vec::new(),

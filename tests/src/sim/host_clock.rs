@@ -1,9 +1,10 @@
 //! The clock of a simulated host, which may be slightly fast or slow.
 
 use decury::base::time::Instant;
+use serde::{Deserialize, Serialize};
 
 /// A host's clock, as fast as the world's or slightly faster or slower.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostClock {
     /// Parts per million by which it is faster than the world's clock. Negative if it is slower.
     pub ppm: i32,

@@ -11,6 +11,7 @@
 //! - [`directory`]: where joining nodes find each other, as a tracker would provide it.
 //! - [`history`]: the events at all hosts ([`host_event`]), and the [`members`]' states that follow from them.
 //! - [`checks`]: the promises of the protocol, one file each, checked against every record.
+//! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
@@ -31,6 +32,7 @@ pub mod host;
 pub mod host_clock;
 pub mod host_event;
 pub mod host_id;
+mod inspection;
 pub mod limits;
 pub mod members;
 pub mod network;

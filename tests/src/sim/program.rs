@@ -5,7 +5,8 @@ use std::rc::Rc;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{MemberStatus, Protection, Stats};
+use decury::base::version::Capabilities;
+use decury::endpoint::{Endpoint, MemberStatus, Protection, Stats};
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
@@ -89,6 +90,16 @@ pub struct Gauge {
 pub trait HostProgram {
     /// Returns the machine behind the UDP socket, if there is one.
     fn machine(&mut self) -> Option<&mut dyn Machine>;
+
+    /// Returns the protocol's state, if the program is a node.
+    fn endpoint(&self) -> Option<&Endpoint> {
+        None
+    }
+
+    /// Returns the capabilities that the program shares with the tracker that it is connected to.
+    fn tracker_capabilities(&self) -> Option<Capabilities> {
+        None
+    }
 
     /// Whether the program accepts connections.
     fn accepts(&self) -> bool {
@@ -177,6 +188,8 @@ pub struct Boot {
     pub name: UserName,
     /// How its datagrams are protected. The program's incarnation belongs to it.
     pub protection: Protection,
+    /// The limit of the capabilities that it announces.
+    pub capabilities: Capabilities,
     /// Seed for the random back-offs.
     pub seed: u64,
     /// The time by the host's clock.

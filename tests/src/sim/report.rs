@@ -35,7 +35,10 @@ pub(crate) fn report_hosts(plan: &Plan, seen: &RunOutcome, starter: &Starter) ->
     if again.fingerprint != seen.fingerprint || again.violation != seen.violation {
         let _ = writeln!(text, "NOT REPRODUCIBLE: the second run of this seed broke: {}", sentence(&again));
     }
-    let command = "cargo run --release -p decury-tests --bin swarm --";
-    let _ = write!(text, "replay: {command} --seed {} --runs 1 --trace", plan.seed);
     text
+}
+
+/// Returns the line with the command that repeats a run, which these options of `swarm` select.
+pub fn replay(options: &str) -> String {
+    format!("replay: cargo run --release -p decury-tests --bin swarm -- {options} --trace")
 }

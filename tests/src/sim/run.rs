@@ -12,7 +12,6 @@ use decury::endpoint::ViewMember;
 
 use super::checks::Violation;
 use super::endpoint;
-use super::host::Habits;
 use super::host_id::HostId;
 use super::members::Stay;
 use super::panics;
@@ -132,7 +131,7 @@ impl SimRun<'_> {
         if let Some(patience) = plan.patience() {
             world.history.expect_reach(patience);
         }
-        let tracker = plan.tracker().map(|_| world.add_host(Habits::default(), tracker::starter()));
+        let tracker = plan.tracker().map(|_| world.add_host(plan.tracker_habits, tracker::starter()));
         SimRun { plan, world, tracker, directory_until: None }
     }
 

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
+use decury::wire::{DatagramKind, Header};
 
 use super::frames;
 use super::host_event::{HistoryRecord, HostEvent};
@@ -18,6 +19,8 @@ pub struct Trace {
     keep: usize,
     print: bool,
     names: Names,
+    /// The frames of sealed datagrams, by all that follows the header. Relays change nothing there.
+    revealed: BTreeMap<Vec<u8>, Vec<u8>>,
 }
 
 /// The names of incarnations: `n3` for the first start of host 3, `n3b` for the second.
@@ -55,7 +58,7 @@ impl Names {
 impl Trace {
     /// Creates a trace that keeps the last `keep` lines, and prints every line at once if `print` is set.
     pub fn new(keep: usize, print: bool) -> Trace {
-        Trace { tail: VecDeque::new(), keep, print, names: Names::default() }
+        Trace { tail: VecDeque::new(), keep, print, names: Names::default(), revealed: BTreeMap::new() }
     }
 
     /// Returns the last lines.
@@ -83,8 +86,21 @@ impl Trace {
         }
     }
 
+    /// Notes the content of a sealed datagram, so that later lines about it show its frames.
+    pub fn reveal(&mut self, sealed: &[u8], plain: &[u8]) {
+        self.revealed.insert(sealed[Header::LEN..].to_vec(), plain[Header::LEN..].to_vec());
+    }
+
+    /// Returns a sealed datagram as it would be without protection, if its content is known.
+    fn unsealed(&self, bytes: &[u8]) -> Option<Vec<u8>> {
+        let (_, header) = Header::decode(bytes).ok()?;
+        Some([&header.encode(DatagramKind::Plain)[..], self.revealed.get(&bytes[Header::LEN..])?].concat())
+    }
+
     /// Adds a datagram and what happens to it.
     pub fn datagram(&mut self, at: Instant, link: (HostId, HostId), what: &str, bytes: &[u8]) {
+        let unsealed = self.unsealed(bytes);
+        let bytes = unsealed.as_deref().unwrap_or(bytes);
         // Heartbeats would fill the last lines with useless information.
         let dull = frames::is_heartbeat(bytes);
         if dull && !self.print {

@@ -3,6 +3,7 @@
 use decury::base::limits::DATAGRAM_MAX;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury::endpoint::Endpoint;
 use decury::machine::Transmit;
 use decury_tracker::stream_machine::StreamAction;
 
@@ -138,14 +139,12 @@ impl Wire {
         history: &mut RunHistory,
     ) {
         let mut sent = 0;
-        if let Some(machine) = program.machine() {
-            while sent <= SENT_PER_TURN
-                && let Some(transmit) = machine.poll_transmit(local)
-            {
-                for datagram in transmit.datagrams() {
-                    sent += 1;
-                    self.send(now, from, &transmit, datagram, history);
-                }
+        while sent <= SENT_PER_TURN
+            && let Some(transmit) = program.machine().and_then(|machine| machine.poll_transmit(local))
+        {
+            for datagram in transmit.datagrams() {
+                sent += 1;
+                self.send(now, (from, program.endpoint()), &transmit, datagram, history);
             }
         }
         if let Some(streams) = program.streams() {
@@ -168,7 +167,7 @@ impl Wire {
     fn send(
         &mut self,
         now: Instant,
-        from: HostId,
+        (from, endpoint): (HostId, Option<&Endpoint>),
         transmit: &Transmit,
         bytes: &[u8],
         history: &mut RunHistory,
@@ -179,6 +178,11 @@ impl Wire {
             history.violate(Violation { at: now, promise: "datagrams fit", what });
         }
         let Some(to) = HostId::at(transmit.to) else { return };
+        let is_watched = history.trace.is_some() || self.network.inspects(from, to);
+        let plain = endpoint.filter(|_| is_watched).and_then(|endpoint| endpoint.reveal(bytes));
+        if let Some((trace, plain)) = history.trace.as_mut().zip(plain.as_ref()) {
+            trace.reveal(bytes, plain);
+        }
         if let Some(bytes) = self.forger.as_mut().and_then(|forger| forger.forge(now, bytes)) {
             if let Some(trace) = &mut history.trace {
                 trace.datagram(now, (from, to), "forged", &bytes);
@@ -197,7 +201,7 @@ impl Wire {
             }
         }
         let mut bytes = bytes.to_vec();
-        let fate = self.network.judge(now, from, to, &mut bytes);
+        let fate = self.network.judge(now, from, to, &mut bytes, plain.as_deref());
         if let (Some(why), Some(trace)) = (fate.lost, &mut history.trace) {
             trace.datagram(now, (from, to), &format!("lost ({why})"), &bytes);
         }

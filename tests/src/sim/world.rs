@@ -6,8 +6,9 @@ use std::time::Duration;
 use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::endpoint::{MemberStatus, Stats};
+use decury::endpoint::{LastAudit, MemberStatus, Stats};
 use decury::order::Order;
+use serde::{Deserialize, Serialize};
 
 use super::adversary::Adversary;
 use super::checks::Violation;
@@ -17,6 +18,7 @@ use super::history::RunHistory;
 use super::host::{Habits, Host, fire, read};
 use super::host_event::HostEvent;
 use super::host_id::HostId;
+use super::inspection;
 use super::network::{Network, NetworkRule, RuleId};
 use super::payload::payload;
 use super::program::{Boot, Disk, HostContext, Starter, UserCommand};
@@ -34,7 +36,7 @@ const LATE: Duration = Duration::from_secs(1);
 /// A fault that happens once an event has been counted often enough.
 ///
 /// Traps reach the moments that chance alone hardly hits.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Trap {
     /// The event to count.
     pub trigger: Trigger,
@@ -45,7 +47,7 @@ pub struct Trap {
 }
 
 /// The event that springs a trap.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Trigger {
     /// Frames that match a watching rule.
     Frames(NetworkRule),
@@ -54,7 +56,7 @@ pub enum Trigger {
 }
 
 /// The fault that a trap causes.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Mishap {
     /// Kills a host.
     Kill(HostId),
@@ -87,7 +89,7 @@ pub struct World {
     wire: Wire,
     rng: Rng,
     payloads: u64,
-    /// Whether new programs seal their datagrams. Otherwise rules and traps can look at frames.
+    /// Whether new programs seal their datagrams. Rules for frames then apply to whole datagrams.
     pub is_sealed: bool,
     /// When temporary rules end.
     ends: Vec<(Instant, RuleId)>,
@@ -181,12 +183,14 @@ impl World {
         let disk = host.disk.take();
         let protection = Boot::protection(id, name, self.is_sealed, random);
         let incarnation = protection.incarnation();
-        let boot = Boot { host: id, name, protection, seed, now: host.habits.clock.local(now), disk };
+        let (local, capabilities) = (host.habits.clock.local(now), host.habits.capabilities());
+        let boot = Boot { host: id, name, protection, capabilities, seed, now: local, disk };
         let remembers = match &boot.disk {
             Some(Disk::Node(disk)) => Some(HostEvent::Restored { former: disk.restored().former }),
             Some(Disk::Tracker(_)) | None => None,
         };
         host.program = Some((host.starter)(boot));
+        host.last_audit = LastAudit::default();
         host.boots += 1;
         self.history.record(now, id, HostEvent::Started { incarnation, name });
         remembers.into_iter().for_each(|what| self.history.record(now, id, what));
@@ -533,27 +537,17 @@ impl World {
         let ended = program.has_ended();
         host.program = Some(program);
         host.plan_turn(now);
+        inspection::audit(now, host, history);
         wire.apply(now, hosts, effects, history);
         if ended {
             self.kill(id);
         }
     }
 
-    /// Checks every host's bounded lengths against their limits.
-    ///
-    /// A forged acknowledgement lets a sender send one more window to a reader that stalls, so limits double then.
+    /// Checks every host's bounded lengths, and what it has learned about the capabilities of the others.
     pub fn check_gauges(&mut self) {
-        let times = if self.history.is_excused() { 2 } else { 1 };
-        for host in &self.hosts {
-            let Some(program) = &host.program else { continue };
-            for gauge in program.gauges(self.hosts.len()) {
-                if gauge.value > times * gauge.limit {
-                    let what =
-                        format!("{} has {} {}, at most {}", host.id, gauge.value, gauge.name, gauge.limit);
-                    self.history.violate(Violation { at: self.now, promise: "bounded state", what });
-                }
-            }
-        }
+        inspection::check_gauges(self.now, &self.hosts, &mut self.history);
+        inspection::check_capabilities(self.now, &self.hosts, &mut self.history);
     }
 
     /// Whether the machines have taken all commands of their users.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 
-use super::frames;
+use super::frames::{self, FrameKind};
 use super::host_id::HostId;
 
 pub use decury::fault::{Fate, Fault, Ratio};
@@ -97,7 +97,8 @@ impl Network {
         for rule in self.rules.iter().map(|active| &active.rule).filter(|rule| !rule.effect.is_harmless()) {
             let among = |set: Hosts| (0..hosts).map(HostId).filter(move |host| set.has(*host));
             // Heartbeats still pass, so no route avoids this link, and only its author may repeat a message.
-            let starves = matches!(&rule.effect, Effect::Frames { filter, .. } if filter.selects_messages);
+            let starves =
+                matches!(&rule.effect, Effect::Frames { filter, .. } if filter.kind == Some(FrameKind::Data));
             let senders = if starves { Hosts::ALL } else { rule.from };
             links.extend(among(senders).flat_map(|from| among(rule.to).map(move |to| (from, to))));
         }
@@ -112,8 +113,25 @@ impl Network {
         })
     }
 
+    /// Whether a rule looks at the frames on this link.
+    pub(crate) fn inspects(&self, from: HostId, to: HostId) -> bool {
+        let mut rules = self.rules.iter().map(|active| &active.rule);
+        rules.any(|rule| {
+            matches!(rule.effect, Effect::Frames { .. }) && rule.from.has(from) && rule.to.has(to)
+        })
+    }
+
     /// Decides the fate of a datagram. Rules may remove frames from it.
-    pub(crate) fn judge(&mut self, now: Instant, from: HostId, to: HostId, bytes: &mut Vec<u8>) -> Fate {
+    ///
+    /// `plain` is the content of a sealed datagram. A rule that selects one of its frames takes the whole datagram.
+    pub(crate) fn judge(
+        &mut self,
+        now: Instant,
+        from: HostId,
+        to: HostId,
+        bytes: &mut Vec<u8>,
+        plain: Option<&[u8]>,
+    ) -> Fate {
         let (least, most) = self.latency;
         let mut fate = Fate { delay: self.rng.between(least, most), ..Fate::default() };
         for active in &mut self.rules {
@@ -122,7 +140,11 @@ impl Network {
             }
             let hit = match &active.rule.effect {
                 Effect::Frames { filter, ratio, action } => {
-                    let (stays, taken) = frames::split(bytes, |section, frame| filter.wants(section, frame));
+                    let split = |bytes| frames::split(bytes, |section, frame| filter.wants(section, frame));
+                    let (stays, taken) = match plain {
+                        Some(plain) => (None, split(plain).1.map(|_| bytes.clone())),
+                        None => split(bytes),
+                    };
                     let taken = taken.filter(|_| ratio.hits(&mut self.rng));
                     let hit = taken.is_some();
                     if let Some(taken) = taken.filter(|_| *action != FrameAction::Watch) {
@@ -205,7 +227,6 @@ fn squeeze(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::frames::FrameKind;
     use decury::base::id::{Incarnation, MemberId, ViewId};
     use decury::wire::membership::{Install, Nack};
     use decury::wire::{Frame, Header, Packer, Section};
@@ -222,7 +243,7 @@ mod tests {
     }
 
     fn lost(network: &mut Network, from: HostId, to: HostId) -> bool {
-        network.judge(Instant::ZERO, from, to, &mut vec![0; 100]).lost.is_some()
+        network.judge(Instant::ZERO, from, to, &mut vec![0; 100], None).lost.is_some()
     }
 
     #[test]
@@ -246,14 +267,14 @@ mod tests {
         ]);
         let (mut gone, mut doubled) = (0, 0);
         for _ in 0..10_000 {
-            let fate = network.judge(Instant::ZERO, A, B, &mut vec![0; 1000]);
+            let fate = network.judge(Instant::ZERO, A, B, &mut vec![0; 1000], None);
             gone += u32::from(fate.lost.is_some());
             doubled += u32::from(!fate.copies.is_empty());
             assert!(fate.lost.is_some() || fate.delay >= Duration::from_millis(10));
         }
         assert!((1_800..2_200).contains(&gone), "{gone} of 10000 lost");
         assert!((3_700..4_300).contains(&doubled), "{doubled} of 10000 duplicated");
-        assert!(network.judge(Instant::ZERO, A, B, &mut vec![0; 1001]).lost.is_some());
+        assert!(network.judge(Instant::ZERO, A, B, &mut vec![0; 1001], None).lost.is_some());
     }
 
     #[test]
@@ -261,7 +282,7 @@ mod tests {
         let mut network = network([NetworkRule::on(A, B, Effect::Narrow { carries: 1_000, queue: 2_000 })]);
         network.set_latency(Duration::ZERO, Duration::ZERO);
         let mut enter = |at: u64| {
-            let fate = network.judge(Instant::from_micros(at), A, B, &mut vec![0; 1_000]);
+            let fate = network.judge(Instant::from_micros(at), A, B, &mut vec![0; 1_000], None);
             fate.lost.is_none().then_some(fate.delay.as_micros())
         };
         assert_eq!(
@@ -283,13 +304,20 @@ mod tests {
         let mut network = network([]);
         let id = network.add(NetworkRule::on(A, B, Effect::hold(FrameFilter::kind(FrameKind::Install))));
         let mut bytes = whole.clone();
-        assert_eq!(network.judge(Instant::ZERO, A, B, &mut bytes).lost, None);
+        assert_eq!(network.judge(Instant::ZERO, A, B, &mut bytes, None).lost, None);
         assert!(frames::describe(&bytes).contains("Nack") && !frames::describe(&bytes).contains("Install"));
         assert_eq!((network.held(id), network.hits(id)), (1, 1));
         let mut other_way = whole.clone();
-        network.judge(Instant::ZERO, B, A, &mut other_way);
+        network.judge(Instant::ZERO, B, A, &mut other_way, None);
         assert_eq!(other_way, whole);
         let held = network.remove(id);
         assert!(frames::describe(&held[0].bytes).contains("Install"));
+
+        for (kind, is_lost) in [(FrameKind::Install, true), (FrameKind::Data, false)] {
+            let id = network.add(NetworkRule::on(A, B, Effect::drop(FrameFilter::kind(kind))));
+            let fate = network.judge(Instant::ZERO, A, B, &mut vec![7; 100], Some(&whole));
+            assert_eq!(fate.lost.is_some(), is_lost, "a sealed datagram is lost as a whole");
+            network.remove(id);
+        }
     }
 }

@@ -5,12 +5,14 @@ use std::rc::Rc;
 
 use decury::fault::{Fault, Ratio};
 use decury::wire::{Frame, Section};
+use serde::ser::Error as _;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::sim::frames::FrameKind;
 use crate::sim::host_id::HostId;
 
 /// A set of hosts.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hosts(u64);
 
 impl Hosts {
@@ -71,7 +73,7 @@ impl fmt::Debug for Hosts {
 }
 
 /// A fault on certain links.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NetworkRule {
     /// The hosts that send the datagrams.
     pub from: Hosts,
@@ -82,7 +84,7 @@ pub struct NetworkRule {
 }
 
 /// The effect of a rule.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Effect {
     /// A fault of a bad network.
     Fault(Fault),
@@ -108,7 +110,7 @@ pub enum Effect {
 }
 
 /// An action that applies to frames.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FrameAction {
     /// The frames are lost.
     Drop,
@@ -120,20 +122,21 @@ pub enum FrameAction {
 
 type Predicate = dyn Fn(Option<Section>, &Frame<'_>) -> bool;
 
-/// Selects frames.
-#[derive(Clone)]
+/// Selects frames. Only a filter for one kind can be stored in a plan.
+#[derive(Clone, Deserialize)]
+#[serde(from = "FrameKind")]
 pub struct FrameFilter {
     what: String,
     wants: Rc<Predicate>,
-    /// Whether it selects all messages and nothing else.
-    pub(super) selects_messages: bool,
+    /// The kind, if it selects all frames of one kind and nothing else.
+    pub(super) kind: Option<FrameKind>,
 }
 
 impl FrameFilter {
     /// Selects frames of one kind.
     pub fn kind(kind: FrameKind) -> FrameFilter {
         let filter = FrameFilter::new(format!("{kind:?}"), move |_, frame| FrameKind::of(frame) == kind);
-        FrameFilter { selects_messages: kind == FrameKind::Data, ..filter }
+        FrameFilter { kind: Some(kind), ..filter }
     }
 
     /// Selects frames of any of these kinds.
@@ -147,7 +150,7 @@ impl FrameFilter {
         what: impl Into<String>,
         wants: impl Fn(Option<Section>, &Frame<'_>) -> bool + 'static,
     ) -> FrameFilter {
-        FrameFilter { what: what.into(), wants: Rc::new(wants), selects_messages: false }
+        FrameFilter { what: what.into(), wants: Rc::new(wants), kind: None }
     }
 
     pub(super) fn wants(&self, section: Option<Section>, frame: &Frame<'_>) -> bool {
@@ -158,6 +161,12 @@ impl FrameFilter {
 impl From<FrameKind> for FrameFilter {
     fn from(kind: FrameKind) -> FrameFilter {
         FrameFilter::kind(kind)
+    }
+}
+
+impl Serialize for FrameFilter {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.kind.ok_or_else(|| S::Error::custom(format!("{self:?} is a function")))?.serialize(serializer)
     }
 }
 

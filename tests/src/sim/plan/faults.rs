@@ -143,7 +143,7 @@ impl Plan {
 
     /// Draws a time in which a forger sends datagrams in the name of members.
     pub(super) fn draw_forger(&mut self, rng: &mut Rng) {
-        if rng.chance(1, 10) {
+        if rng.chance(2, 5) {
             let (at, one_in) = (self.some_time(rng), 1 + scaled(rng, 9));
             self.at(at, Step::Forge(some_while(rng), one_in));
         }

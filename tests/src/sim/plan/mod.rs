@@ -5,6 +5,7 @@
 //! smaller step by step.
 
 mod faults;
+mod pinned;
 
 use std::fmt;
 use std::time::Duration;
@@ -14,20 +15,24 @@ use decury::base::limits::{MEMBERS_MAX, MESSAGE_MAX, SUSPECT_AFTER};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::order::Order;
+use serde::{Deserialize, Serialize};
 
 use super::host::Habits;
 use super::host_clock::HostClock;
 use super::host_id::HostId;
 use super::network::NetworkRule;
 use super::world::Trap;
+pub use pinned::{PinError, PinnedPlan};
 
 /// A workload and its faults.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
     /// The seed of the plan, which also decides everything else in the run.
     pub seed: u64,
     /// The hosts of the users.
     pub hosts: Vec<Habits>,
+    /// The host of the tracker, if there is one.
+    pub tracker_habits: Habits,
     /// Whether the hosts run whole sessions.
     pub sessions: bool,
     /// Whether the hosts seal their datagrams.
@@ -40,14 +45,15 @@ pub struct Plan {
     pub latency: (Duration, Duration),
     /// The endpoints' suspicion time.
     pub suspect_after: Duration,
-    /// The steps, sorted by time.
+    /// The steps, sorted by time. A file has them on lines of their own.
+    #[serde(skip)]
     pub steps: Vec<(Instant, Step)>,
     /// Duration of the faults.
     pub length: Duration,
 }
 
 /// How sessions find each other.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Meeting {
     /// A further host runs the tracker.
     Tracker,
@@ -80,7 +86,7 @@ impl Meeting {
 }
 
 /// One step of a plan.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Step {
     /// Starts a host unless it runs.
     Start(HostId),
@@ -198,9 +204,21 @@ impl Plan {
         };
         let meeting = Meeting::draw(&mut Rng::from_seed(seed ^ 0x6d65_6574_0000), count);
         let sessions = features.sessions;
-        let is_sealed = Rng::from_seed(seed ^ 0x7365_616c_0000_0000).chance(1, 2);
-        let mut plan =
-            Plan { seed, hosts, sessions, is_sealed, meeting, groups, latency, suspect_after, steps, length };
+        let is_sealed = Rng::from_seed(seed ^ 0x7365_616c_0000_0000).chance(7, 8);
+        let tracker_habits = Habits::default();
+        let mut plan = Plan {
+            seed,
+            hosts,
+            tracker_habits,
+            sessions,
+            is_sealed,
+            meeting,
+            groups,
+            latency,
+            suspect_after,
+            steps,
+            length,
+        };
         plan.draw_people(rng, features);
         plan.draw_talk(rng, features);
         plan.draw_host_faults(rng, features);
@@ -225,6 +243,7 @@ impl Plan {
             false if !is_crowd => plan.draw_forger(&mut enemy),
             false => {}
         }
+        plan.draw_releases(&mut Rng::from_seed(seed ^ 0x7265_6c65_6173_6500));
         plan.steps.sort_by_key(|(at, _)| *at);
         plan
     }
@@ -235,6 +254,7 @@ impl Plan {
         Plan {
             seed,
             hosts: vec![Habits::default(); hosts],
+            tracker_habits: Habits::default(),
             sessions: false,
             is_sealed: false,
             meeting: Meeting::Tracker,
@@ -288,6 +308,14 @@ impl Plan {
 
     fn some_time(&self, rng: &mut Rng) -> Duration {
         rng.between(Duration::ZERO, self.length)
+    }
+
+    /// Lets some hosts of every second plan announce no capabilities.
+    fn draw_releases(&mut self, rng: &mut Rng) {
+        let is_mixed = rng.chance(1, 2);
+        for habits in self.hosts.iter_mut().chain([&mut self.tracker_habits]) {
+            habits.is_of_first_release = is_mixed && rng.chance(1, 2);
+        }
     }
 
     /// Draws when users start, join and leave.
@@ -366,7 +394,7 @@ fn habits(rng: &mut Rng, features: Features) -> Habits {
         true => Duration::from_micros(scaled(rng, 15)),
         false => Duration::ZERO,
     };
-    Habits { clock: HostClock { ppm }, gather, nudges: features.nudges }
+    Habits { clock: HostClock { ppm }, gather, nudges: features.nudges, is_of_first_release: false }
 }
 
 /// Returns the duration of a fault, mostly about the suspicion time, where it matters most.
@@ -438,6 +466,10 @@ mod tests {
         let plans: Vec<Plan> = (0..300).map(Plan::from_seed).collect();
         let sizes: std::collections::BTreeSet<usize> = plans.iter().map(|plan| plan.hosts.len()).collect();
         assert_eq!(sizes.into_iter().collect::<Vec<_>>(), (2..=12).collect::<Vec<_>>());
+        assert!((240..285).contains(&plans.iter().filter(|plan| plan.is_sealed).count()));
+        let is_mixed =
+            |plan: &Plan| plan.hosts.iter().any(|host| host.capabilities() != plan.hosts[0].capabilities());
+        assert!(plans.iter().any(|plan| plan.is_sealed && is_mixed(plan)));
         let has =
             |wanted: fn(&Step) -> bool| plans.iter().any(|plan| plan.steps.iter().any(|(_, s)| wanted(s)));
         assert!(has(|step| matches!(step, Step::Kill(_))));

@@ -13,6 +13,8 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MemberId, UserName, ViewId};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
+use decury::endpoint::Endpoint;
 use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
@@ -334,12 +336,22 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         faults: Vec::new(),
         input_can_wait: true,
     };
-    Session::new(config, disk.restored(), boot.now)
+    let mut session = Session::new(config, disk.restored(), boot.now);
+    session.limit_capabilities(boot.capabilities);
+    session
 }
 
 impl HostProgram for SessionHost {
     fn machine(&mut self) -> Option<&mut dyn Machine> {
         Some(&mut self.session)
+    }
+
+    fn endpoint(&self) -> Option<&Endpoint> {
+        Some(self.session.endpoint())
+    }
+
+    fn tracker_capabilities(&self) -> Option<Capabilities> {
+        self.session.tracker_capabilities()
     }
 
     fn streams(&mut self) -> Option<&mut dyn StreamMachine> {
