@@ -19,6 +19,7 @@ pub mod small_text;
 mod temp_dir;
 pub mod typed_path;
 mod variable;
+pub mod version;
 
 use std::any::TypeId;
 use std::ffi::OsString;

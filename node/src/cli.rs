@@ -57,6 +57,7 @@ Set RUST_LOG=info to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 #[command(
     name = "node",
     version,
+    long_version = crate::version::describe(),
     after_help = AFTER_HELP
 )]
 pub struct NodeArgs {

@@ -12,6 +12,8 @@ use decury::identity::{UserKey, UserSecret};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use thiserror::Error;
 
+/// The number of the format, with which both kinds of first lines end.
+pub const VERSION: u8 = 1;
 /// First line of an open key.
 const OPEN: &str = "decury identity 1\n";
 /// First line of a sealed key.

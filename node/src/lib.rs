@@ -33,6 +33,8 @@ pub mod ui;
 #[cfg(feature = "io")]
 mod user_files;
 #[cfg(feature = "io")]
+mod version;
+#[cfg(feature = "io")]
 mod wake;
 #[cfg(feature = "io")]
 mod web;

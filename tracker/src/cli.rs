@@ -15,7 +15,7 @@ use crate::host::TrackerOptions;
 
 /// Helps Decury users find each other, and keeps sealed messages for those who are away.
 #[derive(Debug, Parser)]
-#[command(name = "tracker", version, after_help = AFTER_HELP)]
+#[command(name = "tracker", version, long_version = version(), after_help = AFTER_HELP)]
 pub struct Cli {
     /// Address to listen on. Use 0.0.0.0:7400 to let other computers connect; port 0 picks a free port
     #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_LISTEN", default_value = "127.0.0.1:7400", value_parser = address)]
@@ -250,6 +250,14 @@ fn address(text: &str) -> Result<SocketAddr, String> {
 
 fn user_name(text: &str) -> Result<UserName, String> {
     text.parse().map_err(|bad: BadName| bad.explain(text))
+}
+
+fn version() -> String {
+    decury_cli::version::describe(&[
+        ("tracker protocol", crate::protocol::stream::VERSION.into()),
+        ("tracker.db", crate::store::sqlite::FORMAT.number()),
+        ("etcd keys", crate::store::etcd::ETCD_FORMAT.into()),
+    ])
 }
 
 #[cfg(test)]

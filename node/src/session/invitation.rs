@@ -28,7 +28,7 @@ pub const INVITATION_MAX: usize = 195;
 /// The number of the inviter's addresses. Most computers have fewer that others can use.
 const ADDRESSES: usize = 3;
 /// The version of the fields.
-const VERSION: u8 = 2;
+pub const VERSION: u8 = 2;
 
 /// An invitation to a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -113,7 +113,7 @@ pub use file_report::{FileReport, FileState};
 pub use files::{FILES_MAX, FileReply, FileTask, FoundFile};
 pub use fold::fold;
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
-pub use invitation::{BadInvitation, INVITATION_MAX, Invitation};
+pub use invitation::{BadInvitation, INVITATION_MAX, Invitation, VERSION as INVITATION_VERSION};
 pub use journal_record::{Chat, HistoryPart, JournalRecord, Restored, StoreReply, StoreTask};
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;

@@ -17,4 +17,6 @@ pub mod memory;
 mod shiviz;
 
 #[cfg(feature = "io")]
+pub(crate) use file::format::FORMAT;
+#[cfg(feature = "io")]
 pub use file::{STORE_FILE, Store, exchange_user};

@@ -13,3 +13,4 @@ mod process;
 mod library;
 mod mixed;
 mod stored;
+mod versions;

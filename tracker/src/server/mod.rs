@@ -40,6 +40,9 @@ use changes::StoreChanges;
 use quotas::DailyQuotas;
 use relay::RelayedTraffic;
 
+/// Shortest time between two warnings about clients of other versions.
+const WARN_EVERY: Duration = Duration::from_secs(60);
+
 /// Settings of a server.
 #[derive(Clone, Copy, Debug)]
 pub struct ServerConfig {
@@ -103,6 +106,8 @@ pub struct Server<S = MemoryStore> {
     checks: BTreeSet<(Instant, StreamId)>,
     /// Lost connections of signed-in clients, sorted by the end of their lease. Some clients have come back since.
     lost: VecDeque<(Instant, SessionId)>,
+    /// The time until which no further client of another version is worth a warning.
+    versions_quiet_until: Instant,
     actions: VecDeque<StreamAction>,
     /// The time of day at [`Instant::ZERO`], in microseconds since 1970.
     origin_us: u64,
@@ -143,6 +148,7 @@ impl<S: DirectoryStore> Server<S> {
             quotas: DailyQuotas::new(&config.limits),
             checks: BTreeSet::new(),
             lost: VecDeque::new(),
+            versions_quiet_until: Instant::ZERO,
             actions: VecDeque::new(),
             origin_us: 0,
             counted: TrackerStatus::default(),
@@ -501,7 +507,13 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             match asked {
                 Ok(asked) => self.handle_request(now, stream, asked),
                 Err(error) => {
-                    log::info!("invalid data from {}: {error}", connection.who());
+                    // An operator must see which side to update, and a stranger must not fill the log.
+                    let is_news = error.other_version().is_some() && self.versions_quiet_until <= now;
+                    if is_news {
+                        self.versions_quiet_until = now + WARN_EVERY;
+                    }
+                    let level = if is_news { log::Level::Warn } else { log::Level::Info };
+                    log::log!(level, "invalid data from {}: {error}", connection.who());
                     self.close(now, stream, Closing::Malformed);
                 }
             }

@@ -15,7 +15,8 @@ use super::{ChangeResult, DirectoryStore, KeyValue, SEALED, StoreChange, StoreEv
 
 /// The store's file in the data directory.
 pub const TRACKER_FILE: &str = "tracker.db";
-const FORMAT: FileFormat =
+/// The format of the file, with the steps from earlier ones.
+pub const FORMAT: FileFormat =
     FileFormat { schema: include_str!("formats/schema.sql"), steps: &[include_str!("formats/to-2.sql")] };
 /// Memory for the file's pages, in KiB. Changes are spread over the whole file, because each user has own keys.
 const CACHE_KIB: i64 = 32 * 1024;

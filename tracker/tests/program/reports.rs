@@ -57,7 +57,7 @@ fn a_report_without_an_answer_fails_with_one_line() {
     for (at, words) in [
         (nobody, "no tracker answers"),
         (silent_at.to_string(), "no answer within 5 s"),
-        (other_at.to_string(), "not a tracker, or has an incompatible version"),
+        (other_at.to_string(), "is not a tracker"),
     ] {
         let asked = output(&["reports", "--tracker", &at]);
         let told = String::from_utf8(asked.stderr).unwrap();

@@ -79,7 +79,9 @@ fn help_and_version_are_complete_and_exit_code_0() {
     for flag in ["--listen", "--heartbeat", "--lease", "DECURY_TRACKER_LISTEN", "127.0.0.1:7400"] {
         assert!(text.contains(flag), "{flag} is missing in {text}");
     }
-    assert!(output(&["--version"]).stdout.starts_with(b"tracker "));
+    let version = String::from_utf8(output(&["--version"]).stdout).unwrap();
+    assert!(version.starts_with(concat!("tracker ", env!("CARGO_PKG_VERSION"), "\ncommit ")), "{version}");
+    assert!(version.ends_with("\ntracker protocol 4\ntracker.db 2\netcd keys 1\n"), "{version}");
 }
 
 #[test]

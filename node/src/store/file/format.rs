@@ -2,7 +2,7 @@
 
 use decury_cli::database::FileFormat;
 
-pub(super) const FORMAT: FileFormat = FileFormat {
+pub(crate) const FORMAT: FileFormat = FileFormat {
     schema: include_str!("formats/schema.sql"),
     steps: &[
         include_str!("formats/to-2.sql"),

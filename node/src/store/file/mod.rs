@@ -2,7 +2,7 @@
 
 mod batch;
 mod database;
-mod format;
+pub(super) mod format;
 #[cfg(test)]
 mod history_tests;
 mod limit;
