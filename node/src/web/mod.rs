@@ -40,7 +40,7 @@ use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 use access::Access;
 pub(crate) use page_files::delete_unused_uploads;
-pub use public_url::PublicUrl;
+pub(crate) use public_url::PublicUrl;
 use routing::PageEvent;
 use server::{PageDirectories, PageServer};
 use snapshot::Snapshot;
