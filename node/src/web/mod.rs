@@ -35,7 +35,7 @@ use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury::machine::Wakeup;
 use decury_tracker::tcp::Streams;
 
-use crate::session::{FileReport, InputLine, Restored, SessionEvent};
+use crate::session::{InputLine, Restored, SessionEvent};
 use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 use access::Access;
@@ -59,7 +59,6 @@ const FLUSH_WITHIN: Duration = Duration::from_millis(300);
 /// The main loop's end of the thread that serves the page.
 #[derive(Debug)]
 pub(crate) struct Pages {
-    url: String,
     greeting: Vec<String>,
     events: Sender<PageEvent>,
     lines: Receiver<InputLine>,
@@ -80,19 +79,6 @@ struct PageFlags {
 }
 
 impl Pages {
-    /// Starts to serve the page at `addr`, without a public address.
-    #[allow(dead_code)]
-    pub(crate) fn start(
-        addr: SocketAddr,
-        port: u16,
-        uploads: &Path,
-        files: Vec<FileReport>,
-        waker: Waker,
-    ) -> io::Result<Pages> {
-        let nothing = Restored::nothing(decury::identity::UserSecret::from_bytes(&[0; 32]));
-        Pages::serve(addr, None, port, uploads, &Restored { files, ..nothing }, waker)
-    }
-
     /// Starts to serve the page at `addr`. Browsers open it there, or at the `public` address.
     ///
     /// For port 0, `port` is tried first, so that the page has the same address at each start. A browser keeps what
@@ -118,8 +104,7 @@ impl Pages {
             bound => bound?,
         };
         let access = Access::new(bound, public.clone(), &random_bytes().map_err(io::Error::other)?);
-        let url = access.url();
-        let greeting = greeting(&url, bound, public.as_ref());
+        let greeting = greeting(&access.url(), bound, public.as_ref());
         let (events, arriving) = unbounded();
         let (typed, lines) = bounded(LINES);
         let (shared, loop_waker) = (Arc::new(PageFlags::default()), LoopWaker::new(waker));
@@ -140,17 +125,10 @@ impl Pages {
             thread_waker: thread_waker.clone(),
         };
         let thread = thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
-        Ok(Pages { url, greeting, events, lines, shared, loop_waker, thread_waker, thread: Some(thread) })
-    }
-
-    /// Returns the address to open in a browser, with the secret that opens the page.
-    #[allow(dead_code)]
-    pub(crate) fn url(&self) -> &str {
-        &self.url
+        Ok(Pages { greeting, events, lines, shared, loop_waker, thread_waker, thread: Some(thread) })
     }
 
     /// Returns the lines that tell the user how to open the page.
-    #[allow(dead_code)]
     pub(crate) fn greeting(&self) -> &[String] {
         &self.greeting
     }
