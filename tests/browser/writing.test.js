@@ -63,7 +63,7 @@ test('an invitation or an indented command is sent only after a question', async
 test('a paste arrives unchanged, in any script', async () => {
   const [, [page]] = await lobby('ann');
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
-  const texts = ['    if a:\n\tb  \n', '// a comment', 'שלום Ann מה נשמע?', 'Bob שלום לך', 'Say שלום to Bob'];
+  const texts = ['    if a:\n\tb  \n', '/* a comment */', 'שלום Ann מה נשמע?', 'Bob שלום לך', 'Say שלום to Bob'];
   for (const text of texts) {
     await page.evaluate((text) => navigator.clipboard.writeText(text), text);
     await page.locator('#line').press('Control+V');
