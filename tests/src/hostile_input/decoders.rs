@@ -3,6 +3,7 @@
 //! A value that decodes must survive: encoded again, it gives the same one.
 
 use std::fmt::{Debug, Display};
+use std::io::Cursor;
 use std::str::FromStr;
 
 use bytes::Bytes;
@@ -13,6 +14,8 @@ use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
 use decury_node::identity_file::IdentityFile;
 use decury_node::session::{Invitation, Text, private_codec};
+use decury_node::ui::line_reader::LineReader;
+use decury_node::ui::{input, markup};
 use decury_tracker::protocol::frame_stream::{StreamItem, StreamProtection};
 use decury_tracker::protocol::messages::{TrackerFrame, TrackerRequestFrame};
 use decury_tracker::protocol::stream;
@@ -85,6 +88,18 @@ pub(super) fn stored_text(bytes: &[u8]) {
     let shown = Text::new(Bytes::copy_from_slice(bytes));
     let is_unsafe = |c: char| c.is_control() && c != '\n' && c != '\t';
     assert!(!shown.safe().contains(is_unsafe), "a terminal would obey {:?}", shown.safe());
+}
+
+/// Reads a script as a node reads its input, and looks for markup in each line.
+pub(super) fn typed_lines(bytes: &[u8]) {
+    let Ok(mut reader) = LineReader::new(Cursor::new(bytes.to_vec())) else { return };
+    while let Ok(Some((_, line))) = reader.next_line() {
+        _ = input::parse(line);
+    }
+    let text = String::from_utf8_lossy(bytes);
+    let parts = markup::parts(&text);
+    assert!(parts.iter().all(|part| text.get(part.range.clone()).is_some()), "a part splits a character");
+    assert!(parts.iter().flat_map(|part| [part.range.start, part.range.end]).is_sorted(), "parts overlap");
 }
 
 fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
