@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
+use if_addrs::Interface;
 use socket2::{Domain, Socket, Type};
 
 /// Internet addresses reserved for documentation. Nothing is ever sent there.
@@ -10,33 +11,77 @@ const FAR: [SocketAddr; 2] = [
     SocketAddr::new(IpAddr::V6(Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1)), 9),
 ];
 
+/// How the names of tunnels begin.
+const TUNNELS: [&str; 7] = ["tun", "utun", "tap", "wg", "tailscale", "zt", "ppp"];
+/// How the names begin that containers and virtual machines give to their networks.
+const GUEST_NETWORKS: [&str; 16] = [
+    "docker", "podman", "cni", "flannel", "cali", "cilium", "kube", "weave", "lxc", "lxd", "incus", "virbr",
+    "vboxnet", "vmnet", "bridge1", "mpqemu",
+];
+
+/// The nodes that can probably reach an address, from the most to the fewest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reach {
+    Network,
+    Tunnel,
+    /// The first address of a network. A machine that is not a router has such an address on a bridge for its guests.
+    Gateway,
+    Guests,
+    /// The interface has no link.
+    Nobody,
+}
+
+impl Reach {
+    /// No portable call says what kind an interface is, so this goes by conventions. A wrong guess only changes an order.
+    pub(super) fn of(interface: &Interface) -> Reach {
+        match Reach::guess(&interface.name, interface.ip()) {
+            _ if !interface.is_oper_up() => Reach::Nobody,
+            Reach::Network | Reach::Gateway if interface.is_p2p() => Reach::Tunnel,
+            reach => reach,
+        }
+    }
+
+    fn guess(name: &str, ip: IpAddr) -> Reach {
+        let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
+        let is_of_docker =
+            name.strip_prefix("br-").is_some_and(|id| id.chars().all(|c| c.is_ascii_hexdigit()));
+        match ip {
+            _ if is_of_docker || is_among(&GUEST_NETWORKS) => Reach::Guests,
+            _ if is_among(&TUNNELS) => Reach::Tunnel,
+            IpAddr::V4(ip) if ip.is_private() && ip.octets()[3] == 1 => Reach::Gateway,
+            IpAddr::V6(ip) if ip.is_unique_local() && ip.to_bits() as u64 == 1 => Reach::Gateway,
+            _ => Reach::Network,
+        }
+    }
+}
+
 /// Returns the addresses at which others can reach a socket bound to `bound`, the most useful first.
 ///
 /// For a wildcard these are the addresses of all interfaces, of both families for `[::]`; otherwise it is `bound`
-/// itself. Within each family, the address from which this machine reaches the internet comes first, and the families
-/// alternate. Loopback addresses are returned only if the machine has no others.
+/// itself. The addresses from which this machine reaches the internet come first, then those of real networks, then
+/// those of tunnels, containers and virtual machines. The families alternate. Loopback addresses are returned only if the machine has no others.
 pub fn reachable_at(bound: SocketAddr) -> Vec<SocketAddr> {
     if !bound.ip().is_unspecified() {
         return vec![bound];
     }
     let talks_from: Vec<IpAddr> = FAR.into_iter().filter_map(source_toward).collect();
-    let useful = useful(&interface_addresses(), &talks_from, bound.is_ipv6());
+    let own: Vec<_> = interfaces().iter().map(|interface| (interface.ip(), Reach::of(interface))).collect();
+    let useful = useful(&own, &talks_from, bound.is_ipv6());
     useful.into_iter().map(|ip| SocketAddr::new(ip, bound.port())).collect()
 }
 
 /// Whether a socket bound to this address can still be reached there.
 pub fn is_own(ip: IpAddr) -> bool {
-    let own = interface_addresses();
+    let own = interfaces();
     // An empty list means that the system does not report its addresses.
-    ip.is_unspecified() || ip.is_loopback() || own.is_empty() || own.contains(&ip)
+    ip.is_unspecified() || ip.is_loopback() || own.is_empty() || own.iter().any(|own| own.ip() == ip)
 }
 
-fn interface_addresses() -> Vec<IpAddr> {
-    let interfaces = if_addrs::get_if_addrs().unwrap_or_else(|error| {
+fn interfaces() -> Vec<Interface> {
+    if_addrs::get_if_addrs().unwrap_or_else(|error| {
         log::warn!("cannot list this machine's addresses: {error}");
         Vec::new()
-    });
-    interfaces.into_iter().map(|interface| interface.ip()).collect()
+    })
 }
 
 /// Returns the source address that the system would use to send to `far`, if it has a route.
@@ -47,24 +92,26 @@ fn source_toward(far: SocketAddr) -> Option<IpAddr> {
 }
 
 /// Sorts a machine's addresses by their use to others, and drops useless ones.
-fn useful(own: &[IpAddr], talks_from: &[IpAddr], has_ipv6: bool) -> Vec<IpAddr> {
-    let mut all: Vec<IpAddr> = talks_from.iter().chain(own).copied().collect();
-    all.retain(|ip| has_ipv6 || ip.is_ipv4());
-    all.sort_by_key(|ip| ip.is_loopback());
-    let mut chosen: Vec<IpAddr> = Vec::new();
-    for ip in all {
+fn useful(own: &[(IpAddr, Reach)], talks_from: &[IpAddr], has_ipv6: bool) -> Vec<IpAddr> {
+    // `None` sorts first.
+    let own = own.iter().map(|&(ip, reach)| (ip, Some(reach)));
+    let mut all: Vec<(IpAddr, Option<Reach>)> = talks_from.iter().map(|&ip| (ip, None)).chain(own).collect();
+    all.retain(|&(ip, _)| (has_ipv6 || ip.is_ipv4()) && !is_link_local(ip));
+    all.sort_by_key(|&(ip, reach)| (ip.is_loopback(), reach));
+    let mut chosen: Vec<(IpAddr, Option<Reach>)> = Vec::new();
+    for (ip, reach) in all {
         let is_last_resort = ip.is_loopback() && !chosen.is_empty();
-        if !is_link_local(ip) && !is_last_resort && !chosen.iter().any(|other| is_same_place(*other, ip)) {
-            chosen.push(ip);
+        if !is_last_resort && !chosen.iter().any(|&(other, _)| is_same_place(other, ip)) {
+            chosen.push((ip, reach));
         }
     }
     let mut turns = [0; 2];
-    chosen.sort_by_cached_key(|ip| {
+    chosen.sort_by_cached_key(|&(ip, reach)| {
         let turn = &mut turns[usize::from(ip.is_ipv6())];
         *turn += 1;
-        (!talks_from.contains(ip), *turn, ip.is_ipv6())
+        (reach, *turn, ip.is_ipv6())
     });
-    chosen
+    chosen.into_iter().map(|(ip, _)| ip).collect()
 }
 
 /// Whether an address is meaningless on another machine.
@@ -87,9 +134,30 @@ fn is_same_place(a: IpAddr, b: IpAddr) -> bool {
 mod tests {
     use super::*;
 
+    /// Each of the machine's addresses may follow the name of its interface.
     fn chosen(own: &[&str], talks_from: &[&str], has_ipv6: bool) -> Vec<String> {
-        let parse = |ips: &[&str]| ips.iter().map(|ip| ip.parse().unwrap()).collect::<Vec<IpAddr>>();
-        useful(&parse(own), &parse(talks_from), has_ipv6).iter().map(IpAddr::to_string).collect()
+        let parse = |text: &&str| {
+            let (name, ip) = text.split_once(' ').unwrap_or(("eth0", text));
+            (ip.parse().unwrap(), Reach::guess(name, ip.parse().unwrap()))
+        };
+        let own: Vec<(IpAddr, Reach)> = own.iter().map(parse).collect();
+        let talks_from: Vec<IpAddr> = talks_from.iter().map(|ip| parse(ip).0).collect();
+        useful(&own, &talks_from, has_ipv6).iter().map(IpAddr::to_string).collect()
+    }
+
+    #[test]
+    fn real_networks_come_before_tunnels_and_bridges_for_guests() {
+        let own = [
+            "docker0 172.17.0.1",
+            "br-3f2a9c 172.18.0.5",
+            "mine 10.88.0.1",
+            "wg0 10.6.0.2",
+            "br-lan 192.168.1.20",
+            "wlan0 192.168.7.3",
+        ];
+        let expected = ["192.168.1.20", "192.168.7.3", "10.6.0.2", "10.88.0.1", "172.17.0.1", "172.18.0.5"];
+        assert_eq!(chosen(&own, &[], true), expected);
+        assert_eq!(chosen(&own, &["10.6.0.2"], true)[..2], ["10.6.0.2", "192.168.1.20"]);
     }
 
     #[test]
@@ -107,7 +175,7 @@ mod tests {
             "169.254.3.4",
         ];
         let talks_from = ["192.0.2.7", "2001:db8:1::bbbb"];
-        let both = ["192.0.2.7", "2001:db8:1::bbbb", "172.17.0.1", "fd00::7", "172.18.0.1"];
+        let both = ["192.0.2.7", "2001:db8:1::bbbb", "fd00::7", "172.17.0.1", "172.18.0.1"];
         assert_eq!(chosen(&own, &talks_from, true), both);
         assert_eq!(chosen(&own, &talks_from[..1], false), ["192.0.2.7", "172.17.0.1", "172.18.0.1"]);
     }

@@ -9,6 +9,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 
+use super::interfaces::Reach;
+
 /// The port of both groups.
 const PORT: u16 = 7468;
 /// The IPv4 group, of the administratively scoped block (RFC 2365).
@@ -17,31 +19,43 @@ const GROUP_V4: Ipv4Addr = Ipv4Addr::new(239, 255, 68, 67);
 const GROUP_V6: Ipv6Addr = Ipv6Addr::new(0xff12, 0, 0, 0, 0, 0, 0, 0x4443);
 /// Largest announcement that is read, in bytes.
 const CALL_MAX: usize = 512;
-/// Announcements that one turn reads from each group.
+/// Announcements that one turn reads from each socket.
 const PER_TURN: usize = 64;
+/// Interfaces on which one socket listens. Linux allows 20.
+const INTERFACES_PER_SOCKET: usize = 16;
+/// Interfaces in use for each IP family. Real networks come first.
+const INTERFACES_MAX: usize = 256;
 
 /// The sockets for announcements.
 #[derive(Debug)]
 pub struct LocalNetwork {
     groups: Vec<MulticastGroup>,
+    registry: Registry,
+    token: Token,
     /// Whether the last announcement left by no interface.
     is_stuck: bool,
 }
 
-/// The socket for announcements over one IP family.
+/// The sockets for announcements over one IP family.
 #[derive(Debug)]
 struct MulticastGroup {
-    socket: mio::net::UdpSocket,
-    is_ipv6: bool,
-    /// Address of the only interface to use, or a wildcard for all interfaces.
+    /// Address of the only interface to use, or a wildcard for all interfaces of its family.
     bound: IpAddr,
+    listeners: Vec<MulticastSocket>,
+}
+
+/// A socket, and the interfaces on which it is in the group.
+#[derive(Debug)]
+struct MulticastSocket {
+    socket: mio::net::UdpSocket,
+    interfaces: Vec<Interface>,
     readable: bool,
 }
 
-/// An interface, identified as its IP family requires.
+/// An interface, identified as its IP family requires. Its index tells it from a former one with the same address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Interface {
-    V4(Ipv4Addr),
+    V4(Ipv4Addr, Option<u32>),
     V6(u32),
 }
 
@@ -63,14 +77,23 @@ impl LocalNetwork {
                 Err(error) => failure = error,
             }
         }
-        if groups.is_empty() { Err(failure) } else { Ok(LocalNetwork { groups, is_stuck: false }) }
+        if groups.is_empty() {
+            return Err(failure);
+        }
+        Ok(LocalNetwork { groups, registry: registry.try_clone()?, token, is_stuck: false })
     }
 
     /// Sends an announcement on all interfaces.
     ///
     /// Returns an error if it left by none of them, but the previous one did leave.
     pub fn send(&mut self, bytes: &[u8]) -> Option<io::Error> {
-        let sent = self.groups.iter().map(|group| group.send(bytes)).reduce(Result::or);
+        let sent = self.groups.iter_mut().map(|group| {
+            if let Err(error) = group.follow_interfaces(&self.registry, self.token) {
+                log::debug!("no announcements arrive at {}: {error}", group.bound);
+            }
+            group.send(bytes)
+        });
+        let sent = sent.reduce(Result::or);
         let sent = sent.unwrap_or_else(|| Err(no_interface()));
         let was_stuck = std::mem::replace(&mut self.is_stuck, sent.is_err());
         sent.err().filter(|_| !was_stuck)
@@ -81,9 +104,9 @@ impl LocalNetwork {
     /// Returns whether there may be more.
     pub fn receive(&mut self, is_readable: bool, mut hand_over: impl FnMut(SocketAddr, &[u8])) -> bool {
         let mut more = false;
-        for group in &mut self.groups {
-            group.readable |= is_readable;
-            more |= group.receive(&mut hand_over);
+        for listener in self.groups.iter_mut().flat_map(|group| &mut group.listeners) {
+            listener.readable |= is_readable;
+            more |= listener.receive(&mut hand_over);
         }
         more
     }
@@ -91,7 +114,62 @@ impl LocalNetwork {
 
 impl MulticastGroup {
     fn open(bound: IpAddr, registry: &Registry, token: Token) -> io::Result<MulticastGroup> {
-        let is_ipv6 = bound.is_ipv6();
+        let mut group = MulticastGroup { bound, listeners: Vec::new() };
+        group.follow_interfaces(registry, token)?;
+        Ok(group)
+    }
+
+    /// Joins the group on the interfaces that there are now. Returns an error if that works on none.
+    ///
+    /// If they have changed, new sockets replace the old ones. That also leaves the group on vanished interfaces, which
+    /// would count against the system's limit.
+    fn follow_interfaces(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
+        let interfaces = self.interfaces()?;
+        if !self.listeners.iter().flat_map(|listener| &listener.interfaces).eq(&interfaces) {
+            let open =
+                |some: &[Interface]| MulticastSocket::open(self.bound.is_ipv6(), some, registry, token);
+            self.listeners = interfaces.chunks(INTERFACES_PER_SOCKET).map(open).collect::<io::Result<_>>()?;
+        }
+        self.on_each(MulticastSocket::join)
+    }
+
+    fn send(&self, bytes: &[u8]) -> io::Result<()> {
+        self.on_each(|listener, interface| listener.send_by(interface, bytes))
+    }
+
+    /// Does something on all interfaces. One on which it works is enough.
+    fn on_each(&self, action: impl Fn(&MulticastSocket, Interface) -> io::Result<()>) -> io::Result<()> {
+        let all = self.listeners.iter().flat_map(|one| one.interfaces.iter().map(|&at| action(one, at)));
+        all.reduce(Result::or).unwrap_or_else(|| Err(no_interface()))
+    }
+
+    /// Returns the interfaces to use, without duplicates.
+    fn interfaces(&self) -> io::Result<Vec<Interface>> {
+        let mut found = if_addrs::get_if_addrs()?;
+        found.retain(|interface| {
+            let ip = interface.ip();
+            ip.is_ipv6() == self.bound.is_ipv6() && (self.bound.is_unspecified() || self.bound == ip)
+        });
+        found.sort_by_cached_key(Reach::of);
+        let mut all = Vec::new();
+        for interface in found {
+            let named = match interface.ip() {
+                IpAddr::V4(address) => Some(Interface::V4(address, interface.index)),
+                IpAddr::V6(_) => interface.index.map(Interface::V6),
+            };
+            all.extend(named.filter(|named| all.len() < INTERFACES_MAX && !all.contains(named)));
+        }
+        Ok(all)
+    }
+}
+
+impl MulticastSocket {
+    fn open(
+        is_ipv6: bool,
+        interfaces: &[Interface],
+        registry: &Registry,
+        token: Token,
+    ) -> io::Result<MulticastSocket> {
         let domain = if is_ipv6 { Domain::IPV6 } else { Domain::IPV4 };
         let socket = Socket::new(domain, Type::DGRAM, Some(Protocol::UDP))?;
         socket.set_nonblocking(true)?;
@@ -108,30 +186,19 @@ impl MulticastGroup {
             socket.set_multicast_loop_v4(true)?;
             Ipv4Addr::UNSPECIFIED.into()
         };
+        // By default, Linux also passes on what the other sockets have joined. Duplicates do no harm.
+        #[cfg(target_os = "linux")]
+        let _ = if is_ipv6 { socket.set_multicast_all_v6(false) } else { socket.set_multicast_all_v4(false) };
         socket.bind(&SocketAddr::new(everywhere, PORT).into())?;
         let mut socket = mio::net::UdpSocket::from_std(socket.into());
         registry.register(&mut socket, token, Interest::READABLE)?;
-        let group = MulticastGroup { socket, is_ipv6, bound, readable: true };
-        let joined = group.interfaces()?.into_iter().map(|interface| group.join(interface));
-        // One working interface is enough.
-        joined.reduce(Result::or).unwrap_or_else(|| Err(no_interface()))?;
-        Ok(group)
-    }
-
-    fn send(&self, bytes: &[u8]) -> io::Result<()> {
-        let mut result = Err(no_interface());
-        for interface in self.interfaces()? {
-            // The interface may be new. Joining one a second time fails, which is harmless.
-            _ = self.join(interface);
-            result = result.or(self.send_by(interface, bytes));
-        }
-        result
+        Ok(MulticastSocket { socket, interfaces: interfaces.to_vec(), readable: true })
     }
 
     fn send_by(&self, interface: Interface, bytes: &[u8]) -> io::Result<()> {
         let socket = SockRef::from(&self.socket);
         let to: SocketAddr = match interface {
-            Interface::V4(address) => {
+            Interface::V4(address, _) => {
                 socket.set_multicast_if_v4(&address)?;
                 (GROUP_V4, PORT).into()
             }
@@ -158,29 +225,14 @@ impl MulticastGroup {
         self.readable
     }
 
+    /// Joins the group on an interface, unless this socket is in it there.
     fn join(&self, interface: Interface) -> io::Result<()> {
         let socket = SockRef::from(&self.socket);
-        match interface {
-            Interface::V4(address) => socket.join_multicast_v4(&GROUP_V4, &address),
+        let joined = match interface {
+            Interface::V4(address, _) => socket.join_multicast_v4(&GROUP_V4, &address),
             Interface::V6(index) => socket.join_multicast_v6(&GROUP_V6, index),
-        }
-    }
-
-    /// Returns the interfaces in use, without duplicates.
-    fn interfaces(&self) -> io::Result<Vec<Interface>> {
-        let mut all = Vec::new();
-        for interface in if_addrs::get_if_addrs()? {
-            let ip = interface.ip();
-            if ip.is_ipv6() != self.is_ipv6 || !(self.bound.is_unspecified() || self.bound == ip) {
-                continue;
-            }
-            let named = match ip {
-                IpAddr::V4(address) => Some(Interface::V4(address)),
-                IpAddr::V6(_) => interface.index.map(Interface::V6),
-            };
-            all.extend(named.filter(|named| !all.contains(named)));
-        }
-        Ok(all)
+        };
+        joined.or_else(|error| if error.kind() == io::ErrorKind::AddrInUse { Ok(()) } else { Err(error) })
     }
 }
 

@@ -42,6 +42,7 @@ mod interfaces;
 pub mod limits;
 mod local_network;
 mod resolver;
+mod sources;
 mod spin_guard;
 mod timer;
 pub mod token;

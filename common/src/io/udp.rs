@@ -4,9 +4,11 @@
 //! stop early and lose nothing. The poll watches for writability only while the socket's buffer is full. During that
 //! time the socket keeps the current transmit and requests no other from the machine, so nothing is lost. After any
 //! other send error the datagram is lost, which the protocol repairs anyway. No send error is fatal.
+//!
+//! A socket that is bound to all addresses answers each peer from the address that the peer has sent to.
 
 use std::io::{self, IoSliceMut};
-use std::net::{SocketAddr, SocketAddrV6};
+use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 
 use mio::{Interest, Registry, Token};
 use quinn_udp::{RecvMeta, UdpSockRef, UdpSocketState};
@@ -18,6 +20,7 @@ use super::limits::{
     SOCKET_BUFFER_BYTES, UDP_BUFFER_BYTES, UDP_BUFFERS, UDP_BUFFERS_PER_TURN, UDP_PAYLOAD_MAX,
     UDP_TRANSMITS_PER_TURN,
 };
+use super::sources::AskedAddresses;
 use crate::base::address::{canonical, is_dialable};
 use crate::base::time::Instant;
 use crate::machine::{Machine, Transmit};
@@ -57,6 +60,7 @@ pub struct Udp {
     buffers: Vec<u8>,
     readable: bool,
     blocked: Option<Blocked>,
+    sources: AskedAddresses,
     stats: UdpStats,
 }
 
@@ -82,10 +86,7 @@ impl Udp {
         warn_if_small(receive_buffer);
 
         let mut socket = mio::net::UdpSocket::from_std(socket.into());
-        let offload = UdpSocketState::new(UdpSockRef::from(&socket))?;
-        allow_fragments(&socket);
-        // quinn-udp asks for the congestion marks of each datagram. Nothing here reads them.
-        _ = SockRef::from(&socket).set_recv_tos_v4(false);
+        let offload = prepare(&socket)?;
         registry.register(&mut socket, token, Interest::READABLE)?;
         Ok(Udp {
             local: socket.local_addr()?,
@@ -97,6 +98,7 @@ impl Udp {
             buffers: vec![0; UDP_BUFFERS * UDP_BUFFER_BYTES],
             readable: true,
             blocked: None,
+            sources: AskedAddresses::default(),
             stats: UdpStats::default(),
         })
     }
@@ -171,6 +173,7 @@ impl Udp {
     ///
     /// Returns whether there may be more that the socket would accept.
     pub fn transmit(&mut self, now: Instant, machine: &mut dyn Machine) -> bool {
+        self.sources.expire(now);
         for _ in 0..UDP_TRANSMITS_PER_TURN {
             if !self.is_writable() {
                 return false;
@@ -208,12 +211,13 @@ impl Udp {
     fn send_from(&mut self, transmit: Transmit, mut sent: usize) {
         let segment = transmit.segment.unwrap_or(transmit.bytes.len()).max(1);
         let mut at_once = UDP_PAYLOAD_MAX / segment;
+        let mut source = self.sources.answer(transmit.to);
         while sent < transmit.bytes.len() {
             let together = self.offload.max_gso_segments().min(at_once).max(1);
             let end = transmit.bytes.len().min(sent + together * segment);
             let contents = &transmit.bytes[sent..end];
             let datagrams = contents.len().div_ceil(segment) as u64;
-            match self.send_once(transmit.to, contents, segment) {
+            match self.send_once(source, transmit.to, contents, segment) {
                 Ok(()) => {
                     self.stats.sends += 1;
                     self.stats.datagrams_sent += datagrams;
@@ -226,6 +230,8 @@ impl Udp {
                 // The device can't segment, or not to this size because the segments exceed its MTU. Single datagrams
                 // may pass.
                 Err(error) if datagrams > 1 && self.is_refused_together(&error) => at_once = 1,
+                // This machine may have lost the address.
+                Err(_) if source.take().is_some() => self.forget_source(transmit.to),
                 Err(error) => {
                     log::debug!("udp {}: a datagram to {} is lost: {error}", self.local, transmit.to);
                     self.stats.datagrams_lost += datagrams;
@@ -235,19 +241,37 @@ impl Udp {
         }
     }
 
+    /// Lets the system choose the source address for a peer, because sending from the one that it asked has failed.
+    ///
+    /// quinn-udp takes some such failures for a device that cannot segment, so its state begins anew.
+    fn forget_source(&mut self, peer: SocketAddr) {
+        self.sources.forget(peer);
+        if self.offload.max_gso_segments() == 1
+            && let Ok(offload) = prepare(&self.socket)
+        {
+            self.offload = offload;
+        }
+    }
+
     /// Whether the datagrams might pass one at a time. quinn-udp itself detects a device that cannot segment.
     fn is_refused_together(&self, error: &io::Error) -> bool {
         quinn_udp::is_msg_size_err(error) || self.offload.max_gso_segments() == 1
     }
 
-    fn send_once(&self, to: SocketAddr, contents: &[u8], segment: usize) -> io::Result<()> {
+    fn send_once(
+        &self,
+        src_ip: Option<IpAddr>,
+        to: SocketAddr,
+        contents: &[u8],
+        segment: usize,
+    ) -> io::Result<()> {
         let destination = if self.local.is_ipv6() { mapped(to) } else { to };
-        if contents.len() <= segment {
+        if contents.len() <= segment && src_ip.is_none() {
             // A single datagram needs no control messages, which the kernel would have to copy and parse.
             return self.socket.send_to(contents, destination).map(drop);
         }
-        let segment_size = Some(segment);
-        let transmit = quinn_udp::Transmit { destination, ecn: None, contents, segment_size, src_ip: None };
+        let segment_size = (contents.len() > segment).then_some(segment);
+        let transmit = quinn_udp::Transmit { destination, ecn: None, contents, segment_size, src_ip };
         self.socket.try_io(|| self.offload.try_send(UdpSockRef::from(&self.socket), &transmit))
     }
 
@@ -287,6 +311,9 @@ impl Udp {
     fn hand_over(&mut self, now: Instant, metas: &[RecvMeta], machine: &mut dyn Machine) {
         for (meta, buffer) in metas.iter().zip(self.buffers.chunks_exact_mut(UDP_BUFFER_BYTES)) {
             let from = canonical(meta.addr);
+            if let Some(local) = meta.dst_ip.filter(|_| self.local.ip().is_unspecified()) {
+                self.sources.note(from, local);
+            }
             let filled = meta.len.min(buffer.len());
             for datagram in buffer[..filled].chunks_mut(meta.stride.max(1)) {
                 self.stats.datagrams_received += 1;
@@ -294,6 +321,15 @@ impl Udp {
             }
         }
     }
+}
+
+/// Sets the socket's options, and finds out which offloads it has.
+fn prepare(socket: &mio::net::UdpSocket) -> io::Result<UdpSocketState> {
+    let offload = UdpSocketState::new(UdpSockRef::from(socket))?;
+    allow_fragments(socket);
+    // quinn-udp asks for the congestion marks of each datagram. Nothing here reads them.
+    _ = SockRef::from(socket).set_recv_tos_v4(false);
+    Ok(offload)
 }
 
 /// Requests the full size, then smaller ones if the system refuses (macOS) instead of granting what it allows

@@ -23,6 +23,32 @@ fn a_datagram_arrives_with_its_senders_address() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn answers_leave_from_the_address_that_was_asked() {
+    for everywhere in ["0.0.0.0:0", "[::]:0"] {
+        let mut alice = Driver::new().unwrap();
+        let port = alice.bind_udp(everywhere.parse().unwrap()).unwrap().port();
+        let (mut bob, bob_at) = udp_driver();
+        for (host, segment) in [(2, None), (3, Some(2)), (1, None)] {
+            let asked = SocketAddr::from(([127, 0, 0, host], port));
+            bob.transmit(&mut Post::sending([datagram(asked, b"?")]));
+            let mut at_alice = Post::sending([Transmit { to: bob_at, bytes: b"here".to_vec(), segment }]);
+            turns_until(&mut alice, |alice| {
+                alice.receive(&mut at_alice);
+                !at_alice.received.is_empty()
+            });
+            alice.transmit(&mut at_alice);
+            let mut at_bob = Post::default();
+            turns_until(&mut bob, |bob| {
+                bob.receive(&mut at_bob);
+                at_bob.received.iter().map(|(_, bytes)| bytes.len()).sum::<usize>() == 4
+            });
+            assert!(at_bob.received.iter().all(|(from, _)| *from == asked), "{:?}", at_bob.received);
+        }
+    }
+}
+
+#[test]
 fn a_segmented_transmit_arrives_as_its_datagrams_however_many_they_are() {
     let (mut alice, _) = udp_driver();
     let (mut bob, bob_at) = udp_driver();

@@ -146,7 +146,25 @@ impl TestLab {
         self.ip(name, &format!("address add {to} dev eth0"));
     }
 
-    fn ip(&self, name: &str, arguments: &str) {
+    /// Starts a node of the library at its host, in the group `lobby`. Without a peer, it searches the local network.
+    pub(crate) fn library_node(&self, name: &str, bind: &str, peer: Option<&str>) -> Process {
+        self.world.spawn(name, &mut self.at(name, crate::library_node::command(name, bind, peer)))
+    }
+
+    /// Drops the packets that match a rule of nftables at a hook of a host.
+    pub(crate) fn filter(&self, name: &str, hook: &str, rule: &str) {
+        let rules = format!(
+            "add table inet test; add chain inet test {hook} {{ type filter hook {hook} priority 0; }}; \
+             add rule inet test {hook} {rule} drop"
+        );
+        assert!(
+            self.at(name, Command::new("nft")).arg(rules).status().unwrap().success(),
+            "{rule} at {name}"
+        );
+    }
+
+    /// Runs `ip` at a host.
+    pub(crate) fn ip(&self, name: &str, arguments: &str) {
         let mut ip = self.at(name, Command::new("ip"));
         assert!(ip.args(arguments.split(' ')).status().unwrap().success(), "ip {arguments} at {name}");
     }

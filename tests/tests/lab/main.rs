@@ -14,6 +14,8 @@ mod process;
 mod address_change;
 mod capture;
 mod hosts;
+mod interfaces;
+mod library_node;
 mod networks;
 mod partition;
 mod without_tracker;
@@ -21,9 +23,11 @@ mod without_tracker;
 use libtest_mimic::{Arguments, Trial};
 
 fn main() {
+    library_node::run_if_asked();
     let one_network =
         trials("lan", &[address_change::ALL, capture::ALL, partition::ALL, without_tracker::ALL].concat());
-    let networks = networks::ALL.iter().flat_map(|(network, tests)| trials(network, tests));
+    let networks =
+        networks::ALL.iter().chain(interfaces::ALL).flat_map(|(network, tests)| trials(network, tests));
     libtest_mimic::run(&Arguments::from_args(), one_network.into_iter().chain(networks).collect()).exit();
 }
 

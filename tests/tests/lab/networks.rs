@@ -5,7 +5,7 @@ use crate::hosts::{TRACKER, TRACKER_IPV6, TestLab};
 use crate::partition::{all_talk, are_one_again};
 
 /// A list of tests with their names.
-type Tests = &'static [(&'static str, fn())];
+pub(crate) type Tests = &'static [(&'static str, fn())];
 
 /// All tests in this file, by the kinds of connection that they need.
 pub(crate) const ALL: &[(&str, Tests)] = &[
