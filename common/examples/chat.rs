@@ -43,5 +43,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     node.leave(lobby)?;
     printer.join().map_err(|_| "the printer has panicked")?;
+    node.close();
     Ok(())
 }

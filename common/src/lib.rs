@@ -108,7 +108,7 @@ pub use identity::{UserKey, UserSecret};
 pub use io::random_bytes;
 pub use machine::{Machine, Transmit, Wakeup};
 #[cfg(feature = "io")]
-pub use node::{Error, Node, NodeBuilder};
+pub use node::{Error, GivenUp, Node, NodeBuilder};
 pub use order::Order;
 
 /// Compiles the README's example.

@@ -18,7 +18,9 @@
 //! itself in its local network, and the nodes that receive this look for it (`lan`).
 
 mod dialer;
+mod host_name;
 mod lan;
+mod lookups;
 mod peer;
 #[cfg(test)]
 mod tests;
@@ -39,7 +41,9 @@ use crate::mesh::OVERDUE_AFTER;
 use crate::wire::gossip::{GroupInfo, LanAnnouncement, PeerHint, PeerInfo};
 use crate::wire::{Frame, Packer};
 use dialer::Dialer;
+pub use host_name::{BadHost, HostName};
 use lan::LanAnnouncer;
+pub use lookups::{HostLookups, LookupNews};
 pub use peer::GossipPeer;
 
 /// Longest interval between two [`PeerInfo`]s to a peer.
@@ -247,7 +251,7 @@ impl Gossip {
 
     /// Greets the unknown sender of a datagram for another node, probably the one that had this address before.
     ///
-    /// The sender would take seconds to notice that it is gone. Such a datagram proves nothing, so few get an answer.
+    /// The sender would take seconds to notice that it is gone. The datagram proves nothing, so few get an answer.
     pub fn call_back(&mut self, now: Instant, address: SocketAddr) {
         if now >= self.call_back_at {
             self.call_back_at = now + CALL_BACK_EVERY;

@@ -41,9 +41,9 @@ pub(super) struct GroupNotices {
     check_at: Option<Instant>,
 }
 
-/// What a message waits for. While this changes, the group moves, and there is nothing to report.
+/// The thing that a message waits for. While this changes, the group moves, and there is nothing to report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Awaited {
+enum WaitedFor {
     /// Its place in the order. It is this sender's message with this index.
     Order(Rank, u64),
     /// Room in the window, at this progress of the slowest members.
@@ -53,7 +53,7 @@ enum Awaited {
 #[derive(Clone, Copy, Debug)]
 struct Wait {
     /// `None` for the view change or the history.
-    what: Option<Awaited>,
+    what: Option<WaitedFor>,
     since: Instant,
     is_reported: bool,
 }
@@ -120,7 +120,7 @@ impl GroupNotices {
     /// Updates the members that the group waits for.
     ///
     /// Returns those that have kept it waiting long enough to be reported.
-    fn check(&mut self, now: Instant, late: Vec<UserName>, what: Option<Awaited>) -> Vec<UserName> {
+    fn check(&mut self, now: Instant, late: Vec<UserName>, what: Option<WaitedFor>) -> Vec<UserName> {
         self.check_at = (!late.is_empty() || what.is_some()).then(|| now + self.limit / CHECKS);
         self.waits.retain(|name, _| late.contains(name));
         let mut long = Vec::new();
@@ -172,12 +172,12 @@ impl Group {
             Some(_) if source.is_some() => (Vec::new(), None),
             Some(live) if live.first().is_none() && !self.outbox.is_empty() => {
                 let late = self.outbox.next_len().map(|len| live.holding_back(len)).unwrap_or_default();
-                (late, Some(Awaited::Room(live.multicast.own_progress())))
+                (late, Some(WaitedFor::Room(live.multicast.own_progress())))
             }
             Some(live) => {
                 let first = live.first().map(|first| self.notices.checked(first));
                 let late = first.map(|first| live.late(first)).unwrap_or_default();
-                (late, first.map(|first| Awaited::Order(first.sender, first.index)))
+                (late, first.map(|first| WaitedFor::Order(first.sender, first.index)))
             }
             None => (Vec::new(), None),
         };
@@ -209,7 +209,7 @@ mod tests {
     /// Checks a group ten times, 125 ms apart, with the members `late` each time. Returns the number of notices.
     fn reported(
         notices: &mut GroupNotices,
-        state: impl Fn(u32) -> (Vec<UserName>, Option<Awaited>),
+        state: impl Fn(u32) -> (Vec<UserName>, Option<WaitedFor>),
     ) -> Vec<(u32, UserName)> {
         let mut reported = Vec::new();
         for check in 0..10 {
@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn a_long_wait_for_one_member_is_reported_once() {
         let cid = name("cid");
-        assert_eq!(reported(&mut notices(), |_| (vec![cid], Some(Awaited::Order(1, 7)))), [(4, cid)]);
+        assert_eq!(reported(&mut notices(), |_| (vec![cid], Some(WaitedFor::Order(1, 7)))), [(4, cid)]);
         assert_eq!(reported(&mut notices(), |_| (vec![cid], None)), [(4, cid)]);
         assert_eq!(GroupNotices::new(200 * MS).limit, 100 * MS);
     }
@@ -232,7 +232,7 @@ mod tests {
     fn short_waits_for_one_message_after_the_other_are_not_reported() {
         let cid = name("cid");
         assert_eq!(
-            reported(&mut notices(), |check| (vec![cid], Some(Awaited::Order(1, u64::from(check) / 2)))),
+            reported(&mut notices(), |check| (vec![cid], Some(WaitedFor::Order(1, u64::from(check) / 2)))),
             []
         );
         assert_eq!(reported(&mut notices(), |check| (vec![cid; usize::from(check % 3 > 0)], None)), []);
@@ -241,7 +241,7 @@ mod tests {
     #[test]
     fn a_reported_wait_continues_when_the_next_message_waits_for_the_same_member() {
         let cid = name("cid");
-        let what = |check| (check < 6).then_some(Awaited::Order(1, 7));
+        let what = |check| (check < 6).then_some(WaitedFor::Order(1, 7));
         assert_eq!(reported(&mut notices(), |check| (vec![cid], what(check))), [(4, cid)]);
     }
 
@@ -265,7 +265,7 @@ mod tests {
             out: false,
         };
         assert_eq!(notices.installed("lobby".parse().unwrap(), &installed), []);
-        assert_eq!(reported(&mut notices, |_| (vec![cid], Some(Awaited::Order(1, 7)))), [(4, cid)]);
+        assert_eq!(reported(&mut notices, |_| (vec![cid], Some(WaitedFor::Order(1, 7)))), [(4, cid)]);
     }
 
     #[test]

@@ -10,9 +10,18 @@ use super::waker::Waker;
 /// A host name with its port, and the system's result.
 pub type ResolvedName = (String, io::Result<Vec<SocketAddr>>);
 
+/// Looks up a host name with its port. It may block.
+pub(crate) type LookUp = fn(&str) -> io::Result<Vec<SocketAddr>>;
+
+/// Asks the system for the addresses of a host name with its port.
+pub(crate) fn ask_system(name: &str) -> io::Result<Vec<SocketAddr>> {
+    name.to_socket_addrs().map(Iterator::collect)
+}
+
 /// Resolves host names and wakes the event loop when a result is ready.
 #[derive(Debug)]
 pub struct Resolver {
+    ask: LookUp,
     waker: Waker,
     sender: Sender<ResolvedName>,
     found: Receiver<ResolvedName>,
@@ -21,17 +30,21 @@ pub struct Resolver {
 impl Resolver {
     /// Creates a resolver for the loop that `waker` wakes.
     pub fn new(waker: Waker) -> Resolver {
+        Resolver::asking(ask_system, waker)
+    }
+
+    pub(crate) fn asking(ask: LookUp, waker: Waker) -> Resolver {
         let (sender, found) = channel();
-        Resolver { waker, sender, found }
+        Resolver { ask, waker, sender, found }
     }
 
     /// Resolves `name`, for example `ann.example:7401`. One result follows.
     ///
     /// The caller limits the number of simultaneous lookups.
     pub fn look_up(&self, name: String) {
-        let (sender, waker, asked) = (self.sender.clone(), self.waker.clone(), name.clone());
+        let (ask, sender, waker, asked) = (self.ask, self.sender.clone(), self.waker.clone(), name.clone());
         let look_up = move || {
-            let found = asked.to_socket_addrs().map(Iterator::collect);
+            let found = ask(&asked);
             // This fails only if the program is exiting and has dropped the receiver.
             _ = sender.send((asked, found));
             waker.wake();

@@ -19,7 +19,7 @@ impl Multicast {
 
     /// Returns a number that changes while the members that are furthest behind in this one's stream receive or read.
     ///
-    /// What they read of other senders counts too, because it stands before this member's messages in their queues.
+    /// Other senders' messages count too, because they stand before this member's in the queues.
     pub fn own_progress(&self) -> u64 {
         let least = self.stability.delivered_by_others();
         let slowest = self.others().filter(|&rank| self.stability.delivered(rank, self.me) == least);

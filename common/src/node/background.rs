@@ -1,168 +1,95 @@
-//! The thread behind a [`Node`], and the state that it shares with the node's handles.
+//! The thread behind a [`Node`](super::Node).
 
+use std::any::Any;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::thread;
-use std::time::{Duration, Instant as StdInstant};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
 
 use mio::Token;
 
-use super::outbox::QueuedEndpoint;
-use super::{Error, Node, Running};
+use super::peers::NamedPeers;
+use super::queues::QueuedEndpoint;
+use super::shared::SharedNode;
+use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
-use crate::endpoint::Endpoint;
-use crate::io::{Driver, LocalNetwork, SystemClock, Waker, dialable};
-use crate::machine::{Machine as _, Wakeup};
+use crate::io::limits::UDP_TRANSMITS_PER_TURN;
+use crate::io::{Driver, LocalNetwork, dialable};
+use crate::machine::Wakeup;
 
 /// The poll token of the socket for local discovery.
 const LOCAL_NETWORK: Token = Token(3);
 /// The time between two checks of the machine's addresses.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
-/// The longest time that leaving all groups may take.
-const LEAVE_WITHIN: Duration = Duration::from_secs(4);
 
-/// The state that the thread and the handles share.
-#[derive(Debug)]
-pub(super) struct SharedNode {
-    state: Mutex<State>,
-    /// Notified whenever there may be events, or room for messages.
-    changed: Condvar,
-    clock: SystemClock,
-    waker: Waker,
-}
-
-#[derive(Debug)]
-pub(super) struct State {
-    pub(super) node: QueuedEndpoint,
-    /// When the thread wakes up by itself.
-    wakes_at: Option<Instant>,
-    /// Whether the node leaves its groups and stops.
-    is_stopping: bool,
-    /// The reason why the thread has ended.
-    ended: Option<String>,
-}
-
-impl SharedNode {
-    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Changes the node's state, and wakes the thread if that gives it something to do.
-    pub(super) fn change<T>(&self, change: impl FnOnce(&mut QueuedEndpoint, Instant) -> T) -> T {
-        let mut state = self.lock();
-        let result = change(&mut state.node, self.clock.now());
-        self.wake_if_due(&state);
-        result
-    }
-
-    /// Tries until `poll` returns something, the node stops, or the deadline passes.
-    pub(super) fn wait_for<T>(
-        &self,
-        deadline: Option<StdInstant>,
-        mut poll: impl FnMut(&mut QueuedEndpoint, Instant) -> Result<Option<T>, Error>,
-    ) -> Result<Option<T>, Error> {
-        let mut state = self.lock();
-        loop {
-            if let Some(reason) = &state.ended {
-                return Err(Error::Stopped(reason.clone()));
-            }
-            let found = poll(&mut state.node, self.clock.now())?;
-            self.wake_if_due(&state);
-            if found.is_some() {
-                return Ok(found);
-            }
-            let Some(deadline) = deadline else {
-                state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
-                continue;
-            };
-            let left = deadline.saturating_duration_since(StdInstant::now());
-            if left.is_zero() {
-                return Ok(None);
-            }
-            state = self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner).0;
-        }
-    }
-
-    /// Makes the thread leave all groups and end.
-    pub(super) fn stop(&self) {
-        self.lock().is_stopping = true;
-        self.waker.wake();
-    }
-
-    fn wake_if_due(&self, state: &State) {
-        let next = state.node.endpoint.poll_timeout().map(|wakeup| wakeup.at);
-        if next.is_some_and(|next| state.wakes_at.is_none_or(|wakes_at| next < wakes_at)) {
-            self.waker.wake();
-        }
-    }
-}
-
-/// The sockets of the thread.
+/// The sockets and lookups of the thread.
 pub(super) struct Background {
     driver: Driver,
     bound: SocketAddr,
+    peers: NamedPeers,
     local: Option<LocalNetwork>,
     check_at: Instant,
-}
-
-/// Starts the thread of a node.
-pub(super) fn start(mut background: Background, endpoint: Endpoint) -> Result<Node, Error> {
-    let state =
-        State { node: QueuedEndpoint::new(endpoint), wakes_at: None, is_stopping: false, ended: None };
-    let shared = Arc::new(SharedNode {
-        state: Mutex::new(state),
-        changed: Condvar::new(),
-        clock: background.driver.clock(),
-        waker: background.driver.waker(),
-    });
-    let (address, theirs) = (background.bound, shared.clone());
-    let run = move || {
-        let reason = match background.run(&theirs) {
-            Ok(()) => "it was closed".to_owned(),
-            Err(error) => error.to_string(),
-        };
-        theirs.lock().ended = Some(reason);
-        theirs.changed.notify_all();
-    };
-    let thread = thread::Builder::new().name("decury".to_owned()).spawn(run)?;
-    Ok(Node(Arc::new(Running { shared, address, thread: Mutex::new(Some(thread)) })))
+    /// Whether the system chose the port. Otherwise the node may come back there, and its peers must look for it.
+    is_ephemeral: bool,
 }
 
 impl Background {
-    pub(super) fn new(driver: Driver, bound: SocketAddr, discover: bool) -> Background {
-        let open = || LocalNetwork::open(bound.ip(), driver.registry(), LOCAL_NETWORK);
-        let local = discover.then(open).and_then(|opened| {
-            opened.map_err(|error| log::warn!("no discovery in the local network: {error}")).ok()
-        });
-        Background { check_at: driver.now() + CHECK_EVERY, driver, bound, local }
+    pub(super) fn new(
+        driver: Driver,
+        bound: SocketAddr,
+        is_ephemeral: bool,
+        peers: NamedPeers,
+    ) -> Background {
+        Background { check_at: driver.now() + CHECK_EVERY, driver, bound, peers, local: None, is_ephemeral }
+    }
+
+    /// Opens the sockets for announcements, if the network allows it.
+    pub(super) fn discover(&mut self) {
+        let opened = LocalNetwork::open(self.bound.ip(), self.driver.registry(), LOCAL_NETWORK);
+        self.local = opened.map_err(|error| log::warn!("no discovery in the local network: {error}")).ok();
+    }
+
+    /// Starts the thread. However it ends, the node's handles learn of it.
+    pub(super) fn spawn(mut self, shared: Arc<SharedNode>) -> io::Result<JoinHandle<()>> {
+        thread::Builder::new().name("decury".to_owned()).spawn(move || {
+            let ended = match catch_unwind(AssertUnwindSafe(|| self.run(&shared))) {
+                Ok(ended) => ended.map_err(|error| error.to_string()),
+                Err(panic) => Err(format!("its thread has panicked: {}", panic_text(&*panic))),
+            };
+            shared.end(ended.clone());
+            if let Err(reason) = ended {
+                log::error!("the node has stopped: {reason}");
+            }
+        })
     }
 
     fn run(&mut self, shared: &SharedNode) -> io::Result<()> {
-        let mut stop_by = None;
         let mut wakeup = None;
+        self.driver.stay_awake();
         loop {
             self.driver.wait(wakeup)?;
             let mut state = shared.lock();
-            let now = self.turn(&mut state.node);
-            if state.is_stopping {
-                let by = *stop_by.get_or_insert(now + LEAVE_WITHIN);
-                let has_left = state.node.leave_all(now);
-                self.driver.transmit(&mut state.node.endpoint);
-                if has_left || now >= by {
-                    return Ok(());
-                }
+            if shared.is_poisoned() {
+                return Err(io::Error::other("a call has panicked"));
+            }
+            self.turn(&mut state.node);
+            if state.node.is_closed() {
+                self.announce_end(&mut state.node);
+                return Ok(());
             }
             let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
-            wakeup = Wakeup::earliest(state.node.endpoint.poll_timeout(), Some(check));
+            let own = Wakeup::earliest(self.peers.poll_timeout(), Some(check));
+            wakeup = Wakeup::earliest(state.node.poll_timeout(), own);
             state.wakes_at = wakeup.map(|wakeup| wakeup.at);
             drop(state);
-            shared.changed.notify_all();
+            shared.notify();
         }
     }
 
     /// Receives, passes on what the application has queued, and sends.
-    fn turn(&mut self, node: &mut QueuedEndpoint) -> Instant {
+    fn turn(&mut self, node: &mut QueuedEndpoint) {
         self.driver.receive(&mut node.endpoint);
         let (now, is_readable) = (self.driver.now(), self.driver.has_event(LOCAL_NETWORK));
         if let Some(local) = &mut self.local
@@ -174,6 +101,7 @@ impl Background {
             self.check_at = now + CHECK_EVERY;
             node.endpoint.set_addresses(dialable(self.bound, &[]));
         }
+        self.peers.advance(now, &mut node.endpoint);
         node.advance(now);
         self.driver.transmit(&mut node.endpoint);
         while let Some(local) = &mut self.local
@@ -183,6 +111,20 @@ impl Background {
                 log::debug!("no announcement in the local network: {error}");
             }
         }
-        now
     }
+
+    /// Tells the peers that this node is gone for good, so that it takes none of their room.
+    fn announce_end(&mut self, node: &mut QueuedEndpoint) {
+        if self.is_ephemeral {
+            node.endpoint.close_conversations();
+            for _ in 0..PEERS_MAX.div_ceil(UDP_TRANSMITS_PER_TURN) {
+                self.driver.transmit(&mut node.endpoint);
+            }
+        }
+    }
+}
+
+fn panic_text(panic: &(dyn Any + Send)) -> &str {
+    let text = panic.downcast_ref::<String>().map(String::as_str);
+    text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("without a message")
 }

@@ -1,15 +1,21 @@
 //! The settings of a [`Node`], and its start.
 
-use std::net::{Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::io;
+use std::net::{Ipv6Addr, SocketAddr};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use super::background::{self, Background};
-use super::{Error, Node};
+use super::background::Background;
+use super::limits::patience;
+use super::peers::{NamedPeers, on_this_machine};
+use super::queues::QueuedEndpoint;
+use super::shared::SharedNode;
+use super::{Error, Node, Running};
 use crate::base::id::UserName;
 use crate::base::limits::PeerLimits;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
-use crate::io::{Driver, dialable, random_bytes};
+use crate::io::{Driver, LookUp, Resolver, ask_system, dialable, random_bytes};
 
 /// The settings of a [`Node`]. Every setting has a useful default.
 #[derive(Clone, Debug)]
@@ -21,6 +27,7 @@ pub struct NodeBuilder {
     suspect_after: Option<Duration>,
     limits: PeerLimits,
     user: Option<UserSecret>,
+    look_up: LookUp,
 }
 
 impl NodeBuilder {
@@ -33,6 +40,7 @@ impl NodeBuilder {
             suspect_after: None,
             limits: PeerLimits::default(),
             user: None,
+            look_up: ask_system,
         }
     }
 
@@ -50,7 +58,10 @@ impl NodeBuilder {
         self
     }
 
-    /// Looks for another node at this address. One node is enough to find all others.
+    /// Looks for another node at `HOST:PORT`. One node is enough to find all others.
+    ///
+    /// A host name is looked up in the background, and again every five seconds while no node answers there. So it need
+    /// not exist yet. All its addresses are tried that fit the IP family of the node's socket, 64 for all peers together.
     #[must_use]
     pub fn peer(mut self, address: &str) -> NodeBuilder {
         self.peers.push(address.to_owned());
@@ -65,6 +76,8 @@ impl NodeBuilder {
     }
 
     /// Removes silent members from the groups after this time. By default, after two seconds.
+    ///
+    /// The time counts as at least 10 ms, and at most a day.
     #[must_use]
     pub fn suspect_after(mut self, time: Duration) -> NodeBuilder {
         self.suspect_after = Some(time);
@@ -82,12 +95,8 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node, Error> {
         let name = UserName::unmarked_from(&self.name)
             .map_err(|reason| Error::Name { name: self.name.clone(), reason })?;
-        let bind = match &self.bind {
-            Some(address) => resolve(address)?,
-            None => SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), 0),
-        };
         let mut driver = Driver::new()?;
-        let bound = driver.bind_udp(bind).map_err(|reason| Error::Bind { address: bind, reason })?;
+        let (asked, bound) = self.open_socket(&mut driver)?;
         let mut config = match &self.user {
             Some(user) => Config::for_user(user, name, random_bytes()?),
             None => Config::new(name, random_bytes()?),
@@ -95,20 +104,87 @@ impl NodeBuilder {
         config.addresses = dialable(bound, &[]);
         config.suspect_after = self.suspect_after.unwrap_or(config.suspect_after);
         config.limits = self.limits;
-        let mut endpoint = Endpoint::new(config, driver.now());
+        let (now, patience) = (driver.now(), patience(config.suspect_after));
+        let mut endpoint = Endpoint::new(config, now);
+        let mut peers = NamedPeers::new(bound, Resolver::asking(self.look_up, driver.waker()));
         for peer in &self.peers {
-            endpoint.add_peer(driver.now(), resolve(peer)?);
+            peers.add(now, &mut endpoint, peer)?;
         }
         if self.discover {
-            endpoint.start_announcing(driver.now());
+            endpoint.start_announcing(now);
         }
-        background::start(Background::new(driver, bound, self.discover), endpoint)
+        let shared = Arc::new(SharedNode::new(QueuedEndpoint::new(now, endpoint, patience), &driver));
+        let mut background = Background::new(driver, bound, asked.port() == 0, peers);
+        if self.discover {
+            background.discover();
+        }
+        let thread = Mutex::new(Some(background.spawn(shared.clone())?));
+        Ok(Node(Arc::new(Running { shared, address: on_this_machine(bound), thread })))
+    }
+
+    /// Binds the socket to the first of the host's addresses that this machine has. Returns it, and the bound address.
+    fn open_socket(&self, driver: &mut Driver) -> Result<(SocketAddr, SocketAddr), Error> {
+        let unknown = |reason| Error::Address { address: self.bind.clone().unwrap_or_default(), reason };
+        let addresses = match &self.bind {
+            Some(text) => (self.look_up)(text).map_err(unknown)?,
+            None => vec![SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), 0)],
+        };
+        let mut failure = None;
+        for address in addresses {
+            match driver.bind_udp(address) {
+                Ok(bound) => return Ok((address, bound)),
+                Err(reason) if reason.kind() == io::ErrorKind::AddrInUse => {
+                    return Err(Error::Bind { address, reason });
+                }
+                Err(reason) => _ = failure.get_or_insert(Error::Bind { address, reason }),
+            }
+        }
+        Err(failure.unwrap_or_else(|| unknown(io::Error::other("the name has no address"))))
     }
 }
 
-fn resolve(text: &str) -> Result<SocketAddr, Error> {
-    let found = text
-        .to_socket_addrs()
-        .and_then(|mut found| found.next().ok_or_else(|| std::io::Error::other("the name has no address")));
-    found.map_err(|reason| Error::Address { address: text.to_owned(), reason })
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use super::*;
+    use crate::endpoint::Event;
+    use crate::order::Order;
+
+    /// Knows two names, each with `::1` first. `late.test` is unknown at the first attempt.
+    fn look_up(text: &str) -> io::Result<Vec<SocketAddr>> {
+        static WAS_ASKED: AtomicBool = AtomicBool::new(false);
+        let (name, port) = text.split_once(':').unwrap();
+        if name == "late.test" && !WAS_ASKED.swap(true, Ordering::Relaxed) {
+            return Err(io::Error::other("unknown name"));
+        }
+        let hosts = if name.ends_with(".test") { vec!["[::1]", "127.0.0.1"] } else { vec![name] };
+        Ok(hosts.iter().map(|host| format!("{host}:{port}").parse().unwrap()).collect())
+    }
+
+    /// Lets Bob find Ann under a name. Returns whether they were together in his first view.
+    fn joins_directly(name: &str) -> bool {
+        let ann = Node::builder("ann").bind("127.0.0.1:0").start().unwrap();
+        ann.join("lobby", Order::Total).unwrap();
+        let bob = Node::builder("bob").bind("127.0.0.1:0").peer(&format!("{name}:{}", ann.address().port()));
+        let bob = NodeBuilder { look_up, ..bob }.start().unwrap();
+        bob.join("lobby", Order::Total).unwrap();
+        loop {
+            match bob.next_event_within(Duration::from_secs(30)).unwrap().unwrap() {
+                Event::Joined { view, .. } if view.members.len() == 2 => return true,
+                Event::View { view, .. } if view.members.len() == 2 => return false,
+                _ => {}
+            }
+        }
+    }
+
+    #[test]
+    fn a_join_waits_for_the_lookup_and_uses_the_address_that_fits_the_socket() {
+        assert!(joins_directly("ann.test"));
+    }
+
+    #[test]
+    fn a_name_that_appears_after_the_start_is_found() {
+        assert!(!joins_directly("late.test"));
+    }
 }

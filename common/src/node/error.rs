@@ -21,7 +21,7 @@ pub enum Error {
         /// The rule for names.
         reason: BadName,
     },
-    /// An address does not parse, or its host name cannot be found.
+    /// An address does not parse, or the host name to bind to cannot be found.
     #[error("cannot resolve {address:?} ({reason}); write it like 192.0.2.7:7401 or host.example:7401")]
     Address {
         /// The text.
@@ -54,10 +54,16 @@ pub enum Error {
     /// The node has been closed, or its thread has failed.
     #[error("the node has stopped: {0}")]
     Stopped(String),
-    /// The system refuses a thread or another resource.
-    #[error("system error: {0}")]
+    /// The system refuses a thread or another resource, or [`Node::send`](super::Node::send) has reached a limit.
+    #[error("{0}")]
     System(#[from] io::Error),
     /// The system provides no random numbers.
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
+}
+
+impl Error {
+    pub(super) fn closed() -> Error {
+        Error::Stopped("it was closed".to_owned())
+    }
 }

@@ -6,30 +6,40 @@
 mod background;
 mod builder;
 mod error;
+mod given_up;
+mod inbox;
+mod limits;
 mod outbox;
+mod peers;
+mod queues;
+mod readers;
+mod shared;
 
 use std::net::SocketAddr;
+use std::ops::ControlFlow;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 
 pub use builder::NodeBuilder;
 pub use error::Error;
+pub use given_up::GivenUp;
 
 use crate::base::id::{GroupName, UserName};
 use crate::base::limits::MESSAGE_MAX;
 use crate::endpoint::Event;
 use crate::order::Order;
-use background::SharedNode;
-use outbox::QueuedEndpoint;
+use limits::CHANNEL_EVENTS;
+use readers::BlockedSender;
+use shared::SharedNode;
 
 /// A running node, which joins groups, sends messages and receives events.
 ///
-/// Clones are handles to the same node. When the last one is dropped, the node leaves its groups in the background;
-/// [`Node::close`] waits for that.
+/// Clones are handles to the same node. When the last one is dropped, the node leaves its groups in the background,
+/// after the messages that it has accepted. Call [`Node::close`] before the program ends: it waits for that.
 ///
 /// ```no_run
 /// use decury::{Event, Node, Order};
@@ -47,6 +57,18 @@ use outbox::QueuedEndpoint;
 ///     }
 /// }
 /// ```
+///
+/// # Limits
+///
+/// | | |
+/// |---|---|
+/// | a message | 1 to 65,536 bytes |
+/// | messages that wait to be sent | at most 512 for each group; then [`Node::send`] waits |
+/// | unread events before the senders wait | 1,024 for each group, and 1,536 for each sender; a message counts once for each 1,100 bytes |
+/// | further unread events, while no thread reads and messages wait | 64 MiB; an event counts 512 bytes and its payload |
+/// | *patience*: time without progress before the node gives up | twice [`suspect_after`](NodeBuilder::suspect_after) and three seconds, within 7 to 60 seconds |
+///
+/// If the node's thread fails, all calls that wait and all later ones return [`Error::Stopped`].
 #[derive(Clone, Debug)]
 pub struct Node(Arc<Running>);
 
@@ -60,7 +82,7 @@ struct Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        self.shared.stop();
+        self.shared.close();
     }
 }
 
@@ -71,6 +93,8 @@ impl Node {
     }
 
     /// Returns the address of the node's UDP socket. Other nodes on this machine can use it as a peer.
+    ///
+    /// If the socket is bound to all addresses, this is `127.0.0.1` with its port.
     pub fn address(&self) -> SocketAddr {
         self.0.address
     }
@@ -82,31 +106,54 @@ impl Node {
     pub fn join(&self, group: &str, order: Order) -> Result<GroupName, Error> {
         let group: GroupName =
             group.parse().map_err(|reason| Error::Name { name: group.to_owned(), reason })?;
-        let join = |node: &mut QueuedEndpoint, now| node.endpoint.join(now, group, order);
-        self.0.shared.change(join).map_err(|reason| Error::Join { group, reason })?;
+        self.0.shared.change(|node, now| node.join(now, group, order))?;
         Ok(group)
     }
 
-    /// Leaves a group, once the messages sent to it have left. [`Event::Left`] follows.
+    /// Leaves a group, once all members hold the messages sent to it. [`Event::Left`] follows.
+    ///
+    /// That takes as long as a slow member needs. If the group makes no progress for the node's [patience](Node#limits),
+    /// the remaining messages are given up, and the event is not `clean`.
     pub fn leave(&self, group: GroupName) -> Result<(), Error> {
         self.0.shared.change(|node, now| node.leave(now, group))
     }
 
     /// Sends a message to a group. This node delivers it too.
     ///
-    /// Messages are queued while the group is being joined or is busy. If too many are queued, this call waits.
+    /// Messages are queued while the group is being joined or is busy. If too many are queued, this call waits. So
+    /// the slowest reader in the group sets the pace.
+    ///
+    /// The thread that reads the events may also send. While it waits here, the node sets events aside for it. The node
+    /// does the same if another thread has read nothing for a second.
+    ///
+    /// # Errors
+    ///
+    /// After an error the message is not queued. While no thread reads this node's events, the wait has two
+    /// [limits](Node#limits), which give [`Error::System`] of these kinds:
+    ///
+    /// - [`WouldBlock`](std::io::ErrorKind::WouldBlock): 64 MiB of events are set aside. Read some, and send again. If
+    ///   another thread reads them, it has the node's patience to continue.
+    /// - [`TimedOut`](std::io::ErrorKind::TimedOut): the group has made no progress for the node's patience.
+    ///   [`Event::WaitingFor`] names the member that holds it up.
     pub fn send(&self, group: GroupName, message: impl Into<Bytes>) -> Result<(), Error> {
         let message = message.into();
         if message.is_empty() || message.len() > MESSAGE_MAX {
             return Err(Error::Size(message.len()));
         }
-        self.0.shared.wait_for(None, |node, now| Ok(node.send(now, group, &message)?.then_some(())))?;
-        Ok(())
+        let mut since = None;
+        self.0.shared.wait_for(|node, now| {
+            if node.send(now, group, &message)? {
+                return Ok(ControlFlow::Break(()));
+            }
+            let (thread, is_sole) = (thread::current().id(), Arc::strong_count(&self.0) == 1);
+            let sender = BlockedSender { thread, is_sole, since: *since.get_or_insert(now) };
+            node.unblock(now, group, &sender).map(ControlFlow::Continue)
+        })
     }
 
-    /// Returns the names of a group's members. Empty while the group is being joined.
+    /// Returns the names of a group's members. Empty while the group is being joined, and once the node has stopped.
     pub fn members(&self, group: GroupName) -> Vec<UserName> {
-        let view = self.0.shared.lock().node.endpoint.view(group);
+        let view = self.0.shared.change(|node, _| Ok(node.endpoint.view(group))).ok().flatten();
         view.map(|view| view.names().collect()).unwrap_or_default()
     }
 
@@ -114,21 +161,31 @@ impl Node {
     ///
     /// Read events steadily: if too many are unread, the senders in the group have to wait.
     pub fn next_event(&self) -> Result<Event, Error> {
-        let event = self.0.shared.wait_for(None, |node, now| Ok(node.poll_event(now)))?;
-        event.ok_or_else(|| Error::Stopped("no event".to_owned()))
+        loop {
+            if let Some(event) = self.next_event_within(Duration::MAX)? {
+                return Ok(event);
+            }
+        }
     }
 
     /// Waits for the next event, but no longer than this. Returns `None` if there is none.
     pub fn next_event_within(&self, time: Duration) -> Result<Option<Event>, Error> {
-        self.0.shared.wait_for(Some(Instant::now() + time), |node, now| Ok(node.poll_event(now)))
+        let (thread, mut deadline) = (thread::current().id(), None);
+        self.0.shared.wait_for(|node, now| {
+            let (event, waited) = (node.poll_event(now), deadline.is_some());
+            let left = deadline.get_or_insert(now + time).since(now);
+            let waits = event.is_none() && !left.is_zero();
+            node.readers.note(now, thread, waited, waits);
+            Ok(if waits { ControlFlow::Continue(left) } else { ControlFlow::Break(event) })
+        })
     }
 
-    /// Sends all further events to a channel that holds this many.
+    /// Sends all further events to a channel that holds this many, and 1,048,576 at most.
     ///
     /// The channel closes when the node stops. If the receiver and all handles are dropped, the node stops at its next
     /// event. To stop it at once, keep a clone for [`Node::close`].
     pub fn into_channel(self, capacity: usize) -> Result<Receiver<Event>, Error> {
-        let (sender, receiver) = sync_channel(capacity);
+        let (sender, receiver) = sync_channel(capacity.min(CHANNEL_EVENTS));
         let forward = move || {
             while let Ok(event) = self.next_event() {
                 if sender.send(event).is_err() {
@@ -140,14 +197,37 @@ impl Node {
         Ok(receiver)
     }
 
-    /// Leaves all groups and waits until the others know, for a few seconds at most. Other handles stop working.
+    /// Leaves all groups as [`Node::leave`] does, and waits until the others know. Other handles stop working.
+    ///
+    /// Unread events are dropped. Messages that are given up get a warning in the log; [`Node::shutdown`] returns them.
     pub fn close(self) {
-        self.0.shared.stop();
-        let thread = self.0.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
-        if let Some(thread) = thread
-            && thread.join().is_err()
-        {
-            log::error!("the node's thread has panicked");
-        }
+        // The node's thread has logged the outcome.
+        _ = self.shutdown();
+    }
+
+    /// Closes the node like [`Node::close`], and returns the messages that it had to give up, by group.
+    ///
+    /// The list is empty if all accepted messages have reached the members that remain. It leaves out groups whose
+    /// [`Event::Left`] or [`Event::Refused`] was read before.
+    ///
+    /// ```no_run
+    /// # fn main() -> Result<(), decury::Error> {
+    /// # let node = decury::Node::builder("ann").start()?;
+    /// for given_up in node.shutdown()? {
+    ///     eprintln!("{} messages did not reach #{}", given_up.unsent.len(), given_up.group);
+    /// }
+    /// # Ok(()) }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Stopped`] if the node's thread has failed. Any message may be lost then.
+    pub fn shutdown(self) -> Result<Vec<GivenUp>, Error> {
+        self.0.shared.close();
+        // Other callers wait for this lock, and so for the thread's end.
+        let mut thread = self.0.thread.lock().unwrap_or_else(PoisonError::into_inner);
+        // The outcome says whether the thread has failed.
+        _ = thread.take().map(JoinHandle::join);
+        self.0.shared.outcome()
     }
 }

@@ -1,101 +1,119 @@
-//! Queues for the application's messages while a group is being joined or is busy.
+//! The application's messages to one group, from their acceptance until all members hold them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::Error;
+use super::GivenUp;
+use super::limits::STALL;
 use crate::base::id::GroupName;
 use crate::base::limits::QUEUE_MESSAGES;
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, Event, SendError};
+use crate::endpoint::{Endpoint, SendError};
+use crate::group::Outstanding;
 
-/// The endpoint, with a queue in front of each of its groups.
+/// The queue in front of a group that is being joined or is busy.
 #[derive(Debug)]
-pub(super) struct QueuedEndpoint {
-    pub(super) endpoint: Endpoint,
-    outboxes: BTreeMap<GroupName, MessageQueue>,
-}
-
-/// The messages that a group has not accepted yet.
-#[derive(Debug, Default)]
-struct MessageQueue {
+pub(super) struct MessageQueue {
+    group: GroupName,
     messages: VecDeque<Bytes>,
-    /// Whether to leave the group after them.
-    is_leaving: bool,
+    stage: Stage,
+    /// The state at the last check, and when there was progress last.
+    seen: (usize, Option<Outstanding>),
+    moved_at: Instant,
 }
 
-impl QueuedEndpoint {
-    pub(super) fn new(endpoint: Endpoint) -> QueuedEndpoint {
-        QueuedEndpoint { endpoint, outboxes: BTreeMap::new() }
+#[derive(Debug)]
+enum Stage {
+    Open,
+    /// The node leaves once all members hold its messages, or these have stopped moving.
+    Draining,
+    /// The endpoint is leaving, with these messages outstanding.
+    Leaving(GivenUp),
+}
+
+impl MessageQueue {
+    pub(super) fn new(now: Instant, group: GroupName) -> MessageQueue {
+        MessageQueue { group, messages: VecDeque::new(), stage: Stage::Open, seen: (0, None), moved_at: now }
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        matches!(self.stage, Stage::Open)
+    }
+
+    pub(super) fn is_draining(&self) -> bool {
+        matches!(self.stage, Stage::Draining)
     }
 
     /// Queues a message. Returns false if there is no room.
-    pub(super) fn send(&mut self, now: Instant, group: GroupName, message: &Bytes) -> Result<bool, Error> {
-        let outbox = self.outbox(group)?;
-        if outbox.messages.len() >= QUEUE_MESSAGES {
-            return Ok(false);
+    pub(super) fn push(&mut self, now: Instant, message: &Bytes) -> bool {
+        let has_room = self.messages.len() < QUEUE_MESSAGES;
+        if has_room {
+            self.messages.push_back(message.clone());
+            self.moved_at = now;
         }
-        outbox.messages.push_back(message.clone());
-        self.advance(now);
-        Ok(true)
+        has_room
     }
 
-    /// Leaves a group after everything queued for it.
-    pub(super) fn leave(&mut self, now: Instant, group: GroupName) -> Result<(), Error> {
-        self.outbox(group)?.is_leaving = true;
-        self.advance(now);
-        Ok(())
+    /// Leaves the group after the messages.
+    pub(super) fn drain(&mut self, now: Instant) {
+        (self.stage, self.moved_at) = (Stage::Draining, now);
     }
 
-    /// Leaves all groups. Returns whether this is complete.
-    pub(super) fn leave_all(&mut self, now: Instant) -> bool {
-        for group in self.endpoint.groups() {
-            // An error means that the node is leaving the group already.
-            _ = self.leave(now, group);
+    /// Passes on as much as the group accepts, and leaves if it is time.
+    pub(super) fn advance(&mut self, now: Instant, endpoint: &mut Endpoint, patience: Duration) {
+        while let Some(message) = self.messages.front() {
+            match endpoint.send(now, self.group, message.clone()) {
+                Ok(_) | Err(SendError::Size) => _ = self.messages.pop_front(),
+                // Not joined yet, or busy. A later call succeeds.
+                Err(SendError::NotAMember | SendError::Busy) => break,
+            }
         }
-        while self.poll_event(now).is_some() {}
-        self.endpoint.groups().is_empty()
+        if !self.is_draining() {
+            return;
+        }
+        self.check(now, endpoint);
+        let (queued, unconfirmed) = self.seen.1.map_or((0, 0), |seen| (seen.queued, seen.unconfirmed));
+        if self.messages.len() + queued + unconfirmed == 0 || self.standstill(now) >= patience {
+            let mut unsent = endpoint.abandon(now, self.group);
+            unsent.extend(self.messages.drain(..));
+            self.stage = Stage::Leaving(GivenUp { group: self.group, unsent, unconfirmed });
+        }
     }
 
-    fn outbox(&mut self, group: GroupName) -> Result<&mut MessageQueue, Error> {
-        let outbox = match self.endpoint.is_in(group) {
-            true => Some(self.outboxes.entry(group).or_default()),
-            false => None,
+    /// Looks for progress. A new view alone is none, because a stuck group replaces its view again and again.
+    pub(super) fn check(&mut self, now: Instant, endpoint: &Endpoint) {
+        let new = (self.messages.len(), endpoint.outstanding(self.group));
+        let has_moved = match (self.seen.1, new.1) {
+            (Some(old), Some(new)) if old.view != new.view => old.queued != new.queued,
+            (old, new) => old != new,
         };
-        outbox.filter(|outbox| !outbox.is_leaving).ok_or(Error::NotAMember(group))
+        if has_moved || self.seen.0 != new.0 {
+            self.moved_at = now;
+        }
+        self.seen = new;
     }
 
-    /// Passes on what is queued, as far as the groups accept it.
-    pub(super) fn advance(&mut self, now: Instant) {
-        for (&group, outbox) in &mut self.outboxes {
-            while let Some(message) = outbox.messages.front() {
-                match self.endpoint.send(now, group, message.clone()) {
-                    Ok(_) | Err(SendError::Size) => _ = outbox.messages.pop_front(),
-                    // Not joined yet, or busy. A later call succeeds.
-                    Err(SendError::NotAMember | SendError::Busy) => break,
-                }
-            }
-            if outbox.is_leaving && outbox.messages.is_empty() {
-                // An error means that the node is leaving the group already.
-                _ = self.endpoint.leave(now, group);
-            }
-        }
+    /// Returns for how long there has been no progress, as of the last check.
+    pub(super) fn standstill(&self, now: Instant) -> Duration {
+        now.since(self.moved_at)
     }
 
-    /// Returns the next event for the application.
-    pub(super) fn poll_event(&mut self, now: Instant) -> Option<Event> {
-        loop {
-            let event = self.endpoint.poll_event()?;
-            match event {
-                Event::Writable { .. } | Event::PrivateWritable { .. } => continue,
-                Event::Left { group, .. } | Event::Refused { group, .. } => {
-                    self.outboxes.remove(&group);
-                }
-                Event::Private { id, .. } => self.endpoint.accept_private(now, id),
-                _ => {}
+    /// Whether the messages wait for an application that reads nothing, and not for the network.
+    pub(super) fn is_stalled(&self, now: Instant) -> bool {
+        self.standstill(now) >= STALL && self.seen.1.is_some_and(|seen| seen.unconfirmed == 0)
+    }
+
+    /// Ends the stay, and returns what is lost with it. After a clean leave, all members hold what was sent.
+    pub(super) fn end(self, is_clean: bool) -> Option<GivenUp> {
+        let given_up = match self.stage {
+            Stage::Leaving(given_up) if is_clean => GivenUp { unconfirmed: 0, ..given_up },
+            Stage::Leaving(given_up) => given_up,
+            Stage::Open | Stage::Draining => {
+                GivenUp { group: self.group, unsent: self.messages.into(), unconfirmed: 0 }
             }
-            return Some(event);
-        }
+        };
+        (!given_up.unsent.is_empty() || given_up.unconfirmed > 0).then_some(given_up)
     }
 }

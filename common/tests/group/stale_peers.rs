@@ -1,4 +1,4 @@
-//! What a node remembers of former nodes does not keep it from meeting new ones.
+//! Memories of former nodes do not keep a node from meeting new ones.
 
 use std::net::SocketAddr;
 
@@ -30,21 +30,21 @@ fn sees(net: &EndpointNet, at: SocketAddr, name: &str) -> bool {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum End {
+enum NodeEnd {
     Crash,
     Leave,
     /// Leaves, and announces its end.
     Close,
 }
 
-fn end(net: &mut EndpointNet, at: SocketAddr, how: End) {
-    if how != End::Crash {
+fn end(net: &mut EndpointNet, at: SocketAddr, how: NodeEnd) {
+    if how != NodeEnd::Crash {
         net.nodes.get_mut(&at).unwrap().leave(net.now, hall()).unwrap();
         net.run_until(ms(1_000), |net| {
             net.events[&at].iter().any(|event| matches!(event, Event::Left { .. }))
         });
     }
-    if how == End::Close {
+    if how == NodeEnd::Close {
         net.nodes.get_mut(&at).unwrap().close_conversations();
         net.step();
     }
@@ -55,7 +55,7 @@ fn end(net: &mut EndpointNet, at: SocketAddr, how: End) {
 #[test]
 fn a_restarted_node_is_back_in_about_a_second_if_another_names_its_address() {
     let (ann, bob) = (address(1), address(2));
-    for how in [End::Crash, End::Leave, End::Close] {
+    for how in [NodeEnd::Crash, NodeEnd::Leave, NodeEnd::Close] {
         for away in [0, 300, 1_100, 2_100, 3_000, 4_700, 7_000, 9_000, 20_000] {
             let mut net = EndpointNet::new();
             start(&mut net, ann, "ann", None);
@@ -68,7 +68,7 @@ fn a_restarted_node_is_back_in_about_a_second_if_another_names_its_address() {
             let started = net.now;
             net.run_until(ms(20_000), |net| sees(net, ann, "bob"));
             // The name of a crashed member is free once it is suspected.
-            let taken = if how == End::Crash { 2_000_u64.saturating_sub(away) } else { 0 };
+            let taken = if how == NodeEnd::Crash { 2_000_u64.saturating_sub(away) } else { 0 };
             let took = net.now - started;
             assert!(took < ms(1_400.max(taken + 400)), "{how:?}, away for {away} ms: {took:?}");
         }
@@ -76,7 +76,7 @@ fn a_restarted_node_is_back_in_about_a_second_if_another_names_its_address() {
 }
 
 /// Lets one short-lived node after the other join a lasting one. Returns the longest wait in milliseconds.
-fn longest_wait(count: u16, at: impl Fn(u16) -> SocketAddr, how: End, pause: u64) -> u128 {
+fn longest_wait(count: u16, at: impl Fn(u16) -> SocketAddr, how: NodeEnd, pause: u64) -> u128 {
     let mut net = EndpointNet::new();
     start(&mut net, address(1), "ann", None);
     let waits = (0..count).map(|n| {
@@ -96,9 +96,9 @@ fn short_lived_nodes_of_one_network_do_not_use_up_its_share() {
     let count = 2 * PeerLimits::default().network_nodes as u16;
     let port = |n| SocketAddr::from(([10, 9, 9, 9], 1_000 + n));
     for (case, longest) in [
-        ("they announce their ends", longest_wait(count, port, End::Close, 5)),
-        ("they fall silent", longest_wait(count, port, End::Leave, 70)),
-        ("they have one port", longest_wait(count, |_| port(0), End::Leave, 5)),
+        ("they announce their ends", longest_wait(count, port, NodeEnd::Close, 5)),
+        ("they fall silent", longest_wait(count, port, NodeEnd::Leave, 70)),
+        ("they have one port", longest_wait(count, |_| port(0), NodeEnd::Leave, 5)),
     ] {
         assert!(longest < 1_000, "{case}: {longest} ms");
     }
@@ -107,7 +107,7 @@ fn short_lived_nodes_of_one_network_do_not_use_up_its_share() {
 #[test]
 fn short_lived_nodes_of_this_machine_do_not_use_up_the_tables() {
     let port = |n| SocketAddr::from(([127, 0, 0, 1], 1_000 + n));
-    let longest = longest_wait(SESSIONS_MAX as u16 + 20, port, End::Close, 5);
+    let longest = longest_wait(SESSIONS_MAX as u16 + 20, port, NodeEnd::Close, 5);
     assert!(longest < 1_000, "{longest} ms");
 }
 

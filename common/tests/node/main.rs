@@ -2,6 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
+mod ending;
+mod flow;
+
+use std::net::UdpSocket;
 use std::time::{Duration, Instant};
 
 use decury::{Cause, Error, Event, GroupName, Node, Order};
@@ -18,6 +22,13 @@ fn until<T>(node: &Node, mut pick: impl FnMut(Event) -> Option<T>) -> T {
             return found;
         }
     }
+}
+
+fn next_text(node: &Node) -> String {
+    until(node, |event| match event {
+        Event::Message(message) => Some(message.text().into_owned()),
+        _ => None,
+    })
 }
 
 /// Starts ann and bob, and waits until both are in the group.
@@ -47,11 +58,7 @@ fn messages_sent_before_the_join_and_faster_than_the_group_arrive_in_order() {
         }
     });
     for number in 1..=COUNT {
-        let text = until(&ann, |event| match event {
-            Event::Message(message) => Some(message.text().into_owned()),
-            _ => None,
-        });
-        assert_eq!(text, number.to_string());
+        assert_eq!(next_text(&ann), number.to_string());
     }
     sending.join().unwrap();
 }
@@ -91,6 +98,10 @@ fn leaving_ends_a_stay_also_while_the_group_is_being_looked_for() {
     until(&node, |event| matches!(event, Event::Left { .. }).then_some(()));
     assert!(matches!(node.send(group, "late"), Err(Error::NotAMember(_))));
     assert_eq!(node.join("lobby", Order::Causal).unwrap(), group, "the way back is open");
+    node.leave(group).unwrap();
+    node.join("lobby", Order::Causal).unwrap();
+    until(&node, |event| matches!(event, Event::Left { .. }).then_some(()));
+    node.send(group, "the end of the former stay does not end this one").unwrap();
 }
 
 #[test]
@@ -98,6 +109,10 @@ fn mistakes_are_explained() {
     let explain = |error: Error| error.to_string();
     assert!(explain(Node::builder("a b").start().unwrap_err()).contains("\"a b\""));
     assert!(explain(Node::builder("ann").bind("nowhere").start().unwrap_err()).contains("write it like"));
+    for peer in ["", "ann.example", "ann.example:0", "ann.example:70000", "a b:7401", ":7401", "::1"] {
+        let refused = Node::builder("ann").bind("127.0.0.1:0").peer(peer).start().unwrap_err();
+        assert!(matches!(refused, Error::Address { address, .. } if address == peer), "{peer}");
+    }
     let node = Node::builder("ann").bind("127.0.0.1:0").start().unwrap();
     let taken = Node::builder("bob").bind(&node.address().to_string()).start().unwrap_err();
     assert!(explain(taken).contains("port 0 takes any free port"));
@@ -108,4 +123,78 @@ fn mistakes_are_explained() {
     let other = node.clone();
     node.close();
     assert!(matches!(other.send(group, "late"), Err(Error::Stopped(_))));
+    assert!(matches!(other.join("cinema", Order::Causal), Err(Error::Stopped(_))));
+    assert!(matches!(other.leave(group), Err(Error::Stopped(_))));
+}
+
+fn meet(ann: &Node, bob: &Node) {
+    for node in [ann, bob] {
+        node.join("lobby", Order::Causal).unwrap();
+    }
+    until(bob, |event| match event {
+        Event::Joined { view, .. } | Event::View { view, .. } => (view.members.len() == 2).then_some(()),
+        _ => None,
+    });
+}
+
+#[test]
+fn the_address_of_a_node_with_the_default_socket_is_a_peer_also_by_name() {
+    for by_name in [false, true] {
+        let ann = Node::builder("ann").start().unwrap();
+        let peer =
+            if by_name { format!("localhost:{}", ann.address().port()) } else { ann.address().to_string() };
+        meet(&ann, &Node::builder("bob").bind("127.0.0.1:0").peer(&peer).start().unwrap());
+    }
+}
+
+#[test]
+fn extreme_arguments_work() {
+    let limits =
+        |n| decury::PeerLimits { network_nodes: n, user_nodes: n, handshakes: n, network_handshakes: n };
+    let builder = |name| Node::builder(name).bind("127.0.0.1:0");
+    let ann = builder("ann").suspect_after(Duration::MAX).limits(limits(u32::MAX)).start().unwrap();
+    let peer = ann.address().to_string();
+    let cid = builder("cid").suspect_after(Duration::ZERO).limits(limits(0)).peer(&peer).start().unwrap();
+    let bob = builder("bob").suspect_after(Duration::MAX).peer(&peer).start().unwrap();
+    meet(&ann, &bob);
+    assert!(matches!(cid.next_event_within(Duration::ZERO), Ok(None)));
+    assert!(matches!(ann.next_event_within(Duration::MAX), Ok(Some(_))));
+    let events = cid.clone().into_channel(usize::MAX).unwrap();
+    cid.join("cinema", Order::Safe).unwrap();
+    assert!(matches!(events.recv_timeout(PATIENCE), Ok(Event::Joined { .. })));
+    [ann, bob, cid].into_iter().for_each(|node| assert_eq!(node.shutdown().unwrap(), []));
+}
+
+/// A payload that panics on the thread that lets go of it.
+struct Bomb;
+
+impl AsRef<[u8]> for Bomb {
+    fn as_ref(&self) -> &[u8] {
+        b"boom"
+    }
+}
+
+impl Drop for Bomb {
+    fn drop(&mut self) {
+        panic!("a bomb");
+    }
+}
+
+#[test]
+fn a_panic_of_the_nodes_thread_ends_all_waits() {
+    // While the node waits for this silent peer, messages stay in its queue, and then its own thread sends them.
+    let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let node = Node::builder("ann").bind("127.0.0.1:0").peer(&silent.local_addr().unwrap().to_string());
+    let node = node.start().unwrap();
+    let group = node.join("lobby", Order::Causal).unwrap();
+    node.send(group, bytes::Bytes::from_owner(Bomb)).unwrap();
+    let events = node.clone().into_channel(10).unwrap();
+    let errors = std::thread::scope(|scope| {
+        let sender = scope.spawn(|| std::iter::repeat_with(|| node.send(group, "x")).find_map(Result::err));
+        [node.next_event().unwrap_err(), sender.join().unwrap().unwrap()]
+    });
+    assert_eq!((events.iter().count(), node.members(group)), (0, Vec::new()));
+    for error in errors.into_iter().chain([node.shutdown().unwrap_err()]) {
+        assert!(matches!(&error, Error::Stopped(reason) if reason.contains("panicked")), "{error}");
+    }
 }

@@ -1,0 +1,23 @@
+//! The limits of a [`Node`](super::Node). Its documentation states them.
+
+use std::time::Duration;
+
+/// Size of the unread events that a node sets aside so that sending can continue, in bytes.
+pub(super) const INBOX_BYTES: usize = 64 * 1024 * 1024;
+/// The size that an event counts besides its payload, in bytes.
+pub(super) const EVENT_BYTES: usize = 512;
+/// Events in the channel of `into_channel`, which allocates its room at once.
+pub(super) const CHANNEL_EVENTS: usize = 1 << 20;
+
+/// Time without progress after which the members may be waiting for this node. It is more than a heartbeat.
+pub(super) const STALL: Duration = Duration::from_millis(200);
+/// Interval at which a wait for progress is checked.
+pub(super) const CHECK_EVERY: Duration = Duration::from_millis(20);
+
+/// Returns the time without progress after which a node gives up.
+///
+/// It is enough to remove a crashed member, or to join a group whose contacts have crashed.
+pub(super) fn patience(suspect_after: Duration) -> Duration {
+    let time = suspect_after.saturating_mul(2).saturating_add(Duration::from_secs(3));
+    time.clamp(Duration::from_secs(7), Duration::from_secs(60))
+}

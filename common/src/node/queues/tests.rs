@@ -1,0 +1,220 @@
+//! Tests the queues in virtual time. Each node has one thread, which is its reader.
+
+use std::net::SocketAddr;
+use std::thread;
+
+use super::*;
+use crate::base::limits::{DELIVERIES_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};
+use crate::endpoint::Config;
+use crate::node::limits::patience;
+
+const ORDERS: [Order; 4] = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
+const STEP: Duration = Duration::from_millis(5);
+
+struct Net {
+    now: Instant,
+    nodes: Vec<QueuedEndpoint>,
+    /// Since when each node's thread has been waiting to send.
+    blocked: Vec<Option<Instant>>,
+}
+
+fn lobby() -> GroupName {
+    "lobby".parse().unwrap()
+}
+
+fn address(n: usize) -> SocketAddr {
+    SocketAddr::from(([10, 0, 0, 1], 1 + n as u16))
+}
+
+impl Net {
+    fn new(members: usize, order: Order) -> Net {
+        let start = |n: usize| {
+            let now = Instant::ZERO;
+            let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
+            config.addresses.push(address(n));
+            let mut node = QueuedEndpoint::new(now, Endpoint::new(config, now), patience(SUSPECT_AFTER));
+            node.endpoint.add_peer(now, address(0));
+            node.join(now, lobby(), order).unwrap();
+            node
+        };
+        let nodes = (0..members).map(start).collect();
+        let mut net = Net { now: Instant::ZERO, nodes, blocked: vec![None; members] };
+        let is_in =
+            |node: &QueuedEndpoint| node.endpoint.view(lobby()).is_some_and(|v| v.members.len() == members);
+        while !net.nodes.iter().all(is_in) {
+            net.step();
+        }
+        net
+    }
+
+    fn step(&mut self) {
+        self.now += STEP;
+        assert!(self.now < Instant::ZERO + Duration::from_secs(200), "it does not end");
+        for from in 0..self.nodes.len() {
+            self.nodes[from].endpoint.handle_timeout(self.now);
+            self.nodes[from].advance(self.now);
+            while let Some(mut transmit) = self.nodes[from].endpoint.poll_transmit(self.now) {
+                let Some(to) = self.nodes.get_mut(usize::from(transmit.to.port()) - 1) else { continue };
+                transmit
+                    .datagrams_mut()
+                    .for_each(|bytes| to.endpoint.handle_datagram(self.now, address(from), bytes));
+            }
+        }
+    }
+
+    /// Sends as [`Node::send`](crate::Node::send) does. Returns false if the call is still waiting.
+    fn send(&mut self, n: usize, message: &Bytes) -> Result<bool, Error> {
+        if self.nodes[n].send(self.now, lobby(), message)? {
+            self.blocked[n] = None;
+            return Ok(true);
+        }
+        let since = *self.blocked[n].get_or_insert(self.now);
+        let sender = BlockedSender { thread: thread::current().id(), is_sole: true, since };
+        self.nodes[n].unblock(self.now, lobby(), &sender).map(|_| false)
+    }
+
+    fn send_all(&mut self, n: usize, count: usize, size: usize) {
+        for _ in 0..count {
+            while !self.send(n, &vec![1; size].into()).unwrap() {
+                self.step();
+            }
+        }
+    }
+
+    fn read(&mut self, n: usize) -> Option<Bytes> {
+        std::iter::from_fn(|| self.nodes[n].poll_event(self.now)).find_map(|event| match event {
+            Event::Message(message) => Some(message.payload),
+            _ => None,
+        })
+    }
+
+    fn read_all(&mut self, n: usize) -> Vec<Bytes> {
+        std::iter::from_fn(|| self.read(n)).collect()
+    }
+}
+
+#[test]
+fn a_member_that_answers_slows_those_who_ask_and_sets_few_events_aside() {
+    const QUESTIONS: usize = 8_000;
+    const ANSWERS: usize = 3;
+    for order in ORDERS {
+        let mut net = Net::new(3, order);
+        let (mut asked, mut owed, mut answered, mut most) = ([0; 2], 0, 0, 0);
+        while answered < 2 * QUESTIONS * ANSWERS {
+            for (n, asked) in asked.iter_mut().enumerate() {
+                while *asked < QUESTIONS && net.nodes[n].send(net.now, lobby(), &"?".into()).unwrap() {
+                    *asked += 1;
+                }
+            }
+            answered += net.read_all(0).iter().filter(|text| *text == "!").count();
+            net.read_all(1);
+            loop {
+                while owed > 0 && net.send(2, &"!".into()).unwrap() {
+                    owed -= 1;
+                }
+                let Some(text) = (owed == 0).then(|| net.read(2)).flatten() else { break };
+                owed = if text == "?" { ANSWERS } else { 0 };
+            }
+            most = most.max(owed.min(1) * net.nodes[2].inbox.fragments(lobby()));
+            net.step();
+        }
+        let in_flight = DELIVERIES_MAX + 2 * UNDELIVERED_MAX;
+        assert!((1..=in_flight * (1 + ANSWERS)).contains(&most), "{order}: {most}");
+    }
+}
+
+#[test]
+fn a_sender_without_a_reader_gives_up_on_a_member_that_never_reads_and_learns_its_name() {
+    for order in ORDERS {
+        let (mut net, mut sent) = (Net::new(2, order), 0);
+        let error = loop {
+            match net.send(0, &"x".into()) {
+                Ok(true) => sent += 1,
+                Ok(false) => net.step(),
+                Err(error) => break error,
+            }
+        };
+        assert!(matches!(&error, Error::System(error) if error.kind() == ErrorKind::TimedOut), "{error}");
+        let named = Event::WaitingFor { group: lobby(), member: "user1".parse().unwrap() };
+        assert!(
+            std::iter::from_fn(|| net.nodes[0].poll_event(net.now)).any(|event| event == named),
+            "{order}"
+        );
+        let mut received = 0;
+        while received < sent {
+            received += net.read_all(1).len();
+            net.read_all(0);
+            net.step();
+        }
+        assert_eq!(received, sent, "{order}: the refused message is not sent");
+    }
+}
+
+#[test]
+fn closing_waits_for_a_slow_member_much_longer_than_the_patience() {
+    for (order, count, size) in
+        [(Order::Fifo, 80, 60_000), (Order::Total, 80, 60_000), (Order::Causal, 2_590, 1)]
+    {
+        let mut net = Net::new(2, order);
+        net.send_all(0, count, size);
+        net.nodes[0].close(net.now);
+        let (began, mut received) = (net.now, 0);
+        while !net.nodes[0].is_closed() {
+            (0..200).for_each(|_| net.step());
+            received += usize::from(net.read(1).is_some());
+        }
+        assert!(net.now - began > 2 * patience(SUSPECT_AFTER), "{order}");
+        assert_eq!(net.nodes[0].given_up(), []);
+        assert_eq!(received + net.read_all(1).len(), count, "{order}");
+    }
+}
+
+#[test]
+fn closing_gives_up_on_a_member_that_never_reads_and_returns_exactly_what_it_lacks() {
+    for order in ORDERS {
+        let mut net = Net::new(2, order);
+        net.send_all(0, 100, 60_000);
+        net.nodes[0].close(net.now);
+        let began = net.now;
+        while !net.nodes[0].is_closed() {
+            net.step();
+        }
+        assert!(net.now - began < patience(SUSPECT_AFTER) + Duration::from_secs(1), "{order}");
+        let [GivenUp { unsent, unconfirmed: 0, .. }] = &net.nodes[0].given_up()[..] else {
+            panic!("{order}")
+        };
+        assert_eq!(net.read_all(1).len() + unsent.len(), 100, "{order}");
+    }
+}
+
+#[test]
+fn closing_outlasts_a_member_that_has_crashed() {
+    let mut net = Net::new(3, Order::Total);
+    net.nodes.pop();
+    net.send_all(0, 100, 60_000);
+    net.nodes[0].close(net.now);
+    let mut received = 0;
+    while !net.nodes[0].is_closed() {
+        net.step();
+        received += net.read_all(1).len();
+    }
+    assert_eq!((received, net.nodes[0].given_up()), (100, Vec::new()));
+}
+
+#[test]
+fn leaving_needs_no_reader_and_says_whether_messages_were_given_up() {
+    for is_read in [true, false] {
+        let mut net = Net::new(2, Order::Causal);
+        net.send_all(0, 200, 60_000);
+        net.nodes[0].leave(net.now, lobby()).unwrap();
+        let mut received = 0;
+        while net.nodes[1].endpoint.view(lobby()).unwrap().members.len() == 2 {
+            net.step();
+            received += if is_read { net.read_all(1).len() } else { 0 };
+        }
+        (0..10).for_each(|_| net.step());
+        assert_eq!(received + net.read_all(1).len() == 200, is_read);
+        let last = std::iter::from_fn(|| net.nodes[0].poll_event(net.now)).last();
+        assert_eq!(last, Some(Event::Left { group: lobby(), clean: is_read }));
+    }
+}
