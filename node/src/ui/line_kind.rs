@@ -62,11 +62,7 @@ pub(super) fn may_change_group(line: &str) -> bool {
 /// Whether a line is a command that chooses who reads something, perhaps with stray characters.
 #[cfg(feature = "io")]
 pub(super) fn chooses_readers(line: &str) -> bool {
-    match head(line).strip_prefix(['!', '/']) {
-        Some(rest) => command_table::chooses_readers(first_word(rest)),
-        // Only `>> USER: text` is a command without a sign.
-        None => is_known_command(line),
-    }
+    head(line).strip_prefix(['!', '/']).is_some_and(|rest| command_table::chooses_readers(first_word(rest)))
 }
 
 /// Whether a line is a known command, perhaps with stray characters.
