@@ -4,6 +4,7 @@
 
 mod checks;
 mod conductor;
+mod etcd_start;
 mod event;
 mod figures;
 mod file_transfer;
@@ -16,6 +17,7 @@ mod process;
 mod programs;
 mod talk;
 mod tracker_load;
+mod waiting_letters;
 mod witness;
 mod workload;
 
@@ -39,6 +41,9 @@ fn main() -> ExitCode {
         }
         Some(Measure::Tracker(options)) => {
             Programs::find().and_then(|programs| tracker_load::measure(&programs, options)).map(|()| 0)
+        }
+        Some(Measure::Start(options)) => {
+            Programs::find().and_then(|programs| etcd_start::measure(&programs, options)).map(|()| 0)
         }
         Some(Measure::File(options)) => {
             Programs::find().and_then(|programs| file_transfer::measure(&programs, options)).map(|()| 0)

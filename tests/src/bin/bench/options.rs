@@ -63,6 +63,8 @@ pub(crate) enum Measure {
     Membership(ViewChangeBench),
     /// The cost of one tracker with many nodes, and the speed of its answers and changes
     Tracker(TrackerBench),
+    /// How long a tracker takes to start on etcd, by the number of waiting letters
+    Start(StartBench),
     /// The speed of a file between two nodes, and the latency of messages meanwhile
     File(FileBench),
     /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
@@ -92,6 +94,18 @@ pub(crate) struct TrackerBench {
     /// Also write the figures to this file, as a JSON object
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+}
+
+/// The options for measuring a tracker's start.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct StartBench {
+    /// Numbers of waiting letters. Each gets a new cluster of one member
+    #[arg(long, value_delimiter = ',', default_value = "50000,200000",
+        value_parser = clap::value_parser!(u64).range(1..=2_000_000))]
+    pub(crate) letters: Vec<u64>,
+    /// Number of starts, of which the median counts
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=100))]
+    pub(crate) rounds: u64,
 }
 
 /// The options for measuring view changes.

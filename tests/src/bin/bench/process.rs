@@ -121,7 +121,8 @@ pub(crate) struct BenchProcess {
 }
 
 impl BenchProcess {
-    fn start(command: &mut Command) -> Result<(BenchProcess, ChildStdin, ChildStdout), String> {
+    /// Starts a command whose stdin and stdout are pipes.
+    pub(crate) fn start(command: &mut Command) -> Result<(BenchProcess, ChildStdin, ChildStdout), String> {
         let started = command.spawn();
         let child =
             started.map_err(|error| format!("{:?} does not start: {error}", command.get_program()))?;

@@ -28,6 +28,7 @@ use socket2::{Domain, Socket, Type};
 use super::figures::BenchLatency;
 use super::options::TrackerBench;
 use super::process::{BenchDir, BenchTracker, Programs, stolen};
+use super::waiting_letters::LETTER;
 
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -37,8 +38,6 @@ const MEMBERS: usize = 5;
 const WRITERS: u64 = 64;
 /// Users who get letters. Their mailboxes must not be full before the end.
 const RECEIVERS: u64 = 4 * WRITERS;
-/// Bytes in each letter, about as many as a typed message has when it is sealed.
-const LETTER: usize = 150;
 
 /// The result, as one JSON object or as lines.
 #[derive(Clone, Debug, Serialize)]
