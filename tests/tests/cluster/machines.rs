@@ -17,7 +17,7 @@ const COUNT: usize = 5;
 pub(crate) fn network() -> String {
     static NETWORKS: AtomicU32 = AtomicU32::new(0);
     // Tests of several processes may run at the same time.
-    let number = std::process::id() * 8 + NETWORKS.fetch_add(1, Ordering::Relaxed);
+    let number = std::process::id() * 32 + NETWORKS.fetch_add(1, Ordering::Relaxed);
     format!("127.{}.{}", 1 + number / 256 % 254, number % 256)
 }
 

@@ -10,8 +10,15 @@ mod harness;
 #[allow(dead_code, reason = "these tests need less of it than those on one host")]
 mod process;
 
+#[path = "../../src/bin/bench/waiting_letters.rs"]
+mod waiting_letters;
+
+mod access;
 mod machines;
+mod manual;
 mod one_member;
+mod reading;
+mod single_machine;
 
 use std::collections::BTreeSet;
 use std::net::UdpSocket;
@@ -22,17 +29,30 @@ use std::time::{Duration, Instant};
 use harness::{RunningNode, TestWorld};
 use libtest_mimic::{Arguments, Trial};
 use machines::Machines;
-use process::Process;
+use process::{PATIENCE, Process};
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 13] = [
+const ALL: [(&str, fn()); 23] = [
     ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
     ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
     ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
     ("a_tracker_gets_news_although_its_member_of_etcd_hangs", hanging_member),
-    ("trackers_use_certificates_and_a_password", one_member::certificates_and_a_password),
+    ("trackers_use_certificates_and_a_password", access::certificates_and_a_password),
+    ("a_tracker_trusts_the_authorities_of_the_system", access::system_authorities),
+    ("unusable_certificates_and_keys_are_refused_with_the_cause", access::unusable_files),
+    ("a_tracker_names_the_cause_if_the_gateway_lacks_client_auth", access::gateway_without_client_auth),
+    ("a_tracker_logs_in_again_as_soon_as_etcd_asks_for_it", access::tokens),
+    ("a_start_with_many_letters_makes_etcd_count_each_only_a_few_times", reading::start_with_many_letters),
+    (
+        "a_tracker_reads_nothing_again_after_compaction_of_a_quiet_cluster",
+        reading::compaction_of_a_quiet_cluster,
+    ),
+    ("keys_without_a_version_open_and_those_of_a_newer_format_are_left_alone", reading::format),
+    ("the_manual_has_no_untested_commands", manual::every_block_is_run),
+    ("the_manual_starts_repairs_restores_and_changes_a_cluster", manual::operation),
+    ("the_manual_protects_a_cluster_with_certificates_and_passwords", manual::protection),
     ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
     ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
     ("a_tracker_that_loses_its_lease_stores_each_letter_once", one_member::lost_lease),
@@ -44,7 +64,7 @@ const ALL: [(&str, fn()); 13] = [
 fn main() {
     let is_missing = Command::new("etcd").arg("--version").output().is_err();
     if is_missing {
-        eprintln!("skipped: etcd is not installed (on Debian: apt install etcd-server)");
+        eprintln!("skipped: etcd is not installed (on Debian: apt install etcd-server etcd-client)");
     }
     let trial = |(name, test): (&str, fn())| {
         let run = move || {
@@ -60,6 +80,18 @@ fn main() {
 
 fn logs(tracker: &Process, text: &str) {
     tracker.until(text, |said| said.errors.iter().any(|line| line.contains(text)).then_some(()));
+}
+
+/// Looks for something that etcd announces with no event, and fails after a while.
+fn eventually<T>(what: &str, mut find: impl FnMut() -> Option<T>) -> T {
+    let end = Instant::now() + PATIENCE;
+    loop {
+        if let Some(found) = find() {
+            return found;
+        }
+        assert!(Instant::now() < end, "waited too long for {what}");
+        thread::sleep(Duration::from_millis(100));
+    }
 }
 
 /// Types a question until everything that the node has said is as expected, and fails after a while.

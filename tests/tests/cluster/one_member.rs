@@ -2,112 +2,18 @@
 
 use std::process::Command;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::harness::TestWorld;
-use crate::machines::network;
-use crate::process::{Process, program};
+use crate::process::program;
+use crate::single_machine::{SingleMachine, ask_etcd};
 use crate::{lists, logs, receipts};
-
-/// A machine for one member and its trackers. All programs run in one directory.
-struct SingleMachine {
-    world: TestWorld,
-    ip: String,
-}
-
-impl SingleMachine {
-    fn new() -> SingleMachine {
-        let world = TestWorld::new();
-        std::fs::create_dir_all(world.data("machine")).unwrap();
-        SingleMachine { world, ip: format!("{}.1", network()) }
-    }
-
-    fn command(&self, mut command: Command, arguments: &str) -> Command {
-        command.current_dir(self.world.data("machine")).args(arguments.split_whitespace());
-        command
-    }
-
-    /// Starts the member, and waits until it serves clients at these URLs.
-    fn member(&self, urls: &str, options: &str) -> Process {
-        let peers = format!("http://{}:2380", self.ip);
-        let arguments = format!(
-            "--listen-client-urls {urls} --advertise-client-urls {urls} --listen-peer-urls {peers} \
-             --initial-advertise-peer-urls {peers} --initial-cluster default={peers} {options}"
-        );
-        let member = self.world.spawn("etcd", &mut self.command(Command::new("etcd"), &arguments));
-        let is_ready = |line: &String| line.contains("ready to serve client requests");
-        member.until("that it is ready", |said| said.errors.iter().any(is_ready).then_some(()));
-        member
-    }
-
-    fn tracker(&self, options: &str) -> Command {
-        self.command(program("tracker"), &format!("--listen 127.0.0.1:0 {options}"))
-    }
-
-    /// Creates the files `NAME.pem` and `NAME.key`.
-    fn certificate(&self, name: &str, options: &str) {
-        let arguments = format!(
-            "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O={name} \
-             -out {name}.pem -keyout {name}.key {options}"
-        );
-        let output =
-            self.command(Command::new("openssl"), &arguments).output().expect("openssl is installed");
-        assert!(output.status.success(), "{output:?}");
-    }
-}
-
-fn ask_etcd(url: &str, path: &str, question: &Value) -> Value {
-    let request = ureq::post(format!("{url}/v3/{path}")).config().proxy(None).build();
-    let answer = request.send(question.to_string()).unwrap().into_body().read_to_vec().unwrap();
-    serde_json::from_slice(&answer).unwrap()
-}
-
-pub(crate) fn certificates_and_a_password() {
-    let machine = SingleMachine::new();
-    let SingleMachine { world, ip } = &machine;
-    machine.certificate("ca", "");
-    let signed = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE";
-    machine.certificate("member", &format!("{signed} -addext subjectAltName=IP:{ip}"));
-    machine.certificate("tracker", signed);
-    let (plain, sealed) = (format!("http://{ip}:2378"), format!("https://{ip}:2379"));
-    let _member = machine.member(
-        &format!("{plain},{sealed}"),
-        "--cert-file member.pem --key-file member.key --trusted-ca-file ca.pem --client-cert-auth --bcrypt-cost 4",
-    );
-    ask_etcd(&plain, "auth/user/add", &json!({"name": "root", "password": "se:cret"}));
-    ask_etcd(&plain, "auth/user/grant", &json!({"user": "root", "role": "root"}));
-    ask_etcd(&plain, "auth/enable", &json!({}));
-
-    let tracker = |authority: &str, password: &str| {
-        machine.tracker(&format!(
-            "--etcd {sealed} --etcd-ca {authority}.pem --etcd-cert tracker.pem --etcd-key tracker.key \
-             --etcd-user root:{password}"
-        ))
-    };
-    let trackers = [(); 2].map(|()| world.run_tracker(&mut tracker("ca", "se:cret")));
-    let mut ann = world.node("ann", &["--tracker", &trackers[0].address]);
-    let _bob = world.node("bob", &["--tracker", &trackers[1].address]);
-    lists(&mut ann, &["ann", "bob"]);
-    let verbose = world.run_tracker(tracker("ca", "se:cret").env("RUST_LOG", "trace"));
-    let log = verbose.process.until("its log", |said| Some(said.errors.join("\n")));
-    // That library prints requests in rows of a few bytes, which may split the password.
-    assert!(!log.contains("se:cret") && !log.contains("ureq_proto"), "{log}");
-
-    machine.certificate("other", "");
-    for (authority, password, error) in
-        [("ca", "wrong", "check --etcd-user"), ("other", "se:cret", "UnknownIssuer")]
-    {
-        let refused = world.spawn("refused", tracker(authority, password).env("RUST_LOG", "info"));
-        logs(&refused, error);
-    }
-}
 
 pub(crate) fn compaction() {
     let machine = SingleMachine::new();
     let SingleMachine { world, ip } = &machine;
     let [usual, other] = [2379, 2378].map(|port| format!("http://{ip}:{port}"));
     let mut member = machine.member(&usual, "");
-    let tracker = world.run_tracker(&mut machine.tracker(&format!("--etcd {usual}")));
+    let tracker = world.run_tracker(machine.tracker(&format!("--etcd {usual}")).env("RUST_LOG", "info"));
     let [mut ann, mut bob] = ["ann", "bob"].map(|name| world.node(name, &["--tracker", &tracker.address]));
     bob.types("!q");
     bob.ended();
@@ -126,6 +32,7 @@ pub(crate) fn compaction() {
 
     let _member = machine.member(&usual, "");
     lists(&mut ann, &["ann", "cid"]);
+    logs(&tracker.process, "entries again");
 }
 
 pub(crate) fn restore() {
