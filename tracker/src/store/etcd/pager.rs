@@ -43,7 +43,7 @@ impl RangePager {
             self.bit = first_difference(&first.key.0, &last.key.0);
         } else {
             self.next = self.request_end();
-            self.bit = self.bit.saturating_sub(usize::from(read < self.limit / 2));
+            self.bit = self.bit.saturating_sub(usize::from(2 * read < self.limit));
         }
         let left = self.left.unwrap_or_else(|| usize::try_from(answer.count.0).unwrap_or(0));
         self.left = Some(left.saturating_sub(read));
@@ -88,6 +88,9 @@ mod tests {
     fn read_all(keys: &[Vec<u8>], limit: usize) -> (usize, usize) {
         let mut pager = RangePager::new(Base64(vec![0]), Base64(vec![255; 8]), limit);
         let (mut read, mut requests, mut counted) = (Vec::new(), 0, 0);
+        // A request finds a key, or the next one is twice as wide.
+        let bits = 8 * keys.iter().map(Vec::len).max().unwrap_or(0);
+        let requests_max = (keys.len() + 1) * (bits + 3);
         while let Some(Range { key, range_end, .. }) = pager.request(Number(0)) {
             let [from, to] =
                 [key, range_end.unwrap()].map(|Base64(at)| keys.partition_point(|key| *key < at));
@@ -98,6 +101,7 @@ mod tests {
             pager.handle_answer(&RangeAnswer { kvs, more, count, ..RangeAnswer::default() });
             read.extend(page);
             (requests, counted) = (requests + 1, counted + to - from);
+            assert!(requests <= requests_max, "the pager makes no progress");
         }
         assert!(read.into_iter().eq(keys));
         (requests, counted)
