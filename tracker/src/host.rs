@@ -79,7 +79,7 @@ pub enum StartError {
     #[error(transparent)]
     Database(#[from] DatabaseError),
     /// The cluster cannot be used.
-    #[error("cannot start without etcd: {0}")]
+    #[error("cannot use etcd: {0}")]
     Etcd(#[from] EtcdError),
     /// The system refuses another resource.
     #[error("cannot start the tracker: {0}")]
