@@ -15,6 +15,7 @@ use super::queues::QueuedEndpoint;
 use super::shared::SharedNode;
 use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
+use crate::endpoint::ForeignDatagram;
 use crate::io::limits::UDP_TRANSMITS_PER_TURN;
 use crate::io::{Driver, LocalNetwork, dialable};
 use crate::machine::Wakeup;
@@ -23,6 +24,8 @@ use crate::machine::Wakeup;
 const LOCAL_NETWORK: Token = Token(3);
 /// The time between two checks of the machine's addresses.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
+/// The shortest time between two warnings about nodes of another version.
+const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// The sockets and lookups of the thread.
 pub(super) struct Background {
@@ -31,6 +34,7 @@ pub(super) struct Background {
     peers: NamedPeers,
     local: Option<LocalNetwork>,
     check_at: Instant,
+    warn_at: Instant,
     /// Whether the system chose the port. Otherwise the node may come back there, and its peers must look for it.
     is_ephemeral: bool,
 }
@@ -42,7 +46,15 @@ impl Background {
         is_ephemeral: bool,
         peers: NamedPeers,
     ) -> Background {
-        Background { check_at: driver.now() + CHECK_EVERY, driver, bound, peers, local: None, is_ephemeral }
+        Background {
+            check_at: driver.now() + CHECK_EVERY,
+            warn_at: Instant::ZERO,
+            driver,
+            bound,
+            peers,
+            local: None,
+            is_ephemeral,
+        }
     }
 
     /// Opens the sockets for announcements, if the network allows it.
@@ -100,6 +112,12 @@ impl Background {
         if self.check_at <= now {
             self.check_at = now + CHECK_EVERY;
             node.endpoint.set_addresses(dialable(self.bound, &[]));
+        }
+        if let Some(ForeignDatagram { from, version: Some(version) }) = node.endpoint.take_foreign()
+            && self.warn_at <= now
+        {
+            self.warn_at = now + WARN_EVERY;
+            log::warn!("{from} {version}");
         }
         self.peers.advance(now, &mut node.endpoint);
         node.advance(now);
