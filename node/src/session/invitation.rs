@@ -130,12 +130,15 @@ impl FromStr for Invitation {
 
     /// Finds the one invitation in a text, as mail and chat programs deliver it.
     fn from_str(text: &str) -> Result<Invitation, BadInvitation> {
-        Invitation::find_all(text).fold(Err(BadInvitation::Other), |best, (_, next)| match (best, next) {
-            (Ok(first), Ok(second)) if first != second => Err(BadInvitation::Several),
-            (best @ (Ok(_) | Err(BadInvitation::Several)), _) => best,
-            (Err(BadInvitation::Version), Err(_)) => Err(BadInvitation::Version),
-            (Err(_), next) => next,
-        })
+        let mut best = Err(BadInvitation::Other);
+        for (_, next) in Invitation::find_all(text) {
+            best = match (best, next) {
+                (Ok(first), Ok(second)) if first != second => return Err(BadInvitation::Several),
+                (best @ Ok(_), _) | (best @ Err(BadInvitation::Version), Err(_)) => best,
+                (Err(_), next) => next,
+            };
+        }
+        best
     }
 }
 
