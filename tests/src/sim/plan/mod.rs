@@ -223,29 +223,35 @@ impl Plan {
         plan.draw_talk(rng, features);
         plan.draw_host_faults(rng, features);
         plan.draw_network_faults(rng, features);
-        plan.draw_private_talk(&mut Rng::from_seed(seed ^ 0x7072_6976_6174_6500));
-        plan.draw_private_bursts(&mut Rng::from_seed(seed ^ 0x6275_7273_7473_0000));
-        if plan.groups.iter().any(|(_, order)| *order == Order::Safe) {
-            plan.draw_ambushes(&mut Rng::from_seed(seed ^ 0x616d_6275_7368_0000));
-        }
         if is_crowd {
             plan.draw_sides(&mut crowd);
         }
-        plan.draw_flapping(&mut Rng::from_seed(seed ^ 0x666c_6170_0000_0000));
-        // These link cuts, which leave all nodes in reach, have their own generator too.
-        plan.draw_detours(&mut Rng::from_seed(seed ^ 0x0064_6574_6f75_7273));
-        plan.draw_restless(&mut Rng::from_seed(seed ^ 0x7265_7374_6c65_7373));
-        plan.draw_tracker_faults(&mut Rng::from_seed(seed ^ 0x7472_6163_6b65_7200));
-        plan.end_tracker(&mut Rng::from_seed(seed ^ 0x656e_6400));
-        let mut enemy = Rng::from_seed(seed ^ 0x666f_7267_6500_0000);
-        match is_sealed {
-            true => plan.draw_adversary(&mut enemy),
-            false if !is_crowd => plan.draw_forger(&mut enemy),
-            false => {}
-        }
-        plan.draw_releases(&mut Rng::from_seed(seed ^ 0x7265_6c65_6173_6500));
+        plan.draw_further(is_crowd);
         plan.steps.sort_by_key(|(at, _)| *at);
         plan
+    }
+
+    /// Draws the parts that have a generator each, so that a change of one leaves the others as they are.
+    fn draw_further(&mut self, is_crowd: bool) {
+        let seed = self.seed;
+        let own = |salt: u64| Rng::from_seed(seed ^ salt);
+        self.draw_private_talk(&mut own(0x7072_6976_6174_6500));
+        self.draw_private_bursts(&mut own(0x6275_7273_7473_0000));
+        if self.groups.iter().any(|(_, order)| *order == Order::Safe) {
+            self.draw_ambushes(&mut own(0x616d_6275_7368_0000));
+        }
+        self.draw_flapping(&mut own(0x666c_6170_0000_0000));
+        self.draw_detours(&mut own(0x0064_6574_6f75_7273));
+        self.draw_restless(&mut own(0x7265_7374_6c65_7373));
+        self.draw_tracker_faults(&mut own(0x7472_6163_6b65_7200));
+        self.end_tracker(&mut own(0x656e_6400));
+        let mut enemy = own(0x666f_7267_6500_0000);
+        match self.is_sealed {
+            true => self.draw_adversary(&mut enemy),
+            false if !is_crowd => self.draw_forger(&mut enemy),
+            false => {}
+        }
+        self.draw_releases(&mut own(0x7265_6c65_6173_6500));
     }
 
     /// Creates a plan without steps. Add them with [`Plan::at`].

@@ -4,6 +4,7 @@
 //! function and trait. Matches and patterns have no wildcard, so an added variant or field fails too. If this does not
 //! compile, change the library, never these files.
 #![allow(dead_code, unused_imports, reason = "compiling is the test")]
+#![allow(clippy::module_inception, reason = "each type has a module of its name")]
 #![allow(clippy::too_many_arguments, clippy::type_complexity, reason = "the signatures are the release's")]
 
 use std::borrow::Cow;
