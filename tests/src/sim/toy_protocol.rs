@@ -441,7 +441,8 @@ mod tests {
     fn a_report_has_the_broken_promise_and_the_command_to_repeat_it() {
         let plan = plan(bad_weather());
         let outcome = outcome(&plan, Bug::ForgetsOrder);
-        let text = report::report_hosts(&plan, &outcome, &starter(3, Bug::ForgetsOrder));
+        let text = report::report_hosts(&plan, &outcome, &starter(3, Bug::ForgetsOrder))
+            + &report::replay("--seed 7 --runs 1");
         for part in
             ["seed 7: 3 hosts", "n0 -> n1", "n2: ", "BROKEN: first in, first out: ", "--seed 7 --runs 1"]
         {

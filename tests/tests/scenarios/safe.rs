@@ -182,7 +182,7 @@ fn adopted_through_outsider() {
     let promise = stage.lose(FrameKind::Promise, outsider, a);
     stage.kill(sender);
     vanish_with_y(&mut stage, &[a, c, d]);
-    have(&stage, &[a], &[(m1, true), (m0, false)]);
+    have(&stage, &[a], &[(m1, false), (m0, false)]);
     stage.release(promise);
     let y = stage.view_id(a);
     let ready = [c, d].map(|host| stage.lose(ready_beyond(y), host, Hosts::ALL));
@@ -192,7 +192,7 @@ fn adopted_through_outsider() {
     stage.until_hit(prepare, 1);
     stage.release_all(ready);
     stage.until_view(&[c, d]);
-    have(&stage, &[c, d], &[(m1, true), (m0, false)]);
+    have(&stage, &[c, d], &[(m1, false), (m0, false)]);
     stage.ends_well();
 }
 

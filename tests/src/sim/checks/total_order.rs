@@ -295,9 +295,9 @@ mod tests {
     #[test]
     fn in_safe_marked_messages_may_differ_between_members_that_parted() {
         let mut story = beginning_in(Order::Safe);
+        story.mark(true);
         story.view_with(0, (2, &[0, 1]), &[0, 1], 1);
         story.view_with(1, (2, &[0, 1]), &[0, 1], 1);
-        story.mark(true);
         story.view_with(2, (3, &[2]), &[1, 0], 1);
         story.end();
         story.holds();

@@ -155,7 +155,8 @@ mod tests {
     fn the_others_may_not_know_that_all_had_a_lost_member_s_delivery() {
         let mut story = beginning();
         story.mark(true);
-        story.view_with(1, (2, &[1]), &[3], 1);
+        story.view_with(0, (2, &[0, 1]), &[3], 1);
+        story.view_with(1, (2, &[0, 1]), &[3], 1);
         story.end();
         story.holds();
     }
