@@ -401,7 +401,8 @@ pub(super) fn may_change_group(line: &str) -> bool {
     let mut words = line.split_whitespace();
     let name = words.next().unwrap_or_default().to_lowercase();
     if let Some(spec) = find(&name) {
-        return changes_group(spec);
+        // In other chat programs, `/query USER` opens a private conversation for the next lines.
+        return changes_group(spec) || name == "query";
     }
     // Other text, such as `/* a comment */` or `! watch out`, is too far from a command.
     if !line.starts_with(char::is_alphanumeric) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
 
-use crate::session::{FileReport, FileState, size};
+use crate::session::{Chat, FileReport, FileState, size};
 
 /// Interval between two lines about the progress of one transfer, in microseconds.
 const LINE_EVERY: u64 = 5_000_000;
@@ -33,7 +33,12 @@ impl FileLines {
                 return Some(format!("{name}{who}: {}", progress(file)));
             }
             (FileState::Offered, _) if is_mine => {
-                format!("{name} can be fetched while this node runs (!cancel {number} withdraws it)")
+                // A group and a user may have the same name.
+                let to = match file.to {
+                    Chat::Group(group) => format!("#{group}"),
+                    Chat::User(user) => user.to_string(),
+                };
+                format!("{name} can be fetched by {to} while this node runs (!cancel {number} withdraws it)")
             }
             (FileState::Offered, _) => format!("to get {name} from {from}, type !accept {number}"),
             (FileState::Complete, Some(by)) => format!("{by} has {name}"),

@@ -65,6 +65,15 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<C
     Some(command)
 }
 
+/// Refuses a text in which a later line is a command that chooses other readers.
+#[cfg(feature = "io")]
+pub fn held_command(text: &str) -> Option<Command> {
+    text.lines().skip(1).any(line_kind::chooses_readers).then(|| Command::Refuse {
+        code: ErrorCode::LooksLikeCommand,
+        text: "a later line looks like a command for other readers, so nothing was sent".to_owned(),
+    })
+}
+
 /// Makes a message of a line, whatever it looks like. `None` stands for the current group.
 pub fn as_text(line: &str, to: Option<Chat>) -> Command {
     arguments::message(to, line).unwrap_or_else(|(code, text)| Command::Refuse { code, text })

@@ -16,6 +16,8 @@ const LINE_MAX: usize = MESSAGE_MAX + 256;
 const BUFFER: usize = 64 * 1024;
 /// The bytes on each side of a line's end in which a wrapped invitation is looked for.
 const WRAPPED_MAX: usize = 512;
+/// The length from which a last word may be the first piece of an invitation.
+const PIECE_MIN: usize = 16;
 
 /// An input line, without its line feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +112,9 @@ impl LineReader {
     /// Returns how many of the next lines continue an invitation that begins in the last one.
     fn wrapped_lines(&self) -> usize {
         let tail = String::from_utf8_lossy(&self.line[self.line.len().saturating_sub(WRAPPED_MAX)..]);
-        if Invitation::find_all(&tail).last().is_none_or(|(_, found)| found.is_ok()) {
+        // Without its prefix, only the checksum shows that a long last word begins an invitation.
+        let last_word = tail.trim_end().bytes().rev().take_while(u8::is_ascii_alphanumeric).count();
+        if Invitation::find_all(&tail).last().map_or(last_word < PIECE_MIN, |(_, found)| found.is_ok()) {
             return 0;
         }
         let ahead = self.input.buffer();
@@ -217,6 +221,8 @@ mod tests {
         let expected =
             [format!("1 {wrapped}"), "4 hello".into(), format!("5 !j {}", &text[..20]), "6 bye".into()];
         assert_eq!(lines(script.as_bytes(), BUFFER), expected);
+        let bare = format!("{}\n{}", &text["decury:".len()..30], &text[30..]);
+        assert_eq!(lines(format!("{bare}\nbye").as_bytes(), BUFFER), [format!("1 {bare}"), "3 bye".into()]);
     }
 
     #[test]

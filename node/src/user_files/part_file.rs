@@ -205,6 +205,12 @@ impl Place {
             let why = format!("there is no directory {}, and a file needs the same ending", path.display());
             return Err(io::Error::new(ErrorKind::InvalidInput, why));
         }
+        if let Some(missing) = path.parent().filter(|directory| !directory.is_dir()) {
+            return Err(io::Error::new(
+                ErrorKind::InvalidInput,
+                format!("there is no directory {}", missing.display()),
+            ));
+        }
         Ok(Place::Exactly(path))
     }
 

@@ -86,6 +86,8 @@ fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str
         ),
         (command, _) => command,
     };
+    let is_text = !input.as_text && chat.is_some_and(|chat| text_for(&command, chat).is_some());
+    let command = input::held_command(&typed).filter(|_| is_text).unwrap_or(command);
     let is_invitation = matches!(command, Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. });
     let meaning = match chat.and_then(|chat| text_for(&command, chat)) {
         Some(text) => LineMeaning::Text(String::from_utf8_lossy(text).into_owned()),

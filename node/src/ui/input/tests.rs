@@ -13,6 +13,12 @@ fn parsed(line: &str) -> Command {
     parse(InputText::Whole(line.as_bytes())).unwrap()
 }
 
+#[test]
+fn a_query_without_a_text_leaves_no_group_current() {
+    assert!(matches!(parsed("/query bob"), Command::RefuseJoin { .. }));
+    assert!(matches!(parsed("/query bob psst"), Command::Private { .. }));
+}
+
 fn refused(line: &[u8]) -> (ErrorCode, String) {
     match parse(InputText::Whole(line)) {
         Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text),

@@ -204,7 +204,9 @@ export class Writer {
   #show(answer) {
     const { event, to, group } = answer;
     if (event === 'invite') invite(answer);
-    else if (event === 'sent') this.#screen.open(to ? `@${to}` : `#${group}`);
+    else if (event === 'sent' && to) this.#screen.open(`@${to}`);
+    // Opening the group would send it the next line, which may be meant for one person.
+    else if (event === 'sent') notice({ text: `Sent to #${group}.` });
     else if (!/help|notice|left|file$/.test(event)) notice({ text: 'Type this in the terminal to see the answer.' });
   }
 

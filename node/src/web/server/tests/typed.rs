@@ -19,6 +19,14 @@ fn to_lobby(text: &str) -> (Command, String) {
 }
 
 #[test]
+fn a_private_message_in_a_later_line_is_sent_to_the_group_only_on_request() {
+    let text = "Notes\n!p bob psst";
+    let (command, _) = meaning(json!({ "typed": text, "in": "#lobby", "pasted": true }));
+    assert!(matches!(command, Command::Refuse { code: ErrorCode::LooksLikeCommand, .. }), "{command:?}");
+    assert_eq!(meaning(json!({ "typed": text, "in": "#lobby", "as_text": true })), to_lobby(text));
+}
+
+#[test]
 fn a_paste_arrives_unchanged() {
     for text in [
         "    if a:\n\tb\n\n  c  \n",
