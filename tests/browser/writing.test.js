@@ -42,6 +42,17 @@ test('text after a join goes to that group, or nowhere', async () => {
   await page.getByRole('heading', { name: 'You have left #lobby' }).waitFor();
 });
 
+test('a line for a group leaves a private conversation open', async () => {
+  const [[, bob], [page]] = await lobby('ann', 'bob');
+  await write(page, '!p bob first');
+  await says(page, 'first');
+  await write(page, '!p #lobby for all');
+  await status(page).getByText('Sent to #lobby.').waitFor();
+  await write(page, 'for bob');
+  await bob.says(/"private".*"for bob"/);
+  assert.deepEqual(await log(page), ['first', 'for bob']);
+});
+
 test('an invitation or an indented command is sent only after a question', async () => {
   const [[ann], [page]] = await lobby('ann');
   const bob = await world.node('bob');

@@ -154,9 +154,16 @@ mod tests {
 
     #[test]
     fn a_pasted_line_is_text_whatever_it_begins_with() {
-        for line in ["!q", "/home/ann/notes.txt", "/q", ">> bob: hello", "!!", "  plain"] {
+        for line in ["!q", "/home/ann/notes.txt", "/q", ">> quoted in a mail", "!!", "  plain"] {
             assert_eq!(Question::about(line, Reading::Text), None);
             assert_eq!(read(line, Reading::Text), [Command::Send { group: None, text: line.into() }]);
+        }
+    }
+
+    #[test]
+    fn a_pasted_private_message_raises_a_question() {
+        for line in ["!p bob psst", ">> bob: psst"] {
+            assert!(Question::about(line, Reading::Text).is_some(), "{line}");
         }
     }
 

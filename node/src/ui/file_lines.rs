@@ -126,4 +126,18 @@ mod tests {
         (file.state, file.path) = (FileState::Complete, Some("a (2).pdf".into()));
         assert_eq!(line(7_000_000, &file).unwrap(), "a.pdf is here: a (2).pdf");
     }
+
+    #[test]
+    fn an_offer_names_its_receivers() {
+        let me = "ann".parse().unwrap();
+        let offer = FileOffer { name: "a.pdf".to_owned(), bytes: 1, hash: FileHash([0; 32]) };
+        for (to, named) in [
+            (Chat::User("bob".parse().unwrap()), "by bob "),
+            (Chat::Group("bob".parse().unwrap()), "by #bob "),
+        ] {
+            let line =
+                FileLines::default().line(0, Some(me), &FileReport::new(1, me, to, offer.clone())).unwrap();
+            assert!(line.contains(named), "{line}");
+        }
+    }
 }

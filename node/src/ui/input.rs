@@ -23,7 +23,13 @@ const ACCEPTING: [&str; 4] = ["j", "join", "node", "decury"];
 pub fn parse(line: InputText<'_>) -> Option<Command> {
     let not_text = |why: &str| (ErrorCode::BadText, why.to_owned());
     let (bytes, error) = match line {
+        // Half of a line feed, which is all that remains of the last line.
+        InputText::Whole([0]) => return None,
         InputText::Whole(bytes) => match std::str::from_utf8(bytes) {
+            // In UTF-16, a zero stands beside each line feed.
+            Ok(line) if matches!(bytes, [0, ..] | [.., 0]) && !line_kind::is_known_command(line) => {
+                (bytes, not_text("the line is UTF-16, so it was not sent; save the whole script as UTF-8"))
+            }
             Ok(line) => return parse_text(line),
             Err(_) => {
                 (bytes, not_text("the line is not valid UTF-8, so it was not sent; save scripts as UTF-8"))

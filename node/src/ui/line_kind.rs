@@ -62,7 +62,11 @@ pub(super) fn may_change_group(line: &str) -> bool {
 /// Whether a line is a command that chooses who reads something, perhaps with stray characters.
 #[cfg(feature = "io")]
 pub(super) fn chooses_readers(line: &str) -> bool {
-    head(line).strip_prefix(['!', '/']).is_some_and(|rest| command_table::chooses_readers(first_word(rest)))
+    match head(line).strip_prefix(['!', '/']) {
+        Some(rest) => command_table::chooses_readers(first_word(rest)),
+        // Only `>> USER: text` is a command without a sign.
+        None => is_known_command(line),
+    }
 }
 
 /// Whether a line is a known command, perhaps with stray characters.

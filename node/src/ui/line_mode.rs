@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Cause, HeldMessage, Message, MissingNumber, Reached, Spread, WaitsFor};
+use unicode_bidi::Direction;
 
 use super::file_lines::{self, FileLines};
 use super::mentions::mentions;
@@ -80,8 +81,15 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// Formats a message's text. Further lines are indented, so that none looks like another message.
     fn text(&self, text: &Text) -> String {
         let text = text.safe();
-        let shown = if self.settings.colours { markup::styled(&text) } else { text.into_owned() };
-        shown.replace('\n', "\n    ")
+        if !self.settings.colours {
+            return text.replace('\n', "\n    ");
+        }
+        // The sender's name makes the line left-to-right, so a text of the other direction needs an isolate.
+        let (open, close) = match unicode_bidi::get_base_direction_full(&*text) {
+            Direction::Rtl => ("\u{2067}", "\u{2069}"),
+            Direction::Ltr | Direction::Mixed => ("", ""),
+        };
+        format!("{open}{}{close}", markup::styled(&text).replace('\n', &format!("{close}\n    {open}")))
     }
 
     /// Formats a message's text behind what it answers.

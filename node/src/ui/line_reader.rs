@@ -141,13 +141,17 @@ fn first_bytes(input: &mut impl Read) -> io::Result<Vec<u8>> {
     Ok(start)
 }
 
-/// Recognises UTF-16 by its byte order mark, or by the zeros in two Latin characters.
+/// Recognises UTF-16 by its byte order mark, by the zeros in two Latin characters, or by the zero in its first line feed.
 fn utf16(start: &[u8]) -> Option<&'static Encoding> {
     match start {
         [0xff, 0xfe, _, _, ..] | [1..=255, 0, 1..=255, 0, ..] => Some(UTF_16LE),
         [0xfe, 0xff, _, _, ..] | [0, 1..=255, 0, 1..=255, ..] => Some(UTF_16BE),
         [0xff, 0xfe] => Some(UTF_16LE),
-        _ => None,
+        _ => match start.chunks_exact(2).find(|unit| unit.contains(&b'\n')) {
+            Some([b'\n', 0]) => Some(UTF_16LE),
+            Some([0, b'\n']) => Some(UTF_16BE),
+            _ => None,
+        },
     }
 }
 
@@ -196,6 +200,16 @@ mod tests {
             assert_eq!(lines(b"\n", piece), ["1 "]);
             assert_eq!(lines(b"!\0q\0\n\0", piece), ["1 !q"]);
             assert_eq!(lines(b"\xff\xfe\0\0!\0\0\0\n\0\0\0a\0\0\0", piece), ["1 UTF-32"]);
+        }
+    }
+
+    #[test]
+    fn utf16_without_a_mark_may_begin_in_any_script() {
+        for text in ["你好\r\n!p bob psst\r\n", "Привет\n!p bob psst\n"] {
+            for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+                let saved: Vec<u8> = text.encode_utf16().flat_map(unit).collect();
+                assert_eq!(lines(&saved, BUFFER), lines(text.as_bytes(), BUFFER));
+            }
         }
     }
 

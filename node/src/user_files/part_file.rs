@@ -352,6 +352,8 @@ mod tests {
         let film = FileOffer { name: "film.mkv".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
         let open = |name: &str| PartFile::open(Some(scratch.join(name)), film.clone());
         assert!(open("Downloads").is_err_and(|error| error.to_string().contains("there is no directory")));
+        let missing = format!("there is no directory {}", scratch.join("Films").display());
+        assert!(open("Films/other.mkv").is_err_and(|error| error.to_string() == missing));
         assert!(matches!(open("other.mkv"), Ok(OpenedFile::Part(_))));
     }
 }

@@ -81,6 +81,14 @@ impl ClusterManual {
         members.into_iter().zip(machines).map(machine).collect()
     }
 
+    /// Waits until the member on this machine is part of a majority with a leader.
+    fn wait_for_leader(&self, machine: u8) {
+        let health = format!("etcdctl --endpoints {}.{machine}:2379 endpoint health", self.network);
+        eventually("a leader", || {
+            self.shell(machine, &[], &health).output().unwrap().status.success().then_some(())
+        });
+    }
+
     /// Starts a node with the page's command.
     fn node(&self, name: &str) -> RunningNode {
         let words: Vec<&str> = self.blocks["node"].split_whitespace().collect();
@@ -141,6 +149,8 @@ pub(crate) fn operation() {
     manual.node_at("ann", &machines[2], &["ann", "bob"]);
 
     machines.pop();
+    // If that member led, a change that comes before the next election is lost.
+    manual.wait_for_leader(1);
     for command in manual.blocks["replace"].replace("\\\n", "").lines() {
         eventually(command, || {
             let output = manual.shell(1, &[], command).output().unwrap();
@@ -154,8 +164,7 @@ pub(crate) fn operation() {
     // The new member makes the majority.
     machines.remove(0);
     manual.node_at("bob", &machines[1], &["ann", "bob"]);
-    let status = format!("etcdctl --endpoints {}.4:2379 endpoint health", manual.network);
-    eventually("a leader", || manual.shell(4, &[], &status).output().unwrap().status.success().then_some(()));
+    manual.wait_for_leader(4);
 }
 
 pub(crate) fn protection() {

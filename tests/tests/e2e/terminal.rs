@@ -234,13 +234,18 @@ fn pasted_commands_are_sent_as_text() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let (mut ann, mut bob) = together(&world, &tracker, &[]);
-    for text in ["/home/ann/notes.txt", "!q", ">> bob: quoted"] {
+    for text in ["/home/ann/notes.txt", "!q", ">> quoted in a mail"] {
         ann.press(&format!("\x1b[200~{text}\x1b[201~\r"));
         bob.hears("lobby", "ann", text);
     }
     // A recalled line is the same text again.
     ann.press(&format!("{UP}{UP} again\r"));
     bob.hears("lobby", "ann", "!q again");
+    // A pasted private message reaches the group only after a question.
+    ann.press("\x1b[200~>> bob: quoted\x1b[201~\r");
+    ann.until_row("run or send?");
+    ann.press("s");
+    bob.hears("lobby", "ann", ">> bob: quoted");
     // Text typed before a paste can make the line a command. After `!p bob`, all pasted lines go only to bob.
     ann.press("!p bob \x1b[200~one\n!two\x1b[201~\r");
     for text in ["one", "!two"] {
@@ -252,7 +257,7 @@ fn pasted_commands_are_sent_as_text() {
     assert_eq!(ann.ended(), 0);
     bob.types("!q");
     let heard = messages(&bob.ended().said.lines, "lobby").count();
-    assert_eq!(heard, 4);
+    assert_eq!(heard, 5);
 }
 
 #[test]

@@ -19,6 +19,16 @@ fn a_query_without_a_text_leaves_no_group_current() {
     assert!(matches!(parsed("/query bob psst"), Command::Private { .. }));
 }
 
+#[test]
+fn utf16_that_was_appended_to_utf8_is_refused() {
+    let saved: Vec<u8> = "你好\r\nhello\r\n!j ops\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let lines: Vec<&[u8]> = saved.split(|&b| b == b'\n').collect();
+    let [chinese, latin, join, rest] = lines[..] else { panic!("{lines:?}") };
+    assert_eq!([chinese, latin].map(|line| refused(line).0), [ErrorCode::BadText; 2]);
+    assert!(matches!(parse(InputText::Whole(join)), Some(Command::RefuseJoin { .. })));
+    assert_eq!(parse(InputText::Whole(rest)), None);
+}
+
 fn refused(line: &[u8]) -> (ErrorCode, String) {
     match parse(InputText::Whole(line)) {
         Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text),

@@ -421,3 +421,12 @@ fn a_reply_shows_what_it_answers_and_further_lines_are_indented() {
     assert_eq!(shown(false, &events).0, expected);
     assert_eq!(shown_with(false, true, &[message("bob", "*now*")]).0.matches("\x1b[1mnow\x1b[0m").count(), 1);
 }
+
+#[test]
+fn a_right_to_left_text_keeps_its_direction_at_a_terminal_and_is_unchanged_in_a_pipe() {
+    let events = [message("bob", "שלום Ann\nמה נשמע?"), message("bob", "Say שלום")];
+    let (terminal, _) = shown_with(true, true, &events);
+    assert!(terminal.contains(": \u{2067}שלום Ann\u{2069}\n    \u{2067}מה נשמע?\u{2069}\n"), "{terminal:?}");
+    assert!(terminal.ends_with(": Say שלום\n"), "{terminal:?}");
+    assert_eq!(shown(false, &events).0, "#lobby bob: שלום Ann\n    מה נשמע?\n#lobby bob: Say שלום\n");
+}
