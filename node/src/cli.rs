@@ -16,7 +16,8 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
 use crate::limit_args::PeerLimitArgs;
-use crate::session::{Alerts, FaultRule, HostName, Invitation, TrackerChoice};
+use crate::model::{Alerts, FaultRule, HostName, Invitation};
+use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker, user_name};
 

@@ -14,14 +14,14 @@ use signal_hook::iterator::Signals;
 
 use crate::cli::{NodeArgs, Ui};
 use crate::local_time;
-use crate::session::HostName;
-use crate::ui::editor::LineEditor;
+use crate::model::HostName;
 use crate::ui::json_mode::JsonMode;
-use crate::ui::line_history::LineHistory;
 use crate::ui::line_mode::{LineMode, LineSettings};
 use crate::ui::model::SharedModel;
-use crate::ui::screen::{Caller, Screen, ScreenWriter};
-use crate::ui::terminal_modes::{self, Modes, Terminal};
+use crate::ui::terminal::editor::LineEditor;
+use crate::ui::terminal::line_history::LineHistory;
+use crate::ui::terminal::screen::{Caller, Screen, ScreenWriter};
+use crate::ui::terminal::terminal_modes::{self, Modes, Terminal};
 use crate::ui::threads::{InputThread, OutputThread};
 
 /// Bytes of output to buffer before writing. The rest is written as soon as no more output is waiting.

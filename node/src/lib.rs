@@ -1,6 +1,7 @@
 //! The node: the session engine and its front ends.
 //!
-//! [`session`] is the engine, sans-IO. [`store`] persists the session's records. [`ui`] parses lines into commands
+//! [`session`] is the engine, sans-IO, and [`tracker_client`] its connection to a tracker. [`model`] has the data that
+//! goes in and out. [`store`] persists the session's records. [`ui`] parses lines into commands
 //! and formats events as lines. The feature `io` adds the program's own parts: arguments (`cli`), the data
 //! directory (`data_dir`), the user's key (`identity`), the network access (`network`), the choice of the front end
 //! (`front_end`), the page for browsers (`web`), the tracker in this process (`own_tracker`), and the main loop
@@ -19,6 +20,7 @@ pub mod identity_file;
 pub mod limit_args;
 #[cfg(feature = "io")]
 mod local_time;
+pub mod model;
 #[cfg(feature = "io")]
 mod network;
 #[cfg(feature = "io")]
@@ -29,6 +31,7 @@ pub mod pass_phrase;
 pub mod runtime;
 pub mod session;
 pub mod store;
+pub mod tracker_client;
 pub mod ui;
 #[cfg(feature = "io")]
 mod user_files;

@@ -12,8 +12,9 @@ use decury_tracker::host::{Hosted, StartError, TrackerOptions};
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::cli::{HOSTED_AT, NodeArgs};
+use crate::model::{HostName, Notice, Restored, SessionEvent, TRACKER_PORT};
 use crate::network::print_status;
-use crate::session::{HostName, Notice, Restored, SessionEvent, TRACKER_PORT, TrackerChoice};
+use crate::session::TrackerChoice;
 
 /// The state of the tracker in this process.
 pub(crate) enum OwnTracker {

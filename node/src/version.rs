@@ -1,6 +1,6 @@
 //! The formats that `node --version` names.
 
-use crate::session::INVITATION_VERSION;
+use crate::model::INVITATION_VERSION;
 use crate::{identity_file, store};
 
 pub(crate) fn describe() -> String {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use decury::identity::{NodeKeys, UserSecret};
 use decury::io::Driver;
-use decury_node::session::tracker_client::{
+use decury_node::tracker_client::{
     ConnectionTrouble, KnownTrackers, Reply, TrackerClient, TrackerClientConfig, TrackerClientEvent,
     TrackerQuestion,
 };

@@ -12,7 +12,6 @@ mod former_groups;
 mod group_history;
 mod group_search;
 mod inspection;
-mod private;
 mod reachability;
 mod refusals;
 mod relay;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::deliveries::Deliveries;
-use super::message_proofs::{MessageProof, MessageProofs};
+use super::history::proofs::{MessageProof, MessageProofs};
 use super::outbox::Queued;
 use super::{Event, HeldMessage, Message, MissingNumber, Received, VectorClock, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, Rank, UserName, ViewId};
@@ -20,13 +20,13 @@ use crate::wire::multicast::Head;
 use crate::wire::{Frame, Outgoing, Packer, Section};
 
 #[derive(Clone, Debug)]
-pub(super) struct ActiveView {
-    pub(super) view: ViewId,
-    pub(super) multicast: Multicast,
+pub(crate) struct ActiveView {
+    pub(crate) view: ViewId,
+    pub(crate) multicast: Multicast,
     pub(super) names: Arc<[UserName]>,
     /// Whether delivery is paused because the application's queue is full.
-    pub(super) paused: bool,
-    pub(super) order: DeliveryOrder,
+    pub(crate) paused: bool,
+    pub(crate) order: DeliveryOrder,
     members: Vec<MemberId>,
     /// Count of each member's last delivered message, or 0 if there is none.
     counts: RankClock,
@@ -37,8 +37,8 @@ pub(super) struct ActiveView {
 /// The first message in the queue, which waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct QueueHead {
-    pub(super) sender: Rank,
-    pub(super) index: u64,
+    pub(crate) sender: Rank,
+    pub(crate) index: u64,
     /// Number of the sender's fragments that were here at the first check, this message included.
     pub(super) upto: u64,
 }
@@ -47,7 +47,7 @@ impl ActiveView {
     /// Starts a view's messages with what the mesh already knows of its members.
     ///
     /// Returns `None` if this node is not a member.
-    pub(super) fn new(
+    pub(crate) fn new(
         now: Instant,
         mesh: &Mesh,
         group: GroupId,
@@ -81,7 +81,7 @@ impl ActiveView {
         self.members.iter().position(|member| member.incarnation == node)
     }
 
-    pub(super) fn handle_frame(&mut self, now: Instant, received: &Received<'_>) {
+    pub(crate) fn handle_frame(&mut self, now: Instant, received: &Received<'_>) {
         let Some(from) = self.rank(received.from) else { return };
         match &received.frame {
             Frame::Data(data) => self.multicast.handle_data(now, from, data),
@@ -92,28 +92,28 @@ impl ActiveView {
         }
     }
 
-    pub(super) fn can_send(&self, len: usize) -> bool {
+    pub(crate) fn can_send(&self, len: usize) -> bool {
         self.multicast.can_send(len) && self.order.can_send()
     }
 
     /// Sends a message, with this member's signature if there is one.
-    pub(super) fn send(&mut self, now: Instant, queued: Queued, proof: Option<Box<AuthorProof>>) {
+    pub(crate) fn send(&mut self, now: Instant, queued: Queued, proof: Option<Box<AuthorProof>>) {
         let Queued { count, sent_at, payload } = queued;
         let OrderStamp { deps, proposal } = self.order.stamp();
         self.multicast.send(now, Head { count, deps, proposal, sent_at, proof }, payload);
     }
 
-    pub(super) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
+    pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         self.order.write(out) || self.multicast.write(out)
     }
 
     /// Discards what is due for a member while it has no known path. It will be repeated.
-    pub(super) fn discard(&mut self, now: Instant, to: Rank, section: Section, packer: impl Fn() -> Packer) {
+    pub(crate) fn discard(&mut self, now: Instant, to: Rank, section: Section, packer: impl Fn() -> Packer) {
         self.order.discard(to);
         while self.multicast.write(&mut Outgoing { now, to, section, packer: &mut packer() }) {}
     }
 
-    pub(super) fn heartbeat(&mut self, to: Rank, rtt: Option<Rtt>) {
+    pub(crate) fn heartbeat(&mut self, to: Rank, rtt: Option<Rtt>) {
         self.multicast.heartbeat(to);
         if let Some(rtt) = rtt {
             self.multicast.set_rtt(to, rtt.smoothed, rtt.variation);
@@ -121,7 +121,7 @@ impl ActiveView {
         }
     }
 
-    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
+    pub(crate) fn poll_timeout(&self) -> Option<Wakeup> {
         Wakeup::earliest(self.multicast.poll_timeout(), self.order.poll_timeout())
     }
 
@@ -153,7 +153,7 @@ impl ActiveView {
     ///
     /// The order gets all messages that have arrived before it is asked again. That takes less time than asking it
     /// after each.
-    pub(super) fn take(&mut self) -> Option<Ordered> {
+    pub(crate) fn take(&mut self) -> Option<Ordered> {
         if let Some(ordered) = self.order.poll_deliver() {
             return Some(ordered);
         }
@@ -185,7 +185,7 @@ impl ActiveView {
     /// Returns a measure of the view's progress if anything waits for other members.
     ///
     /// Two equal results mean that nothing has moved.
-    pub(super) fn progress(&self) -> Option<u64> {
+    pub(crate) fn progress(&self) -> Option<u64> {
         let waits = self.multicast.waits() || self.order.is_holding();
         let delivered = self.counts.iter().fold(0, |sum: u64, &count| sum.wrapping_add(count));
         (waits && !self.paused).then(|| delivered.wrapping_add(self.multicast.progress()))

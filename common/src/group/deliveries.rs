@@ -7,8 +7,8 @@
 
 use std::collections::VecDeque;
 
-use super::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
-use super::history::{Former, History, StoredMessage};
+use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
+use super::history::store::{Former, History, StoredMessage};
 use super::unread::{Unread, size};
 use super::{Event, HeldMessage, Message, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};

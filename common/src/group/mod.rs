@@ -6,21 +6,14 @@
 
 mod active_view;
 mod audit;
-mod catch_up;
-mod conversation;
 mod deliveries;
 mod event;
 mod flow;
 mod history;
-mod history_answers;
-mod history_check;
 mod leaving;
-mod merge_history;
 mod message;
-mod message_proofs;
 mod notices;
 mod outbox;
-mod outside_history;
 mod received;
 mod signer;
 mod stuck_view;
@@ -46,24 +39,23 @@ pub use crate::multicast::Spread;
 use crate::order::Order;
 use crate::wire::membership::Refusal;
 use crate::wire::{Frame, Outgoing, Packer, Section};
-use active_view::ActiveView;
-use catch_up::Sources;
-pub use conversation::Conversation;
+pub(crate) use active_view::ActiveView;
 use deliveries::{Beginning, Deliveries};
 pub use event::{
     Cause, Event, HeldMessage, MemberStatus, MissingNumber, Reached, SendError, ViewInfo, ViewMember,
     WaitsFor,
 };
 pub use flow::Outstanding;
-use history::History;
-pub use history::{Former, StoredMessage};
+use history::catch_up::Sources;
+use history::store::History;
+pub use history::store::{Former, StoredMessage};
 use leaving::Departure;
 pub use message::Message;
 use notices::GroupNotices;
-use outbox::Outbox;
+pub(crate) use outbox::Outbox;
 pub use received::Received;
 use signer::Signer;
-use stuck_view::Watchdog;
+pub(crate) use stuck_view::Watchdog;
 pub use vector_clock::VectorClock;
 
 /// Time after which a loss is suspected while no round trip has been measured.

@@ -16,9 +16,9 @@ const STAMP_EVERY: Duration = Duration::from_millis(1);
 
 /// A message that waits to enter the window.
 #[derive(Clone, Debug)]
-pub(super) struct Queued {
+pub(crate) struct Queued {
     /// Sequence number among this node's messages in the group.
-    pub(super) count: u64,
+    pub(crate) count: u64,
     /// When the application submitted the message, if the message shall carry this time.
     pub(super) sent_at: Option<Instant>,
     pub(super) payload: Bytes,
@@ -26,7 +26,7 @@ pub(super) struct Queued {
 
 /// Queued messages with their numbers, in the order of sending.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Outbox {
+pub(crate) struct Outbox {
     messages: VecDeque<Queued>,
     bytes: usize,
     /// Whether the application was refused and has not yet learned that there is room again.
@@ -37,7 +37,7 @@ pub(super) struct Outbox {
 
 impl Outbox {
     /// Queues a message of 1 to `longest` bytes.
-    pub(super) fn push(
+    pub(crate) fn push(
         &mut self,
         now: Instant,
         count: u64,
@@ -60,12 +60,12 @@ impl Outbox {
     }
 
     /// Whether a message of `len` bytes can be queued now.
-    pub(super) fn has_room(&self, len: usize) -> bool {
+    pub(crate) fn has_room(&self, len: usize) -> bool {
         self.messages.len() < QUEUE_MESSAGES && self.bytes + len <= QUEUE_BYTES
     }
 
     /// Returns the next message if one of its length fits.
-    pub(super) fn pop_if(&mut self, fits: impl FnOnce(usize) -> bool) -> Option<Queued> {
+    pub(crate) fn pop_if(&mut self, fits: impl FnOnce(usize) -> bool) -> Option<Queued> {
         if !fits(self.messages.front()?.payload.len()) {
             return None;
         }
@@ -75,16 +75,16 @@ impl Outbox {
     }
 
     /// Returns true once after the application was refused, as soon as half of the room is free.
-    pub(super) fn is_writable_again(&mut self) -> bool {
+    pub(crate) fn is_writable_again(&mut self) -> bool {
         let room = self.messages.len() < QUEUE_MESSAGES / 2 && self.bytes <= QUEUE_BYTES / 2;
         room && std::mem::take(&mut self.was_full)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.messages.len()
     }
 
@@ -94,7 +94,7 @@ impl Outbox {
     }
 
     /// Drops all queued messages and returns their numbers.
-    pub(super) fn clear(&mut self) -> impl Iterator<Item = u64> + use<> {
+    pub(crate) fn clear(&mut self) -> impl Iterator<Item = u64> + use<> {
         self.bytes = 0;
         std::mem::take(&mut self.messages).into_iter().map(|queued| queued.count)
     }

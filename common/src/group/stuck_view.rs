@@ -18,7 +18,7 @@ const TIMES_MOST: u32 = 32;
 
 /// Watches the progress of one group or one conversation.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Watchdog {
+pub(crate) struct Watchdog {
     /// The last progress, and the time since which it has not changed.
     last: Option<(u64, Instant)>,
     after: Duration,
@@ -26,12 +26,12 @@ pub(super) struct Watchdog {
 }
 
 impl Watchdog {
-    pub(super) fn new(suspect_after: Duration) -> Watchdog {
+    pub(crate) fn new(suspect_after: Duration) -> Watchdog {
         Watchdog { last: None, after: AFTER.0.max(suspect_after * AFTER.1), times: 1 }
     }
 
     /// Records the progress, or `None` if nothing waits. Returns whether the view is stuck.
-    pub(super) fn is_stuck(&mut self, now: Instant, progress: Option<u64>) -> bool {
+    pub(crate) fn is_stuck(&mut self, now: Instant, progress: Option<u64>) -> bool {
         let Some(progress) = progress else {
             (self.last, self.times) = (None, 1);
             return false;

@@ -119,7 +119,7 @@ impl Causal {
         self.refused
     }
 
-    /// Checks the invariants of `docs/causal.md`.
+    /// Checks the invariants of `docs/ordering.md`.
     pub(super) fn audit(&self, trend: &mut Trend) -> Audited {
         for (rank, sender) in self.senders.iter().enumerate() {
             let next = sender.queue.front().map_or(sender.clock[rank] + 1, |next| next.index);

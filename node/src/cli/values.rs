@@ -10,7 +10,7 @@ use decury::base::duration::parse_duration;
 use decury::base::id::UserName;
 use decury_cli::address::{look_up, split};
 
-use crate::session::{HostName, Invitation, TRACKER_PORT};
+use crate::model::{HostName, Invitation, TRACKER_PORT};
 
 /// The range of accepted suspicion times.
 const SUSPECT_AFTER: std::ops::RangeInclusive<Duration> =

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use decury_cli::{private_file, typed_path};
 
 use super::shiviz::ShivizLog;
-use crate::session::StoreReply;
-use crate::session::journal_record::HistoryEntry;
+use crate::model::StoreReply;
+use crate::model::journal_record::HistoryEntry;
 
 /// Exports messages to a path as the user has typed it. The store has dropped `missing` earlier ones.
 pub(super) fn export(

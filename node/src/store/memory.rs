@@ -9,12 +9,12 @@ use decury::endpoint::{Former, StoredMessage, VectorClock};
 use decury::identity::{GroupKey, UserSecret};
 use decury::order::Order;
 
-use crate::session::journal_record::{
-    Chat, FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryPart, HistoryQuery, HistoryResult,
-    JournalRecord, KNOWN_PEERS_MAX, Restored, SENDERS_MAX, SearchQuery, StoredGroup, UNSHOWN_MAX,
-    UnconfirmedMessage, UnshownMessages,
+use crate::model::journal_record::{
+    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, HistoryResult, KNOWN_PEERS_MAX, SENDERS_MAX,
+    SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
 };
-use crate::session::{Text, group_codec};
+use crate::model::payload::group_codec;
+use crate::model::{Chat, HistoryPart, JournalRecord, Restored, Text};
 
 /// The number of messages in one conversation. The oldest are dropped first.
 const MESSAGES_MAX: usize = HISTORY_QUERY_MAX;

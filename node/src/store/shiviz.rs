@@ -10,7 +10,7 @@ use std::io::{self, Write};
 
 use decury::base::id::UserName;
 
-use crate::session::journal_record::HistoryEntry;
+use crate::model::journal_record::HistoryEntry;
 
 /// The expression with which ShiViz reads the log, and an empty line for no delimiter between executions.
 const HEADER: &str = "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";
@@ -148,7 +148,7 @@ mod tests {
     use decury::base::id::{Incarnation, MemberId, MessageId};
 
     use super::*;
-    use crate::session::Text;
+    use crate::model::Text;
 
     fn entry(node: u64, count: u64, from: &str, clock: &str) -> HistoryEntry {
         HistoryEntry {

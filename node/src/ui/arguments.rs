@@ -9,8 +9,8 @@ use super::words::{
     CommandError, bare, chats, group_name, is_keyword, is_quote, is_secret_option, name_and_order, on_or_off,
     path, shortened, split_word, user_name, without_margins,
 };
-use crate::session::journal_record::{HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
-use crate::session::{
+use crate::model::journal_record::{HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
+use crate::model::{
     Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, Chat, Command, ErrorCode, FaultChange,
     HistoryPart, HostName, MessageRef, fold, sanitise,
 };

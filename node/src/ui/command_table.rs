@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use super::arguments::Arguments;
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened};
-use crate::session::{Command, ErrorCode};
+use crate::model::{Command, ErrorCode};
 
 /// A command's description.
 pub(super) struct CommandSpec {

@@ -92,7 +92,7 @@ mod tests {
     use decury::order::Order;
 
     use super::*;
-    use crate::session::{GroupSummary, SessionEvent};
+    use crate::model::{GroupSummary, SessionEvent};
 
     fn model() -> Model {
         let id = MemberId { incarnation: Incarnation(1), join: 0 };

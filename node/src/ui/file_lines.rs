@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
 
-use crate::session::{Chat, FileReport, FileState, size};
+use crate::model::{Chat, FileReport, FileState, size};
 
 /// Interval between two lines about the progress of one transfer, in microseconds.
 const LINE_EVERY: u64 = 5_000_000;
@@ -106,7 +106,7 @@ fn time(seconds: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::session::{Chat, FileHash, FileOffer};
+    use crate::model::{Chat, FileHash, FileOffer};
 
     #[test]
     fn a_transfer_has_few_lines_and_says_how_long_it_takes() {

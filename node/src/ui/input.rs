@@ -12,7 +12,7 @@ use super::command_table;
 use super::line_kind::{self, LineKind};
 use super::line_reader::InputText;
 use super::words::{CommandError, is_secret_option};
-use crate::session::{Chat, Command, ErrorCode, Invitation, MessageRef, sanitise};
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, sanitise};
 
 /// The length in bytes from which a damaged invitation in a sentence counts as one, with its prefix.
 const DAMAGED_MIN: usize = 24;

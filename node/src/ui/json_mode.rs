@@ -12,8 +12,8 @@ use decury_tracker::protocol::figures::{Figures, Readable};
 use serde::{Serialize, Serializer};
 
 use super::{FrontEnd, qr_code};
-use crate::session::journal_record::{FoundMessage, HistoryEntry};
-use crate::session::{
+use crate::model::journal_record::{FoundMessage, HistoryEntry};
+use crate::model::{
     Chat, ErrorCode, FaultRule, FileHash, FileReport, FileState, GroupSummary, MemberSummary, Notice,
     SessionEvent, Text, UserSummary,
 };

@@ -7,7 +7,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::command_table;
 use super::words::is_quote;
-use crate::session::is_invisible;
+use crate::model::is_invisible;
 
 /// The number of characters that show which command a line is.
 const HEAD_CHARS: usize = 80;

@@ -15,8 +15,8 @@ use super::print_notice::{error_line, is_about_presence, notice_line, print_line
 use super::quotes::Quotes;
 use super::sleep_summary::AbsenceSummary;
 use super::{FrontEnd, colour, figures, markup, qr_code};
-use crate::session::journal_record::HistoryEntry;
-use crate::session::{
+use crate::model::journal_record::HistoryEntry;
+use crate::model::{
     Alerts, Chat, FaultRule, GroupSummary, HostName, Invitation, MemberSummary, Notice, SessionEvent, Text,
     UserSummary,
 };

@@ -8,7 +8,7 @@ use decury::base::limits::MESSAGE_MAX;
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
-use crate::session::Invitation;
+use crate::model::Invitation;
 
 /// The longest line in bytes: the longest message, and room for a command before it.
 const LINE_MAX: usize = MESSAGE_MAX + 256;
@@ -162,7 +162,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::session::sample::seeded;
+    use crate::model::sample::seeded;
 
     /// Gives out its bytes in pieces of this size.
     struct Pieces(Cursor<Vec<u8>>, usize);

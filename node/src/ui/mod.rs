@@ -2,24 +2,16 @@
 //!
 //! [`input`] parses lines into commands for all front ends, and [`model`] holds the state that all of them show.
 //! [`line_mode`] is for people and pipes, [`json_mode`] for programs. The feature `io` adds the threads of a front
-//! end (`threads`) and the line editor for terminals (`editor`, on a `screen`).
+//! end (`threads`) and the line editor for terminals (`terminal`).
 
 mod arguments;
 mod colour;
 mod command_table;
 pub mod complete;
-#[cfg(feature = "io")]
-pub mod editor;
-#[cfg(feature = "io")]
-mod entry;
 mod figures;
 mod file_lines;
 pub mod input;
 pub mod json_mode;
-#[cfg(feature = "io")]
-mod keys;
-#[cfg(feature = "io")]
-pub mod line_history;
 mod line_kind;
 pub mod line_mode;
 pub mod line_reader;
@@ -29,21 +21,17 @@ pub mod model;
 mod print_notice;
 mod qr_code;
 mod quotes;
-#[cfg(feature = "io")]
-mod rows;
-#[cfg(feature = "io")]
-pub mod screen;
 mod sleep_summary;
 mod suggest;
 #[cfg(feature = "io")]
-pub mod terminal_modes;
+pub mod terminal;
 #[cfg(feature = "io")]
 pub mod threads;
 mod words;
 
 use std::io;
 
-use crate::session::SessionEvent;
+use crate::model::SessionEvent;
 
 /// A front end that shows events.
 pub trait FrontEnd {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::order::Order;
 
-use crate::session::{Notice, SessionEvent};
+use crate::model::{Notice, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.
 const NAMES_MAX: usize = 4_096;

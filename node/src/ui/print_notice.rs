@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use super::model::Model;
-use crate::session::{Notice, SessionEvent};
+use crate::model::{Notice, SessionEvent};
 
 /// Prints a line that is not a message. Ignores errors, since a closed stderr is no reason to end.
 pub(super) fn print_line(status: &mut impl Write, line: &str) {

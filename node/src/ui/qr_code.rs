@@ -47,7 +47,7 @@ pub(super) fn draw(text: &str, colours: bool) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::session::INVITATION_MAX;
+    use crate::model::INVITATION_MAX;
 
     #[test]
     fn the_longest_invitation_fits_a_terminal() {

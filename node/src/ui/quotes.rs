@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use decury::base::id::{MessageId, UserName};
 
-use crate::session::Text;
+use crate::model::Text;
 
 /// Messages that are remembered.
 const QUOTED_MAX: usize = 500;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 
 use super::model::Model;
-use crate::session::{Notice, SessionEvent};
+use crate::model::{Notice, SessionEvent};
 
 /// A pause of this node whose consequences are not complete yet.
 #[derive(Debug)]

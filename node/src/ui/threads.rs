@@ -15,7 +15,7 @@ use decury::io::Waker;
 
 use super::line_reader::LineReader;
 use super::{FrontEnd, input};
-use crate::session::{Command, InputLine, SessionEvent};
+use crate::model::{Command, InputLine, SessionEvent};
 use crate::wake::LoopWaker;
 
 /// The memory for lines that are read ahead, in bytes.
@@ -339,7 +339,7 @@ mod tests {
     use decury::io::Driver;
 
     use super::*;
-    use crate::session::Text;
+    use crate::model::Text;
 
     /// A front end that panics.
     struct Broken;

@@ -3,7 +3,7 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::session::{Chat, ErrorCode, is_invisible};
+use crate::model::{Chat, ErrorCode, is_invisible};
 
 /// The error for an invalid line: a code, and a sentence for the user.
 pub(super) type CommandError = (ErrorCode, String);

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use ring::digest::{Context, SHA256};
 
-use crate::session::FileHash;
+use crate::model::FileHash;
 
 /// Bytes to read at a time.
 const CHUNK: usize = 1024 * 1024;

@@ -12,7 +12,8 @@ use decury_cli::typed_path;
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
-use crate::session::{FileOffer, FileReply, FileTask, FoundFile, file_name};
+use crate::model::{FileOffer, file_name};
+use crate::session::{FileReply, FileTask, FoundFile};
 
 /// The files that are being written.
 #[derive(Default)]
@@ -174,7 +175,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::session::FileHash;
+    use crate::model::FileHash;
     use crate::user_files::ScratchDir;
 
     fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {

@@ -15,7 +15,7 @@ use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
 use rustix::io::Errno;
 
 use super::content::{digest, finished, modified_us};
-use crate::session::{FileOffer, size};
+use crate::model::{FileOffer, size};
 
 /// Programs that can write one file into one directory at the same time.
 const WRITERS_MAX: u32 = 64;
@@ -262,7 +262,7 @@ impl Place {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::session::FileHash;
+    use crate::model::FileHash;
     use crate::user_files::ScratchDir;
 
     fn opened(directory: &Path, offer: &FileOffer) -> Box<PartFile> {

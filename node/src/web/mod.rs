@@ -35,7 +35,7 @@ use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury::machine::Wakeup;
 use decury_tracker::tcp::Streams;
 
-use crate::session::{InputLine, Restored, SessionEvent};
+use crate::model::{InputLine, Restored, SessionEvent};
 use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 use access::Access;

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use decury_cli::private_file;
 use serde::{Deserialize, Serialize};
 
-use crate::session::{FileReport, file_name};
+use crate::model::{FileReport, file_name};
 use crate::user_files::explain;
 
 /// Bytes that a page reads at a time.
@@ -210,7 +210,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
-    use crate::session::{Chat, FileHash, FileOffer};
+    use crate::model::{Chat, FileHash, FileOffer};
     use crate::user_files::ScratchDir;
 
     fn answer(task: PageFileTask) -> String {

@@ -7,8 +7,8 @@ use serde_json::{Map, Value, json};
 
 use super::page_lines::LineMeaning;
 use super::snapshot::Snapshot;
-use crate::session::journal_record::HistoryEntry;
-use crate::session::{SessionEvent, Text};
+use crate::model::journal_record::HistoryEntry;
+use crate::model::{SessionEvent, Text};
 use crate::ui::FrontEnd as _;
 use crate::ui::json_mode::JsonMode;
 use crate::ui::markup::{self, Style, StyledPart};

@@ -11,7 +11,7 @@ use decury::base::id::MessageId;
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
-use crate::session::{Chat, Command, ErrorCode, Invitation, MessageRef};
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef};
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 

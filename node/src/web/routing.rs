@@ -4,7 +4,7 @@
 //! answer goes only to the front end that asked. A change, such as a new group, goes to all of them, and only the one
 //! that caused it sees the number of its line.
 
-use crate::session::SessionEvent;
+use crate::model::SessionEvent;
 
 /// The bits of a number that count a page's lines. Those above name the page; 0 is the node's own front end.
 const LINE_BITS: u32 = 40;

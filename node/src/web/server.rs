@@ -24,7 +24,7 @@ use super::page_socket::{Heard, PageSocket};
 use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
-use crate::session::{InputLine, SessionEvent};
+use crate::model::{InputLine, SessionEvent};
 
 /// The largest number of connections. A browser opens one for each file, and one for the socket.
 const CONNECTIONS_MAX: usize = 64;

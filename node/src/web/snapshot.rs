@@ -7,7 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
 use super::standing_notices::StandingNotices;
-use crate::session::{FileReport, Notice, Restored, SessionEvent};
+use crate::model::{FileReport, Notice, Restored, SessionEvent};
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;

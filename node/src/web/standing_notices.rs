@@ -2,7 +2,7 @@
 
 use decury::base::id::UserName;
 
-use crate::session::{Notice, SessionEvent};
+use crate::model::{Notice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;

@@ -10,10 +10,9 @@ use decury::endpoint::Protection;
 use decury::identity::UserSecret;
 use decury::machine::{Machine as _, Transmit};
 use decury::order::Order;
-use decury_node::session::journal_record::StoredGroup;
-use decury_node::session::{
-    FileReply, FileTask, HostName, Restored, Session, SessionConfig, SessionEvent, StoreReply, StoreTask,
-};
+use decury_node::model::journal_record::StoredGroup;
+use decury_node::model::{HostName, Restored, SessionEvent, StoreReply, StoreTask};
+use decury_node::session::{FileReply, FileTask, Session, SessionConfig};
 
 use super::name;
 

@@ -1,6 +1,6 @@
 //! Tests of hosts with several addresses, and with many interfaces.
 
-use decury_node::session::Invitation;
+use decury_node::model::Invitation;
 
 use crate::hosts::TestLab;
 use crate::library_node;

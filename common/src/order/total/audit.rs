@@ -1,4 +1,4 @@
-//! The invariants of `docs/total.md`.
+//! The invariants of `docs/ordering.md`.
 
 use super::priorities::{PriorityBase, PriorityRuns};
 use super::{Priority, Total};

@@ -11,7 +11,7 @@ use decury::base::time::Instant;
 
 use super::pace::Pace;
 use super::packet::{PIECE, PieceRequest, REQUEST_PIECES};
-use crate::session::file_offer::FileOffer;
+use crate::model::FileOffer;
 
 /// Bytes to pass to the disk at a time.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -223,7 +223,7 @@ impl Download {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::session::file_offer::FileHash;
+    use crate::model::FileHash;
 
     const MS: Duration = Duration::from_millis(1);
 

@@ -10,9 +10,8 @@ use super::download::Download;
 use super::packet::FilePacket;
 use super::speed::SpeedMeter;
 use super::task::FileTask;
-use crate::session::chat::Chat;
-use crate::session::core::Core;
-use crate::session::file_report::FileReport;
+use crate::model::{Chat, FileReport};
+use crate::session::context::Core;
 
 /// Interval at which a download without a source looks for one.
 const SEEK_EVERY: Duration = Duration::from_secs(1);

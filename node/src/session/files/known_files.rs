@@ -6,10 +6,8 @@ use decury::base::id::{Incarnation, UserName};
 
 use super::FILES_MAX;
 use super::packet::OfferTag;
-use crate::session::chat::Chat;
-use crate::session::core::Core;
-use crate::session::file_offer::{FileHash, FileOffer};
-use crate::session::file_report::{FileReport, FileState};
+use crate::model::{Chat, FileHash, FileOffer, FileReport, FileState};
+use crate::session::context::Core;
 
 /// The files by number.
 #[derive(Clone, Debug, Default)]

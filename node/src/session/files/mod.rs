@@ -24,10 +24,10 @@ use decury::base::time::Instant;
 use decury::endpoint::{Message, ReceivedDatagram};
 use decury::machine::Wakeup;
 
-use super::core::Core;
-use super::file_offer::{FileHash, FileOffer};
-use super::file_report::{FileReport, FileState};
-use super::{Chat, ErrorCode, JournalRecord, SessionEvent};
+use crate::model::{
+    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, SessionEvent,
+};
+use crate::session::context::Core;
 use incoming::IncomingFile;
 use known_files::KnownFiles;
 use outgoing::{Fetched, OutgoingFiles};
@@ -35,11 +35,11 @@ use packet::{FilePacket, OfferTag, PieceRequest};
 pub use task::{FileReply, FileTask, FoundFile};
 
 /// Files that a session remembers, besides those on their way.
-pub const FILES_MAX: usize = 1_000;
+const FILES_MAX: usize = 1_000;
 
 /// The files of a session.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Files {
+pub(crate) struct Files {
     known: KnownFiles,
     /// Files that the user offers as soon as the disk has read them.
     unread: BTreeMap<u32, UnreadFile>,
@@ -59,29 +59,29 @@ struct UnreadFile {
 
 /// An offer to send as a message.
 #[derive(Clone, Debug)]
-pub(super) struct NewOffer {
-    pub(super) re: Option<u64>,
-    pub(super) chat: Chat,
-    pub(super) offer: FileOffer,
+pub(crate) struct NewOffer {
+    pub(crate) re: Option<u64>,
+    pub(crate) chat: Chat,
+    pub(crate) offer: FileOffer,
 }
 
 impl Files {
     /// Restores the files of a former session, and continues those that were on their way.
-    pub(super) fn new(former: Vec<FileReport>) -> Files {
+    pub(crate) fn new(former: Vec<FileReport>) -> Files {
         let running = former.iter().filter(|file| file.state == FileState::Running);
         let tasks = running.map(|file| begin(file, None)).collect();
         Files { known: KnownFiles::new(former), tasks, ..Files::default() }
     }
 
     /// Returns all known files, the oldest first.
-    pub(super) fn list(&self) -> Vec<FileReport> {
+    pub(crate) fn list(&self) -> Vec<FileReport> {
         self.known.iter().cloned().collect()
     }
 
     /// Reads a file in order to offer it. [`Files::handle_reply`] returns the offer.
     ///
     /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
-    pub(super) fn prepare(
+    pub(crate) fn prepare(
         &mut self,
         re: Option<u64>,
         chats: &[Chat],
@@ -96,12 +96,12 @@ impl Files {
     }
 
     /// Whether no file waits to be offered.
-    pub(super) fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.unread.is_empty()
     }
 
     /// Abandons the files that are not offered yet, because the session ends.
-    pub(super) fn give_up(&mut self, core: &mut Core) {
+    pub(crate) fn give_up(&mut self, core: &mut Core) {
         std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
     }
 
@@ -121,7 +121,7 @@ impl Files {
     }
 
     /// Makes the files known that an event offers, and withdraws those that it refuses.
-    pub(super) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
+    pub(crate) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
         let (from, to, text, is_old) = match event {
             SessionEvent::Message {
                 message: Message { from, group, caught_up, .. }, text, again, ..
@@ -151,7 +151,7 @@ impl Files {
     }
 
     /// Accepts a file, by default the last one that another user has offered.
-    pub(super) fn accept(
+    pub(crate) fn accept(
         &mut self,
         core: &mut Core,
         re: Option<u64>,
@@ -181,7 +181,7 @@ impl Files {
     }
 
     /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
-    pub(super) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) {
+    pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) {
         let Some(file) = self.known.get_mut(number) else { return no_such_file(core, re, Some(number)) };
         if self.incoming.get(&number).is_some_and(|incoming| incoming.download.is_complete()) {
             let text = "this file is arriving at this moment".to_owned();
@@ -196,13 +196,13 @@ impl Files {
     }
 
     /// Returns the next task for the disk.
-    pub(super) fn poll_task(&mut self) -> Option<FileTask> {
+    pub(crate) fn poll_task(&mut self) -> Option<FileTask> {
         self.tasks.pop_front()
     }
 
     /// Handles an answer of the disk. Returns the offer of a file that the disk has read.
     #[must_use]
-    pub(super) fn handle_reply(
+    pub(crate) fn handle_reply(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -310,7 +310,7 @@ impl Files {
     }
 
     /// Handles a datagram about a file.
-    pub(super) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
         let from = datagram.from;
         let Some((packet, tag)) = FilePacket::decode(&datagram.payload) else {
             return log::debug!("dropped a datagram about a file that does not decode");
@@ -432,12 +432,12 @@ impl Files {
         }
     }
 
-    pub(super) fn timeout(&self) -> Option<Wakeup> {
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
         let at = self.incoming.values().filter_map(IncomingFile::timeout).min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 
-    pub(super) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         if self.timeout().is_some_and(|wakeup| wakeup.at <= now) {
             self.pump(core, now);
         }

@@ -10,7 +10,7 @@ use decury::base::time::Instant;
 
 use super::packet::{FilePacket, PIECE, PieceRequest};
 use super::speed::SpeedMeter;
-use crate::session::core::Core;
+use crate::session::context::Core;
 
 /// Requests that may wait for the disk. Further ones are dropped and come again.
 const READS_MAX: usize = 256;

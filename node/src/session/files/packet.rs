@@ -4,9 +4,7 @@ use bytes::Bytes;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
-use crate::session::chat::Chat;
-use crate::session::file_offer::FileHash;
-use crate::session::file_report::FileReport;
+use crate::model::{Chat, FileHash, FileReport};
 
 /// Bytes of one piece of a file.
 pub(super) const PIECE: usize = 1_100;
@@ -126,7 +124,7 @@ mod tests {
 
     #[test]
     fn a_node_that_knows_no_tags_reads_a_tagged_packet() {
-        let offer = crate::session::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
+        let offer = crate::model::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
         let file = FileReport::new(1, "ann".parse().unwrap(), Chat::User("bob".parse().unwrap()), offer);
         let want = FilePacket::Want(PieceRequest::new(file.offer.hash, 0, 1));
         let encoded = want.encode_for(&file);

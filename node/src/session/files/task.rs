@@ -6,7 +6,7 @@ use bytes::Bytes;
 use decury::base::id::Incarnation;
 
 use super::packet::PieceRequest;
-use crate::session::file_offer::FileOffer;
+use crate::model::FileOffer;
 
 /// A task. Each has the file's number.
 #[derive(Clone, Debug, PartialEq, Eq)]

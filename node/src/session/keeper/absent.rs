@@ -12,9 +12,9 @@ use decury::noise::LETTER_OVERHEAD;
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
 
 use super::report::{MessageRange, STORED_MAX};
-use crate::session::posted_letters::PostedLetter;
-use crate::session::private_codec::GROUP_LETTER_HEAD;
-use crate::session::tracker_client::LIVENESS_EVERY;
+use crate::model::payload::private_codec::GROUP_LETTER_HEAD;
+use crate::session::mail::outbox::PostedLetter;
+use crate::tracker_client::LIVENESS_EVERY;
 
 /// Time that each member gives those before it to store a message.
 const TURN: Duration = Duration::from_secs(5);

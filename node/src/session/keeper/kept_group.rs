@@ -12,9 +12,8 @@ use decury::endpoint::{Former, StoredMessage, ViewInfo};
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
 use super::report::{KeeperReport, MessageRange};
-use crate::session::core::Core;
-use crate::session::journal_record::JournalRecord;
-use crate::session::subscription::Subscription;
+use crate::model::{JournalRecord, Subscription};
+use crate::session::context::Core;
 
 /// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
 const RECENT_MAX: usize = 1_000;

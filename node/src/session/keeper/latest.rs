@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use decury::base::id::MessageId;
 
 use super::absent::KeptMessage;
-use crate::session::private_codec::BEFORE_MAX;
+use crate::model::payload::private_codec::BEFORE_MAX;
 
 /// The last message of each of the last senders.
 #[derive(Clone, Debug, Default)]

@@ -6,9 +6,11 @@
 //! messages may be stored twice. The receiver merges them by their ids (`group_mail.rs`).
 
 mod absent;
+pub(super) mod group_mail;
+pub(super) mod keep_check;
 mod kept_group;
 mod latest;
-pub(super) mod report;
+pub(crate) mod report;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,12 +22,13 @@ use decury::machine::Wakeup;
 use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use super::core::Core;
-use super::journal_record::Restored;
-use super::posted_letters::PostedLetter;
-use super::subscription::{Subscription, Ticket};
-use super::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
-use super::{AccountNotice, ErrorCode, JournalRecord, Notice, SessionEvent, group_codec, private_codec};
+use crate::model::payload::{group_codec, private_codec};
+use crate::model::{
+    AccountNotice, ErrorCode, JournalRecord, Notice, Restored, SessionEvent, Subscription, Ticket,
+};
+use crate::session::context::Core;
+use crate::session::mail::outbox::PostedLetter;
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
 use kept_group::KeptGroup;
 use latest::LatestMessages;
@@ -40,7 +43,7 @@ const HISTORY_AFTER: Duration = Duration::from_secs(1);
 
 /// This node's part in storing messages for absent members.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Keeper {
+pub(crate) struct Keeper {
     /// The groups with subscriptions.
     groups: BTreeMap<GroupName, KeptGroup>,
     /// The last messages of each group.
@@ -49,7 +52,7 @@ pub(super) struct Keeper {
 
 impl Keeper {
     /// Restores the subscriptions and the messages that a former session knew.
-    pub(super) fn new(restored: &Restored, now: Instant) -> Keeper {
+    pub(crate) fn new(restored: &Restored, now: Instant) -> Keeper {
         let mut keeper = Keeper::default();
         for (&group, former) in &restored.former {
             let latest = keeper.latest.entry(group).or_default();
@@ -67,36 +70,36 @@ impl Keeper {
     }
 
     /// Returns the group for which this node's user has given this ticket.
-    pub(super) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
+    pub(crate) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
         let is_mine =
             |kept: &KeptGroup| kept.subscriptions.get(&core.config.name).is_some_and(|w| w.ticket == ticket);
         self.groups.iter().find(|(_, kept)| is_mine(kept)).map(|(group, _)| *group)
     }
 
     /// Whether this node's user wants a group's messages while away.
-    pub(super) fn is_subscribed(&self, core: &Core, group: GroupName) -> bool {
+    pub(crate) fn is_subscribed(&self, core: &Core, group: GroupName) -> bool {
         self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&core.config.name))
     }
 
     /// Returns the groups whose messages this node's user wants while away.
-    pub(super) fn subscribed(&self, core: &Core) -> Vec<GroupName> {
+    pub(crate) fn subscribed(&self, core: &Core) -> Vec<GroupName> {
         self.groups.keys().copied().filter(|group| self.is_subscribed(core, *group)).collect()
     }
 
     /// Returns how far a message has come for each member who is away.
-    pub(super) fn spread(&self, group: GroupName, id: MessageId) -> impl Iterator<Item = (UserName, Spread)> {
+    pub(crate) fn spread(&self, group: GroupName, id: MessageId) -> impl Iterator<Item = (UserName, Spread)> {
         let absent = self.groups.get(&group).into_iter().flat_map(|kept| &kept.absent);
         absent.filter_map(move |(&user, absent)| Some((user, absent.spread(id)?)))
     }
 
     /// Forgets a group that the user has left.
-    pub(super) fn forget(&mut self, group: GroupName) {
+    pub(crate) fn forget(&mut self, group: GroupName) {
         self.groups.remove(&group);
         self.latest.remove(&group);
     }
 
     /// Handles a new view. The users in `left` had all messages when they left.
-    pub(super) fn handle_view(
+    pub(crate) fn handle_view(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -112,7 +115,7 @@ impl Keeper {
     }
 
     /// Handles a message that is delivered in a group.
-    pub(super) fn handle_message(
+    pub(crate) fn handle_message(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -167,7 +170,7 @@ impl Keeper {
     }
 
     /// Handles a datagram if it is a report of another member. Returns whether it is one.
-    pub(super) fn handle_datagram(
+    pub(crate) fn handle_datagram(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -197,7 +200,7 @@ impl Keeper {
     }
 
     /// Whether nothing waits to be stored. `is_sending` tells whether a message of this node to a group is on its way.
-    pub(super) fn is_idle(&self, core: &Core, is_sending: impl Fn(GroupName) -> bool) -> bool {
+    pub(crate) fn is_idle(&self, core: &Core, is_sending: impl Fn(GroupName) -> bool) -> bool {
         let is_idle = |(group, kept): (&GroupName, &KeptGroup)| {
             let mut open =
                 kept.absent.values().filter(|absent| !matches!(absent.stage, KeeperStage::Refused));
@@ -206,7 +209,7 @@ impl Keeper {
         !core.is_signed_in() || self.groups.iter().all(is_idle)
     }
 
-    pub(super) fn timeout(&self, core: &Core) -> Option<Wakeup> {
+    pub(crate) fn timeout(&self, core: &Core) -> Option<Wakeup> {
         let can_store = core.is_signed_in();
         let due = |kept: &KeptGroup| {
             let letters = kept.absent.values().filter_map(|absent| absent.due(kept.rank));
@@ -217,7 +220,7 @@ impl Keeper {
     }
 
     /// Reports subscriptions, and asks the tracker whether the users are away whose messages are due.
-    pub(super) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
             return;
         }
@@ -235,7 +238,7 @@ impl Keeper {
     }
 
     /// Handles the tracker's answer about a user.
-    pub(super) fn handle_found(
+    pub(crate) fn handle_found(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -271,7 +274,7 @@ impl Keeper {
     }
 
     /// Handles the tracker's answer to a part of a letter. Returns whether the letter is one of these.
-    pub(super) fn handle_posted(
+    pub(crate) fn handle_posted(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -312,7 +315,7 @@ impl Keeper {
     }
 
     /// Withdraws the user's subscription before the user leaves a group.
-    pub(super) fn withdraw_subscription(&self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(crate) fn withdraw_subscription(&self, core: &mut Core, now: Instant, group: GroupName) {
         if self.is_subscribed(core, group) {
             // The others need not store anything for a user who has left for good.
             if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_subscription(None)) {

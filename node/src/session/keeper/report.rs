@@ -5,7 +5,7 @@ use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
-use crate::session::subscription::Subscription;
+use crate::model::Subscription;
 
 /// The first byte of a report. No datagram about a file begins with it.
 const REPORT: u8 = 0xff;
@@ -57,7 +57,7 @@ mod tests {
     use decury::identity::UserKey;
 
     use super::*;
-    use crate::session::subscription::Ticket;
+    use crate::model::Ticket;
 
     #[test]
     fn the_largest_report_fits_a_datagram() {

@@ -7,7 +7,8 @@ use decury_tracker::server::{Server, ServerConfig};
 
 use super::world::{SessionWorld, answered, group};
 use super::{SECOND, code, is_notice};
-use crate::session::{Command, Ending, ErrorCode, SessionEvent, UserSummary};
+use crate::model::{Command, ErrorCode, SessionEvent, UserSummary};
+use crate::session::Ending;
 
 /// Creates a tracker and a node for each name, whose users have accounts.
 pub(super) fn with_accounts(names: &[&str]) -> SessionWorld {

@@ -7,8 +7,9 @@ use decury_tracker::protocol::mail::LetterPart;
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
 use super::{SECOND, code, is_stored, quit};
-use crate::session::tracker_client::{Reply, TrackerQuestion};
-use crate::session::{ErrorCode, Session, SessionEvent};
+use crate::model::{ErrorCode, SessionEvent};
+use crate::session::Session;
+use crate::tracker_client::{Reply, TrackerQuestion};
 
 /// Asks so many questions that the next ones fail at once.
 fn fill_queue(session: &mut Session, now: Instant) {

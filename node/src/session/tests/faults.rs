@@ -6,8 +6,8 @@ use decury::endpoint::Cause;
 
 use super::world::{SessionWorld, answered};
 use super::{SECOND, code, is_notice};
-use crate::session::faults::RULES_MAX;
-use crate::session::{ErrorCode, MemberSummary, SessionEvent};
+use crate::model::{ErrorCode, MemberSummary, SessionEvent};
+use crate::session::network::faults::RULES_MAX;
 
 fn rules(event: &SessionEvent) -> Vec<String> {
     match event {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use decury_tracker::protocol::figures::{Figures, Tally};
 
 use super::world::{SessionWorld, group};
-use crate::session::{Command, SessionEvent};
+use crate::model::{Command, SessionEvent};
 
 fn asked(world: &mut SessionWorld, node: usize) -> Figures {
     match world.answer(node, "!s") {

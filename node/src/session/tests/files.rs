@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::world::SessionWorld;
-use crate::session::{Chat, Command, FileReport, FileState, SessionEvent};
+use crate::model::{Chat, Command, FileReport, FileState, SessionEvent};
 use crate::user_files::{ScratchDir, is_same};
 
 fn report(event: &SessionEvent) -> Option<&FileReport> {

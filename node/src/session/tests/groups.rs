@@ -5,8 +5,9 @@ use decury::order::Order;
 
 use super::world::{SessionWorld, answered, group};
 use super::{SECOND, code, is_notice};
-use crate::session::group_state::GroupState;
-use crate::session::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, Session, SessionEvent};
+use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
+use crate::session::Session;
+use crate::session::groups::state::GroupState;
 
 #[test]
 fn members_of_a_group_exchange_messages() {

@@ -5,7 +5,7 @@ use decury::order::Order;
 
 use super::world::{SessionWorld, address, answered, group, tracker_address};
 use super::*;
-use crate::session::Invitation;
+use crate::model::Invitation;
 
 /// Creates nodes that know neither a tracker nor each other.
 pub(super) fn strangers(names: &[&str]) -> SessionWorld {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::world::{SessionWorld, TestDisk, answered, group};
 use super::{SECOND, code, is_notice};
-use crate::session::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
+use crate::model::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
 
 fn is_joined(event: &SessionEvent, name: &str) -> bool {
     matches!(event, SessionEvent::Joined { group: joined, .. } if *joined == group(name))
@@ -464,7 +464,8 @@ fn any_number_of_messages_survives_a_crash_of_both_nodes() {
 
 #[test]
 fn problems_of_the_store_are_reported() {
-    use crate::session::journal_record::{StoreReply, StoreTrouble};
+    use crate::model::StoreReply;
+    use crate::model::journal_record::StoreTrouble;
     let mut world = SessionWorld::with(&["ann"]);
     let now = world.now;
     let session = &mut world.nodes[0].session;

@@ -4,7 +4,7 @@ use decury::endpoint::Message;
 
 use super::world::{SessionWorld, address};
 use super::{SECOND, code, is_notice};
-use crate::session::{ErrorCode, Notice, SessionEvent};
+use crate::model::{ErrorCode, Notice, SessionEvent};
 
 /// Creates a node of a new user with this name, who knows the first node's address.
 fn start(world: &mut SessionWorld, name: &str) -> usize {

@@ -7,8 +7,8 @@ use decury_tracker::store::memory::SimulatedDisk;
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk, answered};
 use super::{SECOND, code, is_notice, is_stored, quit};
-use crate::session::posted_letters::PostedLetter;
-use crate::session::{Command, ErrorCode, SessionEvent};
+use crate::model::{Command, ErrorCode, SessionEvent};
+use crate::session::mail::outbox::PostedLetter;
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
 ///

@@ -23,7 +23,7 @@ mod world;
 
 use std::time::Duration;
 
-use super::{Command, ErrorCode, InputLine, Notice, SessionEvent};
+use crate::model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
 use world::{SessionWorld, tracker_address};
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use super::world::{SessionWorld, address, answered, tracker_address};
 use super::{SECOND, is_notice};
-use crate::session::{HostName, Notice, SessionEvent};
+use crate::model::{HostName, Notice, SessionEvent};
 
 const NAME: &str = "tracker.example:7400";
 

@@ -6,7 +6,7 @@ use decury::endpoint::{Cause, Reached};
 
 use super::world::{SessionWorld, address, answered, group};
 use super::*;
-use crate::session::UserSummary;
+use crate::model::UserSummary;
 
 /// Creates nodes without a tracker, each of which knows the one before it.
 fn chain(names: &[&str]) -> SessionWorld {

@@ -5,7 +5,7 @@ use decury::base::limits::{QUEUE_MESSAGES, WINDOW_SLOTS};
 
 use super::world::{SessionWorld, answered};
 use super::{SECOND, code};
-use crate::session::{Command, ErrorCode, SessionEvent};
+use crate::model::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, in order.
 fn received(world: &SessionWorld, node: usize) -> Vec<String> {

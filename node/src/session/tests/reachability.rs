@@ -9,7 +9,7 @@ use decury::machine::Machine as _;
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::session::{MemberSummary, Notice, Obstacle, SessionEvent};
+use crate::model::{MemberSummary, Notice, Obstacle, SessionEvent};
 
 /// Time within which the user must be informed.
 const TOLD_WITHIN: Duration = Duration::from_secs(3);

@@ -2,7 +2,7 @@
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::session::SessionEvent;
+use crate::model::SessionEvent;
 
 fn is_ready(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Ready { .. })

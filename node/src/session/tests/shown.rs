@@ -5,8 +5,8 @@ use decury::endpoint::{Message, StoredMessage};
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
-use crate::session::journal_record::UNSHOWN_MAX;
-use crate::session::{JournalRecord, SessionEvent};
+use crate::model::journal_record::UNSHOWN_MAX;
+use crate::model::{JournalRecord, SessionEvent};
 
 /// Returns the messages that a node has reported, with whether an earlier run may have shown them.
 fn messages(world: &SessionWorld, node: usize) -> Vec<(String, bool)> {

@@ -4,7 +4,8 @@ use decury::endpoint::Cause;
 
 use super::world::SessionWorld;
 use super::{SECOND, code};
-use crate::session::{Command, Ending, ErrorCode, SessionEvent};
+use crate::model::{Command, ErrorCode, SessionEvent};
+use crate::session::Ending;
 
 fn is_bye(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Bye { .. })

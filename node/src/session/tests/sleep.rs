@@ -4,7 +4,7 @@ use decury::endpoint::Cause;
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::session::{Notice, SessionEvent};
+use crate::model::{Notice, SessionEvent};
 
 /// Stops a node for a while and continues it.
 fn stop(world: &mut SessionWorld, node: usize, time: std::time::Duration) {

@@ -16,11 +16,11 @@ use decury_tracker::protocol::messages::TrackerAnswer;
 use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
-use crate::session::MessageRef;
-use crate::session::{
-    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, Session, SessionConfig,
-    SessionEvent, StoreReply, StoreTask,
+use crate::model::{
+    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, SessionEvent,
+    StoreReply, StoreTask,
 };
+use crate::session::{Session, SessionConfig};
 use crate::store::memory::Memory;
 use crate::user_files::UserFileDisk;
 

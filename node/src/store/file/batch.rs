@@ -11,10 +11,10 @@ use rusqlite::{Error, OptionalExtension as _, Statement, ToSql, Transaction, par
 use super::offered_files;
 use super::row::{COUNT_BITS, entry, number, parsed, proof_column};
 use super::search::search;
-use crate::session::journal_record::{
-    Chat, HISTORY_QUERY_MAX, HistoryEntry, HistoryPart, HistoryQuery, JournalRecord, KNOWN_PEERS_MAX,
-    KnownUser, PeerAddress, StoreReply, StoreTask,
+use crate::model::journal_record::{
+    HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress,
 };
+use crate::model::{Chat, HistoryPart, JournalRecord, StoreReply, StoreTask};
 
 /// The fixed part of a message's size in bytes. Its text and its clock add to this.
 const MESSAGE_COST: u64 = 64;

@@ -20,10 +20,11 @@ use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
 use super::row::{COUNT_BITS, author_proof, chat, entry, message_id, number, parsed, subscription};
 use super::{limit, offered_files};
-use crate::session::journal_record::{
-    Chat, ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, Restored, SENDERS_MAX, StoreReply,
-    StoreTask, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
+use crate::model::journal_record::{
+    ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
+    UnconfirmedMessage, UnshownMessages,
 };
+use crate::model::{Chat, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 
 /// The number of members of one group whose last message is remembered.

@@ -33,7 +33,7 @@ mod tests {
     use rusqlite::{Connection, Transaction};
 
     use super::*;
-    use crate::session::journal_record::{Chat, Restored};
+    use crate::model::{Chat, Restored};
     use crate::store::file::tests::{PLENTY, StoreDir, history, id, name, texts};
 
     const FORMAT_1: &str = include_str!("formats/format-1.sql");

@@ -5,10 +5,8 @@ use std::sync::atomic::AtomicBool;
 
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, answer, delivered, history, id, name, secret, write};
-use crate::session::fold;
-use crate::session::journal_record::{
-    Chat, ExportRequest, JournalRecord, SearchQuery, StoreReply, StoreTask,
-};
+use crate::model::journal_record::{ExportRequest, SearchQuery};
+use crate::model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
 use crate::store::memory::Memory;
 
 /// Returns the texts that a search finds, after checking that the file and the memory agree.

@@ -4,7 +4,7 @@ use rusqlite::{Connection, Error, OptionalExtension as _};
 
 use super::batch::PRIVATE_CHATS_MAX;
 use super::row::number;
-use crate::session::journal_record::HistoryExcess;
+use crate::model::journal_record::HistoryExcess;
 
 /// The room for new messages in a run that does not apply its limit yet.
 const GROWTH: u64 = 64 << 20;

@@ -26,7 +26,8 @@ use decury::identity::UserSecret;
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
-use crate::session::journal_record::{Chat, ExportRequest, Restored, StoreReply, StoreTask};
+use crate::model::journal_record::ExportRequest;
+use crate::model::{Chat, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 use crate::store::memory::Memory;
 use crate::wake::LoopWaker;

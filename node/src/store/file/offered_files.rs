@@ -3,7 +3,7 @@
 use rusqlite::{Connection, Error, Row, params};
 
 use super::row::{chat, number, parsed};
-use crate::session::{Chat, FileHash, FileOffer, FileReport, FileState};
+use crate::model::{Chat, FileHash, FileOffer, FileReport, FileState};
 
 /// The states in the order of their numbers in the table.
 const STATES: [FileState; 5] =

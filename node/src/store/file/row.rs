@@ -7,8 +7,9 @@ use decury::identity::AuthorProof;
 use rusqlite::types::{FromSql, Type};
 use rusqlite::{Error, Row};
 
-use crate::session::journal_record::{Chat, HistoryEntry};
-use crate::session::{Subscription, Text, group_codec};
+use crate::model::journal_record::HistoryEntry;
+use crate::model::payload::group_codec;
+use crate::model::{Chat, Subscription, Text};
 
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;

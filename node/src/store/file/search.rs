@@ -6,7 +6,8 @@
 use rusqlite::{Connection, Error, params};
 
 use super::row::{COUNT_BITS, chat, entry, text};
-use crate::session::journal_record::{Chat, FoundMessage, SearchQuery};
+use crate::model::Chat;
+use crate::model::journal_record::{FoundMessage, SearchQuery};
 
 /// Returns the latest messages that match, oldest first.
 pub(super) fn search(connection: &Connection, query: &SearchQuery) -> Result<Vec<FoundMessage>, Error> {

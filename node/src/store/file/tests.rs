@@ -17,12 +17,15 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use super::database::Database;
 use super::format::FORMAT;
 use super::{FileStore, Store};
-use crate::session::journal_record::{
-    Chat, FoundMessage, HistoryEntry, HistoryPart, HistoryQuery, JournalRecord, KNOWN_PEERS_MAX, KnownUser,
-    PeerAddress, Restored, SENDERS_MAX, SearchQuery, StoreReply, StoreTask, StoredGroup, UNSHOWN_MAX,
-    UnconfirmedMessage, UnshownMessages,
+use crate::model::journal_record::{
+    FoundMessage, HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX,
+    SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
 };
-use crate::session::{FileHash, FileOffer, FileReport, FileState, Subscription, Ticket, group_codec};
+use crate::model::payload::group_codec;
+use crate::model::{
+    Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
+    StoreTask, Subscription, Ticket,
+};
 use crate::store::memory::Memory;
 use crate::user_files::ScratchDir;
 

@@ -8,7 +8,8 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
-use crate::session::journal_record::{JournalRecord, StoreReply, StoreTask, StoreTrouble};
+use crate::model::journal_record::StoreTrouble;
+use crate::model::{JournalRecord, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
 
 /// Largest number of tasks in one transaction.
@@ -192,7 +193,7 @@ mod tests {
 
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
-    use crate::session::journal_record::Chat;
+    use crate::model::Chat;
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {

@@ -6,8 +6,8 @@ use decury::order::Order;
 use proptest::prelude::*;
 
 use super::*;
-use crate::session::sample::seeded;
-use crate::session::{Alerts, FaultChange, HistoryPart};
+use crate::model::sample::seeded;
+use crate::model::{Alerts, FaultChange, HistoryPart};
 
 fn parsed(line: &str) -> Command {
     parse(InputText::Whole(line.as_bytes())).unwrap()

@@ -10,7 +10,7 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::{Percentiles, Tally};
 
 use super::*;
-use crate::session::{ErrorCode, FileOffer, Notice, Obstacle, Text, sample};
+use crate::model::{ErrorCode, FileOffer, Notice, Obstacle, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 

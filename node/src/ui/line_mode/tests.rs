@@ -10,8 +10,8 @@ use decury::identity::UserKey;
 use decury::order::Order;
 
 use super::*;
-use crate::session::journal_record::FoundMessage;
-use crate::session::{ErrorCode, Text, sample};
+use crate::model::journal_record::FoundMessage;
+use crate::model::{ErrorCode, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 

@@ -12,7 +12,7 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 
 use super::*;
-use crate::session::{Chat, Command, sample};
+use crate::model::{Chat, Command, sample};
 use crate::web::page_socket::PAGE_MESSAGE_MAX;
 use crate::web::request::REQUEST_MAX;
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId};
 use decury::endpoint::{Message, ViewInfo};
-use decury_node::session::{Notice, SessionEvent, Text};
+use decury_node::model::{Notice, SessionEvent, Text};
 
 use super::{SessionHost, TRY_AGAIN, TypedLine};
 use crate::sim::host_event::{Delivery, HostEvent, Noticed, ViewDifference};

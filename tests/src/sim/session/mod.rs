@@ -18,10 +18,10 @@ use decury::endpoint::Endpoint;
 use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury_node::session::journal_record::StoredGroup;
-use decury_node::session::{
-    self, Ending, HostName, InputLine, JournalRecord, Session, SessionConfig, StoreReply, StoreTask,
-};
+use decury_node::model;
+use decury_node::model::journal_record::StoredGroup;
+use decury_node::model::{HostName, InputLine, JournalRecord, StoreReply, StoreTask};
+use decury_node::session::{Ending, Session, SessionConfig};
 use decury_node::store::memory::Memory;
 use decury_tracker::stream_machine::StreamMachine;
 
@@ -210,14 +210,14 @@ impl SessionHost {
         {
             self.lines += 1;
             let command = match line.clone() {
-                TypedLine::Join(group, order) => session::Command::Join { group, order: Some(order) },
-                TypedLine::Leave(group) => session::Command::Leave { group: Some(group) },
-                TypedLine::Switch(group) => session::Command::Switch { group },
-                TypedLine::Say(text) => session::Command::Send { group: None, text },
-                TypedLine::Write(to, text) => session::Command::Private { to, text },
-                TypedLine::Keep(group) => session::Command::Keep { group, is_on: true },
-                TypedLine::List => session::Command::Groups,
-                TypedLine::Quit => session::Command::Quit,
+                TypedLine::Join(group, order) => model::Command::Join { group, order: Some(order) },
+                TypedLine::Leave(group) => model::Command::Leave { group: Some(group) },
+                TypedLine::Switch(group) => model::Command::Switch { group },
+                TypedLine::Say(text) => model::Command::Send { group: None, text },
+                TypedLine::Write(to, text) => model::Command::Private { to, text },
+                TypedLine::Keep(group) => model::Command::Keep { group, is_on: true },
+                TypedLine::List => model::Command::Groups,
+                TypedLine::Quit => model::Command::Quit,
             };
             if let TypedLine::Leave(group) = line {
                 self.record_leaving(group, context);

@@ -14,9 +14,10 @@ use decury_tracker::limits::MAILBOX_MESSAGES;
 use super::account::with_accounts;
 use super::world::{SessionWorld, address, answered, group, tracker_address};
 use super::{SECOND, code, is_notice, quit};
+use crate::model::payload::{group_codec, private_codec};
+use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::report::KeeperReport;
-use crate::session::posted_letters::PostedLetter;
-use crate::session::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket, group_codec, private_codec};
+use crate::session::mail::outbox::PostedLetter;
 use crate::store::memory::Memory;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.

@@ -5,7 +5,7 @@ use decury::endpoint::Cause;
 use serde_json::json;
 
 use super::*;
-use crate::session::{FileHash, FileOffer, FileReport, FileState, Notice, Text};
+use crate::model::{FileHash, FileOffer, FileReport, FileState, Notice, Text};
 
 fn started() -> TestServer {
     let mut test = TestServer::new();

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::session::ErrorCode;
+use crate::model::ErrorCode;
 
 /// Returns the command of a message, and what the page learns of its meaning.
 fn meaning(message: Value) -> (Command, String) {

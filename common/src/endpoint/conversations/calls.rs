@@ -1,0 +1,73 @@
+//! Private messages of an [`Endpoint`], as the application uses them.
+
+use bytes::Bytes;
+
+use crate::base::id::{MemberId, MessageId, UserName};
+use crate::base::time::Instant;
+use crate::endpoint::{Correspondent, Endpoint, SendError};
+
+impl Endpoint {
+    /// Reserves a member id that no group or conversation of this node uses.
+    ///
+    /// Applications use it for messages that they number themselves.
+    pub fn reserve_id(&mut self) -> MemberId {
+        let id = MemberId { incarnation: self.me, join: self.joins };
+        self.joins += 1;
+        id
+    }
+
+    /// Sends a private message to one node, of at most [`limits::PAYLOAD_MAX`](crate::base::limits::PAYLOAD_MAX)
+    /// bytes.
+    ///
+    /// While both nodes run, messages arrive exactly once and in order. [`Event::Confirmed`](crate::endpoint::Event::Confirmed)
+    /// follows when the other node has accepted the message, or [`Event::Unconfirmed`](crate::endpoint::Event::Unconfirmed)
+    /// when it no longer will. A node cannot send to itself, nor after [`Endpoint::close_conversations`].
+    ///
+    /// If the user runs another node now, this call ends the conversation with the former one. It returns
+    /// [`SendError::Busy`] until the events of that conversation have been taken, so that the application can first
+    /// resend the messages that `Unconfirmed` names.
+    pub fn send_private(
+        &mut self,
+        now: Instant,
+        to: &Correspondent,
+        payload: Bytes,
+    ) -> Result<MessageId, SendError> {
+        let id = self.conversations.send(now, &mut self.mesh, to, &mut self.joins, payload)?;
+        self.schedule.handle_command(now);
+        Ok(id)
+    }
+
+    /// Accepts this private message, and all before it in the same conversation, for good.
+    ///
+    /// Only then is an [`Event::Private`](crate::endpoint::Event::Private) confirmed to its sender.
+    pub fn accept_private(&mut self, now: Instant, id: MessageId) {
+        self.conversations.accept(now, id);
+        self.schedule.handle_command(now);
+    }
+
+    /// Returns the running node of a user in reach.
+    ///
+    /// The node may share a group or a conversation with this one, or be known otherwise.
+    pub fn find(&self, name: UserName) -> Option<Correspondent> {
+        let mut members = self.groups.values().filter_map(|group| group.find(&self.mesh, name.unmarked()));
+        let member = members.find(|member| self.names.of_member(member) == name).map(|member| {
+            Correspondent { name, incarnation: member.id.incarnation, addresses: member.addresses.clone() }
+        });
+        let talking = || self.conversations.find(&self.mesh, &self.names, name);
+        member.or_else(talking).or_else(|| self.find_peer(name))
+    }
+
+    /// Whether private messages of this node wait for confirmation.
+    pub fn has_unconfirmed(&self) -> bool {
+        self.conversations.has_unconfirmed()
+    }
+
+    /// Ends all private conversations for good, because this node is about to exit.
+    ///
+    /// The other nodes learn of it with the next datagrams. So do nodes that start another conversation, and all
+    /// others that know this node.
+    pub fn close_conversations(&mut self) {
+        self.conversations.close();
+        self.gossip.close(self.now);
+    }
+}

@@ -1,0 +1,98 @@
+//! Checks who wrote the messages that another member sends as history.
+
+use std::collections::BTreeMap;
+
+use super::store::StoredMessage;
+use crate::base::id::{GroupId, MemberId};
+use crate::identity::{Author, Member, MessageHash, UserKey};
+use crate::membership::View;
+
+/// Checks the signatures in one list of messages, while it grows.
+#[derive(Clone, Debug)]
+pub(super) struct HistoryCheck {
+    group: GroupId,
+    /// The keys of the members of the requester's view, which have proven them.
+    keys: BTreeMap<MemberId, UserKey>,
+    /// The positions of each author's messages since its last signature.
+    unsigned: BTreeMap<MemberId, Vec<usize>>,
+    /// Number of messages in the list that are checked.
+    checked: usize,
+}
+
+impl HistoryCheck {
+    pub(super) fn new(group: GroupId, view: &View) -> HistoryCheck {
+        let key = |member: &Member| Some(member.proof.as_ref()?.certificate.user);
+        let keys = view.members.iter().filter_map(|member| Some((member.id, key(member)?)));
+        HistoryCheck { group, keys: keys.collect(), unsigned: BTreeMap::new(), checked: 0 }
+    }
+
+    /// Begins a new list.
+    pub(super) fn restart(&mut self) {
+        self.unsigned.clear();
+        self.checked = 0;
+    }
+
+    /// Marks the messages that their authors' signatures prove. Hashes each message once at most.
+    pub(super) fn check(&mut self, list: &mut [StoredMessage]) {
+        for position in self.checked..list.len() {
+            let id = list[position].id;
+            let run = self.unsigned.entry(id.sender).or_default();
+            run.push(position);
+            if list[position].proof.is_some() {
+                let run = std::mem::take(run);
+                self.check_run(list, &run);
+            }
+        }
+        self.checked = list.len();
+    }
+
+    /// Checks the signature of the last of these messages, which all have the same sender.
+    fn check_run(&self, list: &mut [StoredMessage], run: &[usize]) {
+        let last = run.last().and_then(|&last| list.get(last));
+        let Some((last, proof)) = last.and_then(|last| Some((last, last.proof.clone()?))) else { return };
+        let Some(covered) = run.len().checked_sub(usize::from(proof.messages)).map(|first| &run[first..])
+        else {
+            return;
+        };
+        let author = Author { group: self.group, member: last.id.sender, name: last.from };
+        let Some(first) = covered.first().map(|&first| list[first].id.count) else { return };
+        let mut hash = MessageHash::new(&author, first);
+        for (count, message) in (first..=last.id.count).zip(covered.iter().map(|&position| &list[position])) {
+            if message.id.count != count || message.from != author.name {
+                return;
+            }
+            hash.add(&message.payload);
+        }
+        let is_known_key = self.keys.get(&author.member).is_none_or(|key| *key == proof.author);
+        if is_known_key && hash.is_signed(&proof) {
+            covered.iter().for_each(|&position| list[position].proven = true);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::{Incarnation, MessageId, ViewId};
+    use crate::identity::UserSecret;
+
+    #[test]
+    fn a_signature_proves_only_the_messages_that_it_covers_in_each_list() {
+        let member = MemberId { incarnation: Incarnation(7), join: 0 };
+        let author = Author { group: GroupId(1), member, name: "ann".parse().unwrap() };
+        let mut list = [1, 2].map(|count| StoredMessage {
+            proven: false,
+            ..StoredMessage::direct(MessageId { sender: member, count }, author.name, "hello".into())
+        });
+        let mut hash = MessageHash::new(&author, 2);
+        hash.add(b"hello");
+        list[1].proof = Some(hash.sign(&UserSecret::from_bytes(&[1; 32])).into());
+        let view = View { id: ViewId { number: 1, coordinator: member }, members: Vec::new() };
+        let mut check = HistoryCheck::new(author.group, &view);
+        for mut list in [list.clone(), list] {
+            check.restart();
+            check.check(&mut list);
+            assert_eq!(list.map(|message| message.proven), [false, true]);
+        }
+    }
+}

@@ -1,0 +1,471 @@
+//! The records that a session stores, and the state that a later session restores from them, as plain data.
+//!
+//! The store processes [`StoreTask`]s in order and answers with [`StoreReply`]s. Any prefix of the records is a valid
+//! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use bytes::Bytes;
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
+use decury::endpoint::{Former, StoredMessage, VectorClock};
+use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury::order::Order;
+use decury_tracker::protocol::tracker_key::TrackerKey;
+
+use super::chat::Chat;
+use super::file_offer::size;
+use super::file_report::FileReport;
+use super::fold::fold;
+use super::host_name::HostName;
+use super::subscription::Subscription;
+use super::text::Text;
+
+/// The most messages that the answer to one history request contains.
+pub const HISTORY_QUERY_MAX: usize = 1_000;
+/// The default number of messages in the answer to a history request.
+pub const HISTORY_QUERY_DEFAULT: usize = 20;
+/// The number of remembered senders of private messages. Each run of a user's program is a separate sender.
+pub const SENDERS_MAX: usize = 4_096;
+/// The number of messages in one conversation that a new run shows because the former one may not have. Before a crash,
+/// fewer are between the disk and the output.
+pub const UNSHOWN_MAX: usize = 4_096;
+/// The number of users whose keys are remembered.
+pub const KNOWN_USERS_MAX: usize = 4_096;
+/// The number of users whose addresses are remembered: those met last.
+pub const KNOWN_PEERS_MAX: usize = 32;
+
+/// A task for the store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoreTask {
+    /// Store a record. [`StoreReply::Stored`] follows later.
+    Append(JournalRecord),
+    /// Find earlier messages, including all records before this task. [`StoreReply::History`] answers it.
+    Query(HistoryQuery),
+    /// Find messages by their words, including all records before this task. [`StoreReply::Found`] answers it.
+    Search(SearchQuery),
+    /// Write a group's messages to a file, including all records before this task. [`StoreReply::Exported`] answers it.
+    Export(ExportRequest),
+}
+
+/// A record to store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum JournalRecord {
+    /// This node is in a group, and returns to it after a restart.
+    Joined {
+        /// The group's name.
+        group: GroupName,
+        /// The group's order. Another order means another group.
+        order: Order,
+        /// The group's key, if the group is secret. Another key means another group.
+        key: Option<GroupKey>,
+    },
+    /// This node no longer returns to a group.
+    Left {
+        /// The group.
+        group: GroupName,
+    },
+    /// The current group, which typed text goes to, has changed.
+    Current {
+        /// The new current group, if any.
+        group: Option<GroupName>,
+    },
+    /// A user is in contact for the first time or has a new address.
+    PeerSeen(PeerAddress),
+    /// A tracker has proved its key for the first time, or the user has accepted another one.
+    TrackerMet {
+        /// The tracker, as the user has named it.
+        tracker: HostName,
+        /// Its key.
+        key: TrackerKey,
+    },
+    /// The key by which this node knows a user from now on.
+    UserKeyKnown(KnownUser),
+    /// The UDP socket's port.
+    Bound {
+        /// The port, never 0.
+        port: u16,
+    },
+    /// This node uses the tracker of an invitation, or no longer does.
+    TrackerAdopted(Option<SocketAddr>),
+    /// A message was delivered in a group.
+    Delivered {
+        /// The group.
+        group: GroupName,
+        /// The message, as this node can send it to other members.
+        message: Box<StoredMessage>,
+        /// Whether the message was sent before this node joined, or while it was disconnected.
+        caught_up: bool,
+    },
+    /// Messages of a group that count as known although they were not delivered here, and all earlier ones of their
+    /// senders. Other members need not send them.
+    Known {
+        /// The group.
+        group: GroupName,
+        /// The last such message of each sender.
+        last: Vec<MessageId>,
+    },
+    /// A private message from this node, to be sent until it is settled.
+    PrivateSent {
+        /// The receiver.
+        to: UserName,
+        /// The message's id.
+        id: MessageId,
+        /// The text as it was typed.
+        text: Bytes,
+    },
+    /// The user knows that a private message has arrived, or that it is given up. It must not be sent again.
+    Settled {
+        /// The message's id.
+        id: MessageId,
+    },
+    /// A private message to this node. This message and the sender's earlier ones must not be shown again.
+    PrivateReceived {
+        /// The sender.
+        from: UserName,
+        /// The message's id.
+        id: MessageId,
+        /// The text as it arrived.
+        text: Bytes,
+    },
+    /// A member of a group wants its messages while away, or no longer.
+    Subscription {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+        /// The details for other members. `None` ends the subscription.
+        subscription: Option<Subscription>,
+    },
+    /// A group's messages wait to be stored for a member who is away, or no longer.
+    Backlog {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+        /// The first message that the member's mailbox may lack.
+        first: Option<MessageId>,
+    },
+    /// The user has been warned that this limit of the history deletes stored messages.
+    LimitAnnounced {
+        /// The limit in bytes.
+        limit: u64,
+    },
+    /// An offered file has this state.
+    File(Box<FileReport>),
+    /// An offered file is forgotten.
+    FileForgotten {
+        /// The file's number.
+        number: u32,
+    },
+    /// The user has seen a message that was delivered here, and all before it in its conversation.
+    Shown {
+        /// The conversation.
+        chat: Chat,
+        /// The message's id.
+        id: MessageId,
+    },
+}
+
+/// A request for earlier messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HistoryQuery {
+    /// The conversations to search: the first one with stored messages counts.
+    pub chats: Vec<Chat>,
+    /// The largest number of messages, up to [`HISTORY_QUERY_MAX`].
+    pub last: usize,
+    /// The part of the history to read.
+    pub part: HistoryPart,
+}
+
+/// A part of a conversation's history. It exists only where its message is stored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HistoryPart {
+    /// The latest messages.
+    #[default]
+    Latest,
+    /// The last messages before this one.
+    Before(MessageId),
+    /// The first messages after this one.
+    After(MessageId),
+}
+
+/// An earlier message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HistoryEntry {
+    /// The message's id.
+    pub id: MessageId,
+    /// The author.
+    pub from: UserName,
+    /// When the message was delivered here, or sent if it is a private message from this node, in microseconds since
+    /// 1970.
+    pub at: u64,
+    /// Whether the message was sent before this node joined, or while it was disconnected.
+    pub caught_up: bool,
+    /// The number of messages from each member that the author had delivered, this one included. Empty in `fifo` and
+    /// for private messages.
+    pub clock: VectorClock,
+    /// Whether the sender itself has sent the message to this node, or has signed it.
+    pub proven: bool,
+    /// The message's text.
+    pub text: Text,
+}
+
+/// A request to write a group's messages to a file for ShiViz.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportRequest {
+    /// The group.
+    pub group: GroupName,
+    /// The file as the user has typed it. It must not exist yet.
+    pub path: PathBuf,
+}
+
+/// A search in all conversations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchQuery {
+    /// The words that a message must contain, [folded](fold).
+    pub words: Vec<String>,
+    /// The largest number of messages.
+    pub last: usize,
+}
+
+/// A message that a search has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundMessage {
+    /// The conversation.
+    pub chat: Chat,
+    /// The message.
+    pub message: HistoryEntry,
+}
+
+impl SearchQuery {
+    /// Whether the text contains all words.
+    pub fn matches(&self, text: &Text) -> bool {
+        let text = fold(&text.safe());
+        self.words.iter().all(|word| text.contains(word.as_str()))
+    }
+
+    /// Returns as many of these messages as are wanted: the latest ones, oldest first.
+    ///
+    /// `found` has one conversation after the other, each in its order, which stays. Times only interleave different
+    /// conversations, since a clock can be wrong: a message counts as no newer than those that follow it.
+    pub fn latest(&self, found: Vec<FoundMessage>) -> Vec<FoundMessage> {
+        let mut timed: Vec<(u64, FoundMessage)> = Vec::with_capacity(found.len());
+        for found in found.into_iter().rev() {
+            let next = timed.last().filter(|(_, next)| next.chat == found.chat);
+            timed.push((next.map_or(u64::MAX, |(at, _)| *at).min(found.message.at), found));
+        }
+        timed.sort_by_key(|(at, _)| Reverse(*at));
+        timed.into_iter().take(self.last).rev().map(|(_, found)| found).collect()
+    }
+}
+
+/// Stored messages that exceed a limit which was set after they were stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HistoryExcess {
+    /// The limit of one conversation in bytes.
+    pub limit: u64,
+    /// The smallest limit that keeps all messages.
+    pub needed: u64,
+    /// Whether the limit is in force, because an earlier run has announced it.
+    pub is_applied: bool,
+}
+
+impl fmt::Display for HistoryExcess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (limit, needed) = (size(self.limit), self.needed.div_ceil(1 << 20));
+        let effect = match self.is_applied {
+            true => "the oldest are deleted as new ones come",
+            false => "this run keeps them, but the next one with this limit deletes the oldest",
+        };
+        write!(
+            f,
+            "the stored messages exceed --history ({limit}): {effect}. --history {needed}M has room for all"
+        )
+    }
+}
+
+/// An answer of the store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoreReply {
+    /// This many records, counted from the first, are durable.
+    Stored(u64),
+    /// This many records wait in memory, because a reported problem prevents that they are saved.
+    Waiting(u64),
+    /// The answer to the oldest history request: the latest messages, oldest first. `None` if none are stored.
+    History(HistoryResult),
+    /// The answer to the oldest search, in the place of its request among those for the history.
+    Found(Result<Vec<FoundMessage>, StoreTrouble>),
+    /// The answer to the oldest export, in the place of its request among those for the history: the number of messages,
+    /// or the reason why the file cannot be written.
+    Exported(Result<usize, String>),
+    /// The same answer if the store has dropped the group's oldest messages.
+    ExportedRest {
+        /// The number of messages in the file.
+        count: usize,
+        /// The number of dropped messages.
+        missing: u64,
+    },
+    /// The store cannot save records at the moment. It tries again.
+    Trouble(StoreTrouble),
+    /// The store saves records again.
+    Working {
+        /// The number of messages that were delivered meanwhile and not saved.
+        lost: u64,
+    },
+}
+
+/// The result of a [`HistoryQuery`].
+pub type HistoryResult = Result<Option<(Chat, Vec<HistoryEntry>)>, StoreTrouble>;
+
+/// The reason why the store cannot save records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StoreTrouble {
+    /// The disk is full.
+    Full,
+    /// The stored data is damaged.
+    Damaged,
+    /// The system denies access.
+    Unusable,
+}
+
+impl fmt::Display for StoreTrouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            StoreTrouble::Full => "the disk is full",
+            StoreTrouble::Damaged => "the file is damaged",
+            StoreTrouble::Unusable => "the disk is not accessible",
+        })
+    }
+}
+
+/// The state that a session starts with, restored from the records of former ones.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Restored {
+    /// The user's secret key.
+    pub user: UserSecret,
+    /// The keys of the trackers that this node has signed in at.
+    pub trackers: Vec<(HostName, TrackerKey)>,
+    /// The last tracker that came with an invitation.
+    pub adopted: Option<SocketAddr>,
+    /// The keys of other users.
+    pub known_users: Vec<KnownUser>,
+    /// The groups that this node had not left, in the order of joining.
+    pub groups: Vec<StoredGroup>,
+    /// The last current group.
+    pub current: Option<GroupName>,
+    /// The users met last and their addresses, the latest first: at most [`KNOWN_PEERS_MAX`].
+    pub known_peers: Vec<PeerAddress>,
+    /// The last port of the UDP socket.
+    pub port: Option<u16>,
+    /// The history of this node's former memberships in groups. For groups that it had not left, this includes the
+    /// last messages, which it can send to other members.
+    pub former: BTreeMap<GroupName, Former>,
+    /// The unsettled private messages from this node, in the order of writing.
+    pub outbox: Vec<UnconfirmedMessage>,
+    /// The last private message from each sender, the one with the oldest last message first: at most
+    /// [`SENDERS_MAX`].
+    pub last_private: Vec<(UserName, MessageId)>,
+    /// The messages that the former run may not have shown, by conversation.
+    pub unshown: Vec<UnshownMessages>,
+    /// The offered files, the oldest first.
+    pub files: Vec<FileReport>,
+    /// The subscriptions of groups' members, this node's user included.
+    pub subscriptions: BTreeMap<(GroupName, UserName), Subscription>,
+    /// For members who were away, the first message that their mailboxes may lack.
+    pub backlogs: BTreeMap<(GroupName, UserName), MessageId>,
+    /// Whether more messages are stored than the limit of this run allows.
+    pub excess: Option<HistoryExcess>,
+}
+
+/// The messages of one conversation that the former run may not have shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnshownMessages {
+    /// The conversation.
+    pub chat: Chat,
+    /// The group's order.
+    pub order: Order,
+    /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
+    pub messages: Vec<StoredMessage>,
+}
+
+/// A group that this node had not left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StoredGroup {
+    /// The group's name.
+    pub group: GroupName,
+    /// The group's order.
+    pub order: Order,
+    /// The group's key, if the group is secret.
+    pub key: Option<GroupKey>,
+}
+
+impl StoredGroup {
+    /// Returns the group's identity.
+    pub fn id(&self) -> GroupId {
+        self.key.map_or_else(|| GroupId::of(self.group, self.order), |key| key.group(self.order))
+    }
+}
+
+/// A user that was in contact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeerAddress {
+    /// The user.
+    pub user: UserName,
+    /// The last known address.
+    pub address: SocketAddr,
+}
+
+/// A user whose key this node knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KnownUser {
+    /// The user's name.
+    pub user: UserName,
+    /// The user's key. Another user of this name is shown with a mark.
+    pub key: UserKey,
+    /// Whether both users have compared a code.
+    pub is_verified: bool,
+}
+
+/// An unsettled private message from this node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnconfirmedMessage {
+    /// The receiver.
+    pub to: UserName,
+    /// The message's id.
+    pub id: MessageId,
+    /// The text as it was typed.
+    pub text: Bytes,
+}
+
+impl Restored {
+    /// Returns the state for a user's first session.
+    pub fn nothing(user: UserSecret) -> Restored {
+        Restored {
+            user,
+            trackers: Vec::new(),
+            known_users: Vec::new(),
+            groups: Vec::new(),
+            current: None,
+            known_peers: Vec::new(),
+            port: None,
+            adopted: None,
+            former: BTreeMap::new(),
+            outbox: Vec::new(),
+            last_private: Vec::new(),
+            unshown: Vec::new(),
+            files: Vec::new(),
+            subscriptions: BTreeMap::new(),
+            backlogs: BTreeMap::new(),
+            excess: None,
+        }
+    }
+
+    /// Returns the tracker that came with an invitation, unless the user has left all groups.
+    pub fn adopted_tracker(&self) -> Option<SocketAddr> {
+        self.adopted.filter(|_| !self.groups.is_empty())
+    }
+}

@@ -1,0 +1,109 @@
+//! The payload of a group message: its kind, then its content.
+//!
+//! Members that do not know a kind yet say so in place of the message, and pass it on to others like any other one.
+
+use bytes::{BufMut as _, Bytes, BytesMut};
+use decury::base::id::MessageId;
+use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
+
+use super::id_codec::{ID_LEN, put_id, read_id};
+use crate::model::file_offer::FileOffer;
+use crate::model::subscription::Subscription;
+use crate::model::text::Text;
+
+/// A text.
+const TEXT: u8 = 0;
+/// The id of the message that this one answers, then a text.
+const REPLY: u8 = 1;
+/// The offer of a file.
+const FILE: u8 = 2;
+/// A member's subscription to the group's messages while away, or nothing to end it.
+const SUBSCRIPTION: u8 = 3;
+
+const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
+
+/// Encodes a text.
+pub(crate) fn encode(text: &[u8]) -> Bytes {
+    with_kind(TEXT, text)
+}
+
+/// Encodes the offer of a file.
+pub(crate) fn encode_offer(offer: &FileOffer) -> Bytes {
+    with_kind(FILE, &offer.encode())
+}
+
+/// Encodes the user's subscription, or its end.
+pub(crate) fn encode_subscription(subscription: Option<Subscription>) -> Bytes {
+    with_kind(
+        SUBSCRIPTION,
+        subscription.map(|subscription| subscription.encode()).as_ref().map_or(&[], |bytes| &bytes[..]),
+    )
+}
+
+/// Returns the author's subscription or its end, if the message is one.
+pub(crate) fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
+    match payload {
+        [SUBSCRIPTION] => Some(None),
+        [SUBSCRIPTION, subscription @ ..] => Subscription::decode(subscription).map(Some),
+        _ => None,
+    }
+}
+
+fn with_kind(kind: u8, content: &[u8]) -> Bytes {
+    let mut payload = BytesMut::with_capacity(1 + content.len());
+    payload.put_u8(kind);
+    payload.put_slice(content);
+    payload.freeze()
+}
+
+/// Encodes a text that answers another message.
+pub(crate) fn encode_reply(to: MessageId, text: &[u8]) -> Bytes {
+    let mut payload = BytesMut::with_capacity(1 + ID_LEN + text.len());
+    payload.put_u8(REPLY);
+    put_id(&mut payload, to);
+    payload.put_slice(text);
+    payload.freeze()
+}
+
+/// Returns the text of a message, or in place of another kind, what it takes to see it.
+pub(crate) fn decode(payload: &Bytes) -> Text {
+    let reply_to = || read_id(payload.get(1..)?);
+    match (payload.first(), reply_to()) {
+        (Some(&(TEXT | FILE)), _) => Text::new(payload.slice(1..)),
+        (Some(&REPLY), Some(id)) => Text::new(payload.slice(1 + ID_LEN..)).answering(id),
+        (Some(&SUBSCRIPTION), _) if payload.len() == 1 => {
+            Text::new(Bytes::from_static(b"(no longer gets these messages while away)"))
+        }
+        (Some(&SUBSCRIPTION), _) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
+        _ => Text::new(Bytes::from_static(b"(a message that needs a newer version of this program)")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::identity::UserKey;
+
+    use super::*;
+    use crate::model::Ticket;
+
+    #[test]
+    fn a_subscription_survives() {
+        let key = Subscription { key: UserKey([1; 32]), ticket: Ticket([2; 32]) };
+        for expected in [None, Some(key)] {
+            assert_eq!(subscription(&encode_subscription(expected)), Some(expected));
+        }
+        assert_eq!([subscription(b"\x03short"), subscription(&encode(b"text"))], [None, None]);
+    }
+
+    #[test]
+    fn texts_and_replies_survive_and_other_kinds_are_named() {
+        let text = |payload: &Bytes| decode(payload).safe().into_owned();
+        assert_eq!(text(&encode("grüße".as_bytes())), "grüße");
+        let id = "0123456789abcdef.7-99".parse().unwrap();
+        let reply = encode_reply(id, b"yes");
+        assert_eq!((text(&reply), decode(&reply).reply_to()), ("yes".to_owned(), Some(id)));
+        for other in [&b""[..], b"\x01short", b"\x04poll", b"\xff"] {
+            assert!(text(&Bytes::copy_from_slice(other)).contains("newer version"));
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! The payload of a private message: its id and its text.
+//!
+//! The id stays the same however often the message is sent, so a receiver detects a duplicate in any conversation.
+//! Earlier versions leave the id of a message that is sent for the first time to the conversation.
+
+use bytes::{BufMut as _, Bytes, BytesMut};
+use decury::base::id::MessageId;
+use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
+
+use super::id_codec::{ID_LEN, put_id, read_id};
+use crate::model::subscription::Ticket;
+
+/// Payload without an id: the text follows, and the conversation's id counts. Only earlier versions send this.
+const WITHOUT_ID: u8 = 0;
+/// Payload with an id, followed by the text.
+const WITH_ID: u8 = 1;
+/// Messages of a group, behind the ticket that its members know. Only letters have them.
+const OF_GROUP: u8 = 2;
+
+/// Messages before those of a group's letter, the last one of each sender.
+pub(crate) const BEFORE_MAX: usize = 16;
+/// The largest size of what precedes the messages in a group's letter.
+pub(crate) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * ID_LEN;
+
+/// Begins a letter that names the message before it. Other letters begin with a random key.
+const AFTER: &[u8] = b"after:";
+
+const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
+
+/// Encodes a message's payload.
+pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
+    let mut payload = BytesMut::with_capacity(1 + ID_LEN + text.len());
+    payload.put_u8(WITH_ID);
+    put_id(&mut payload, id);
+    payload.put_slice(text);
+    payload.freeze()
+}
+
+/// Decodes the id and the text of a payload that its conversation calls `id`. Returns `None` if the payload is
+/// malformed.
+pub(crate) fn decode(id: MessageId, mut payload: Bytes) -> Option<(MessageId, Bytes)> {
+    let kind = payload.split_to(payload.len().min(1));
+    let id = match *kind {
+        [WITHOUT_ID] => id,
+        [WITH_ID] if payload.len() > ID_LEN => read_id(&payload.split_to(ID_LEN))?,
+        _ => return None,
+    };
+    (!payload.is_empty() && payload.len() <= MESSAGE_MAX).then_some((id, payload))
+}
+
+/// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
+///
+/// That may change between two attempts to post the letter. Outside the seal, the parts of both attempts still fit.
+pub(crate) fn envelope(after: MessageId) -> BytesMut {
+    let mut bytes = BytesMut::from(AFTER);
+    put_id(&mut bytes, after);
+    bytes
+}
+
+/// Splits a letter into the message that its envelope names, if it has one, and the sealed bytes.
+pub(crate) fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
+    let parts = letter.strip_prefix(AFTER).and_then(|rest| rest.split_at_checked(ID_LEN));
+    parts.map_or((None, letter), |(id, sealed)| (read_id(id), sealed))
+}
+
+/// Encodes a letter with messages of a group, and the last ones `before` them.
+pub(crate) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], messages: &[u8]) -> Vec<u8> {
+    let before = &before[before.len().saturating_sub(BEFORE_MAX)..];
+    let mut payload = BytesMut::with_capacity(2 + ticket.len() + before.len() * ID_LEN + messages.len());
+    payload.put_u8(OF_GROUP);
+    payload.put_slice(&ticket);
+    payload.put_u8(u8::try_from(before.len()).unwrap_or_default());
+    before.iter().for_each(|id| put_id(&mut payload, *id));
+    payload.put_slice(messages);
+    payload.into()
+}
+
+/// The content of a letter with a group's messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GroupContent {
+    /// The receiver's ticket for the group.
+    pub ticket: Ticket,
+    /// The last messages before those in the letter.
+    pub before: Vec<MessageId>,
+    /// The encoded messages.
+    pub messages: Vec<u8>,
+}
+
+/// Decodes a letter if it has a group's messages.
+pub fn group_letter(payload: &[u8]) -> Option<GroupContent> {
+    let [OF_GROUP, rest @ ..] = payload else { return None };
+    let (&ticket, rest) = rest.split_first_chunk()?;
+    let (&count, rest) = rest.split_first()?;
+    let (before, messages) = rest.split_at_checked(usize::from(count) * ID_LEN)?;
+    let before = before.chunks_exact(ID_LEN).filter_map(read_id);
+    Some(GroupContent { ticket: Ticket(ticket), before: before.collect(), messages: messages.to_vec() })
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::base::id::{Incarnation, MemberId};
+
+    use super::*;
+
+    fn id(count: u64) -> MessageId {
+        MessageId { sender: MemberId { incarnation: Incarnation(0x0102_0304_0506_0708), join: 9 }, count }
+    }
+
+    #[test]
+    fn a_message_keeps_its_id_in_every_conversation() {
+        for text in ["x".to_owned(), "y".repeat(MESSAGE_MAX)] {
+            let payload = encode(id(u64::MAX), text.as_bytes());
+            assert!(payload.len() <= PAYLOAD_MAX);
+            assert_eq!(decode(id(1), payload), Some((id(u64::MAX), Bytes::from(text))));
+        }
+    }
+
+    #[test]
+    fn a_message_of_an_earlier_version_has_the_id_of_its_conversation() {
+        let decoded = decode(id(1), Bytes::from_static(b"\0hello"));
+        assert_eq!(decoded, Some((id(1), Bytes::from_static(b"hello"))));
+    }
+
+    #[test]
+    fn invalid_payloads_are_refused() {
+        let with_id = encode(id(7), b"x");
+        let too_long = encode(id(7), "x".repeat(MESSAGE_MAX + 1).as_bytes());
+        for payload in
+            [&b""[..], &[WITHOUT_ID], &[WITH_ID], &[2, b'x'], &with_id[..with_id.len() - 1], &too_long]
+        {
+            assert_eq!(decode(id(1), Bytes::copy_from_slice(payload)), None);
+        }
+    }
+}

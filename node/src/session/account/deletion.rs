@@ -1,0 +1,88 @@
+//! Deletes the user's account at the tracker.
+
+use decury::base::id::UserName;
+use decury::base::time::Instant;
+use decury_tracker::protocol::messages::TrackerRefusal;
+
+use crate::model::{AccountNotice, ErrorCode, Notice};
+use crate::session::context::Core;
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+
+/// The deletion of the user's account.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct AccountDeletion {
+    /// A request that the tracker has not answered.
+    pending: Option<DeletionRequest>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct DeletionRequest {
+    /// The input line.
+    re: Option<u64>,
+    /// Whether it still waits for private messages.
+    is_deferred: bool,
+}
+
+impl AccountDeletion {
+    /// Queues the deletion for [`AccountDeletion::send`], or asks for a confirmation.
+    pub(crate) fn request(&mut self, core: &mut Core, re: Option<u64>, name: UserName, is_confirmed: bool) {
+        let user = core.config.name;
+        if name != user {
+            let text = format!("you are {user}, and can only delete your own account");
+            core.error(re, ErrorCode::BadCommand, text);
+        } else if !is_confirmed {
+            core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
+        } else if self.pending.is_some() {
+            core.error(re, ErrorCode::Busy, "the deletion of your account is already under way".to_owned());
+        } else {
+            self.pending = Some(DeletionRequest { re, is_deferred: true });
+        }
+    }
+
+    /// Whether a request waits to be sent.
+    pub(crate) fn is_deferred(&self) -> bool {
+        self.pending.is_some_and(|request| request.is_deferred)
+    }
+
+    /// Sends the request to the tracker.
+    pub(crate) fn send(&mut self, core: &mut Core, now: Instant) {
+        self.pending = self.pending.map(|request| DeletionRequest { is_deferred: false, ..request });
+        core.tracker.ask(now, TrackerQuestion::DeleteAccount);
+    }
+
+    /// Handles the tracker's answer. Returns whether the account is deleted, so that the session must end.
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, result: &Result<Reply, QuestionFailure>) -> bool {
+        let Some(DeletionRequest { re, .. }) = self.pending.take() else { return false };
+        let user = core.config.name;
+        match result {
+            Ok(_) => core.notice(re, Notice::Account(AccountNotice::Deleted { user })),
+            Err(QuestionFailure::Refused(TrackerRefusal::NoAccount)) => {
+                let text = format!("{user} has no account at this tracker");
+                core.error(re, ErrorCode::NoSuchUser, text);
+            }
+            Err(QuestionFailure::Unavailable) => {
+                let text = "no tracker has confirmed that your account is deleted; try again later";
+                core.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
+            }
+            Err(failure) => {
+                let text = format!("your account is not deleted: {failure}");
+                core.error(re, ErrorCode::TrackerUnavailable, text);
+            }
+        }
+        result.is_ok()
+    }
+
+    /// Whether no request is pending.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.pending.is_none()
+    }
+
+    /// Answers a pending request with an error, because the session ends.
+    pub(crate) fn give_up(&mut self, core: &mut Core) {
+        match self.pending.take() {
+            Some(DeletionRequest { re, is_deferred: true }) if core.is_signed_in() => core.abandoned(re),
+            Some(DeletionRequest { re, .. }) => core.unanswered(re),
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Reports a failed sign-in at a tracker, and decides whether it ends the session.
+
+use std::fmt::Display;
+use std::net::SocketAddr;
+
+use decury_tracker::protocol::messages::TrackerRefusal;
+
+use crate::model::{ErrorCode, Notice, SessionEvent};
+use crate::session::context::Core;
+use crate::session::context::phase::Ending;
+
+/// The result of the sign-ins in this run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SignInStatus {
+    signed_in_before: bool,
+}
+
+impl SignInStatus {
+    pub(crate) fn handle_signed_in(&mut self) {
+        self.signed_in_before = true;
+    }
+
+    /// Reports a refusal. Returns the reason to end if it concerns the first sign-in.
+    ///
+    /// A tracker that was just adopted from an invitation cannot end the session.
+    #[must_use]
+    pub(crate) fn handle_refused(
+        &self,
+        core: &mut Core,
+        refusal: TrackerRefusal,
+        is_adopted: bool,
+    ) -> Option<Ending> {
+        let user = core.config.name;
+        if is_adopted || self.signed_in_before {
+            log::warn!("the tracker refused to sign {user} in again: {refusal}");
+            match refusal {
+                TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
+                TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
+                _ => {}
+            }
+            return None;
+        }
+        let (code, text) = match refusal {
+            TrackerRefusal::NameTaken => (
+                ErrorCode::NameTaken,
+                format!("the name {user} belongs to another user; choose another one with --name"),
+            ),
+            refusal => (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}")),
+        };
+        core.emit(SessionEvent::Refused { code, text: text.clone() });
+        Some(Ending::Refused(text))
+    }
+}
+
+/// Reports that a tracker has a different key from the known one.
+pub(crate) fn report_wrong_key<K: Display>(core: &mut Core, tracker: SocketAddr, expected: K, found: K) {
+    let text = format!(
+        "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \
+         another program may pretend to be the tracker, or it was set up again: ask its owner for the key, and start \
+         with --tracker-key KEY"
+    );
+    core.error(None, ErrorCode::KeyMismatch, text);
+}

@@ -1,0 +1,58 @@
+//! The configuration of a session.
+
+use std::time::Duration;
+
+use decury::PeerLimits;
+use decury::base::address::Addresses;
+use decury::base::id::UserName;
+use decury::endpoint::Protection;
+use decury_tracker::protocol::tracker_key::TrackerKey;
+
+use crate::model::{FaultRule, HostName};
+
+/// A session's configuration.
+#[derive(Clone, Debug)]
+pub struct SessionConfig {
+    /// The user.
+    pub name: UserName,
+    /// How datagrams are protected. This running node's number belongs to it.
+    pub protection: Protection,
+    /// Whether the user's key ends with this run, because nothing is stored.
+    pub is_guest: bool,
+    /// The only key of a tracker to accept. If there is none, the first key of each tracker counts.
+    pub tracker_key: Option<TrackerKey>,
+    /// The addresses at which the UDP socket can be reached. Users see the first one.
+    pub addresses: Addresses,
+    /// The trackers, in the order in which to try them. Without trackers, only peers find each other.
+    pub trackers: Vec<HostName>,
+    /// How the trackers were chosen.
+    pub tracker_choice: TrackerChoice,
+    /// The UDP socket's port.
+    pub port: u16,
+    /// The possible locations of peers.
+    pub peers: Vec<HostName>,
+    /// Whether to announce this node in the local network and to discover peers there.
+    pub discover: bool,
+    /// Time without a message after which a member is suspected.
+    pub suspect_after: Duration,
+    /// How much of this node one network or one user can take.
+    pub limits: PeerLimits,
+    /// The seed of all random back-offs.
+    pub seed: u64,
+    /// The injected faults in force from the start.
+    pub faults: Vec<FaultRule>,
+    /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
+    pub input_can_wait: bool,
+}
+
+/// How a session's trackers were chosen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum TrackerChoice {
+    /// The user has chosen them, or chosen to have none.
+    #[default]
+    Fixed,
+    /// This process runs the tracker at all of its addresses, so invitations name one of those.
+    Shared,
+    /// The user has not chosen. The invitation to the first group may bring a tracker.
+    Open,
+}

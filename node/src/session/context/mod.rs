@@ -1,0 +1,260 @@
+//! The core of a session, which all its parts use: configuration, protocol, trackers, store and output.
+//!
+//! A part borrows the core for one call. Parts do not know each other: if something concerns another part, it is a
+//! result, and the session passes it on.
+
+pub(super) mod config;
+mod duplicates;
+mod figures;
+pub(super) mod journal;
+pub(super) mod known_users;
+pub(super) mod letter_keys;
+pub(super) mod phase;
+mod secret_groups;
+mod shared_errors;
+mod user_verification;
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::{Endpoint, FoundGroup, ViewInfo};
+use decury::identity::UserKey;
+use decury::order::Order;
+
+use crate::model::invitation::most_useful;
+use crate::model::{ErrorCode, Invitation, JournalRecord, Notice, SessionEvent};
+use crate::tracker_client::{TrackerClient, TrackerQuestion};
+use config::{SessionConfig, TrackerChoice};
+use figures::RunStatistics;
+use journal::Journal;
+use known_users::KnownUsers;
+use letter_keys::LetterKeys;
+use phase::{Ending, SessionPhase};
+use secret_groups::SecretGroups;
+
+/// Time for the first sign-in, after which the session starts without a tracker.
+const SIGN_IN_WITHIN: Duration = Duration::from_secs(2);
+/// The number of users remembered as seen.
+const SEEN_MAX: usize = 4_096;
+
+/// The things that all parts of a session use.
+#[derive(Clone, Debug)]
+pub(crate) struct Core {
+    pub(crate) config: SessionConfig,
+    pub(crate) endpoint: Endpoint,
+    pub(crate) tracker: TrackerClient,
+    pub(crate) phase: SessionPhase,
+    pub(crate) journal: Journal,
+    pub(crate) known_users: KnownUsers,
+    /// The key of this node's user.
+    pub(crate) me: UserKey,
+    pub(crate) letters: LetterKeys,
+    pub(crate) figures: RunStatistics,
+    pub(crate) secrets: SecretGroups,
+    /// Queued events, each with the number of records that must be durable before it is reported.
+    events: VecDeque<(u64, SessionEvent)>,
+    /// Users that were online at some time in this run.
+    seen: BTreeSet<UserName>,
+}
+
+impl Core {
+    pub(crate) fn new(
+        now: Instant,
+        config: SessionConfig,
+        endpoint: Endpoint,
+        tracker: TrackerClient,
+        journal: Journal,
+        known_users: KnownUsers,
+        letters: LetterKeys,
+    ) -> Core {
+        let phase = SessionPhase::Starting { until: now + SIGN_IN_WITHIN };
+        let (events, seen) = Default::default();
+        let (figures, secrets) = (RunStatistics::new(now), SecretGroups::new(&config));
+        Core {
+            config,
+            endpoint,
+            tracker,
+            phase,
+            journal,
+            known_users,
+            me: letters.user(),
+            letters,
+            figures,
+            secrets,
+            events,
+            seen,
+        }
+    }
+
+    /// Queues an event, unless the session has ended.
+    pub(crate) fn emit(&mut self, event: SessionEvent) {
+        self.queue(0, event);
+    }
+
+    /// Queues an event to report when all records so far are durable.
+    pub(crate) fn emit_when_stored(&mut self, event: SessionEvent) {
+        self.queue(self.journal.records(), event);
+    }
+
+    fn queue(&mut self, records: u64, event: SessionEvent) {
+        if !self.phase.has_ended() {
+            self.events.push_back((records, event));
+        }
+    }
+
+    /// Queues an event that waits for no record. It overtakes the events that do.
+    pub(crate) fn emit_at_once(&mut self, event: SessionEvent) {
+        let waits = |next: &(u64, SessionEvent)| !self.journal.is_released(next.0);
+        let place = self.events.iter().position(waits).unwrap_or(self.events.len());
+        self.events.insert(place, (0, event));
+    }
+
+    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
+        self.emit(SessionEvent::Error { re, code, id: None, text });
+    }
+
+    pub(crate) fn notice(&mut self, re: Option<u64>, notice: Notice) {
+        self.emit(SessionEvent::Notice { re, notice });
+    }
+
+    /// Returns the next event, if its records are durable.
+    pub(crate) fn poll_event(&mut self) -> Option<SessionEvent> {
+        let is_released = self.events.front().is_some_and(|next| self.journal.is_released(next.0));
+        let next = if is_released { self.events.pop_front() } else { None };
+        next.map(|(_, event)| event)
+    }
+
+    /// Returns the number of queued events, including those that wait for durable records.
+    pub(crate) fn queued(&self) -> usize {
+        self.events.len()
+    }
+
+    /// Starts to accept input. [`SessionEvent::Ready`] and the events of `first` come before all others.
+    pub(crate) fn start(&mut self, tracker: Option<SocketAddr>, first: impl FnOnce(&mut Core)) {
+        let (user, key) = (self.config.name, self.me);
+        let udp = self.config.addresses.first().copied();
+        let udp = udp.unwrap_or(SocketAddr::from(([127, 0, 0, 1], 0)));
+        self.phase = SessionPhase::Running;
+        let others = std::mem::take(&mut self.events);
+        self.emit(SessionEvent::Ready { user, udp, tracker, key });
+        first(self);
+        self.events.extend(others);
+    }
+
+    /// Signs out, and ends the session with its last event.
+    pub(crate) fn end(&mut self, now: Instant, ending: Ending) {
+        let figures = Box::new(self.figures.figures(now, &self.endpoint));
+        let mut reported = (*figures).clone();
+        reported.groups =
+            figures.groups.iter().filter(|(group, _)| !self.secrets.had(*group)).copied().collect();
+        self.tracker.report_run(now, reported);
+        self.tracker.sign_out(now);
+        self.emit(SessionEvent::Bye { figures, why: None });
+        self.phase.end(now, ending);
+    }
+
+    /// Passes a record to the store.
+    pub(crate) fn append(&mut self, record: JournalRecord) {
+        self.journal.append(record);
+    }
+
+    /// Records that a private message will arrive, now or later.
+    pub(crate) fn record_sent(&mut self, re: Option<u64>, to: UserName, id: MessageId, text: Bytes) {
+        self.figures.sent(None);
+        self.append(JournalRecord::PrivateSent { to, id, text });
+        self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
+    }
+
+    /// Accepts a private message once all records so far are durable.
+    pub(crate) fn accept_when_stored(&mut self, now: Instant, id: MessageId) {
+        self.journal.accept_when_stored(id);
+        self.accept_stored(now);
+    }
+
+    /// Accepts the private messages whose records are durable.
+    pub(crate) fn accept_stored(&mut self, now: Instant) {
+        while let Some(id) = self.journal.poll_accepted() {
+            self.endpoint.accept_private(now, id);
+        }
+    }
+
+    /// Counts a delivery, and measures its latency if another member sent it and its send time is known.
+    ///
+    /// Own messages don't count, since most are delivered at once and would hide the latency of the others.
+    pub(crate) fn note_received(
+        &mut self,
+        now: Instant,
+        group: Option<GroupName>,
+        id: MessageId,
+        sent_at: Option<Instant>,
+    ) {
+        let sent_at = sent_at.filter(|_| id.sender.incarnation != self.endpoint.incarnation());
+        let latency = sent_at.and_then(|at| self.endpoint.latency(now, id.sender.incarnation, at));
+        self.figures.received(now, group, latency);
+    }
+
+    /// Remembers that a user was online.
+    pub(crate) fn note_seen(&mut self, name: UserName) {
+        if self.seen.len() < SEEN_MAX {
+            self.seen.insert(name);
+        }
+    }
+
+    /// Remembers that the members of a view were online, and their keys.
+    pub(crate) fn note_view(&mut self, view: &ViewInfo) {
+        for member in &view.members {
+            self.note_seen(member.name);
+            if let Some(key) = member.key {
+                self.note_key(member.name.unmarked(), key);
+            }
+        }
+    }
+
+    /// Returns the users that were online at some time in this run.
+    pub(crate) fn seen(&self) -> &BTreeSet<UserName> {
+        &self.seen
+    }
+
+    /// Whether this node is signed in at a tracker.
+    pub(crate) fn is_signed_in(&self) -> bool {
+        self.tracker.tracker().is_some()
+    }
+
+    /// Returns an invitation from this node to a group that it is in.
+    pub(crate) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
+        let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
+        if let (TrackerChoice::Shared, Some(tracker)) = (self.config.tracker_choice, &mut tracker)
+            && let Some(own) = most_useful(&self.config.addresses).iter().min_by_key(|own| own.is_ipv6())
+        {
+            tracker.set_ip(own.ip());
+        }
+        Invitation::new(me, (group, order, self.secrets.key(group)), &self.config.addresses, tracker)
+            .with_tracker_key(self.tracker.pinned_key())
+    }
+
+    /// Returns what peers say about a group. They say nothing about a secret one.
+    pub(crate) fn find_group(&self, group: GroupName, former: Option<Order>) -> Option<FoundGroup> {
+        if self.secrets.contains(group) { None } else { self.endpoint.find_group(group, former) }
+    }
+
+    /// Asks the tracker for the members of a group that this node joins.
+    pub(crate) fn ask_to_join(&mut self, now: Instant, group: GroupName, order: Option<Order>) {
+        let group = self.secrets.tracked(group);
+        self.tracker.ask(now, TrackerQuestion::Join { group, order });
+    }
+
+    /// Informs the tracker that this node is not in a group.
+    pub(crate) fn ask_to_leave(&mut self, now: Instant, group: GroupName) {
+        let group = self.secrets.tracked(group);
+        self.tracker.ask(now, TrackerQuestion::Leave { group });
+    }
+
+    /// Whether the session is waiting for a tracker, and peers cannot answer in its place.
+    pub(crate) fn lacks_tracker(&self) -> bool {
+        !self.config.trackers.is_empty() && !self.is_signed_in() && !self.endpoint.has_peers()
+    }
+}

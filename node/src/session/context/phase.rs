@@ -1,0 +1,123 @@
+//! The phases of a session: start, run, finish pending commands, leave the groups, end.
+
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+
+/// The longest time that an end may take, even if peers have crashed. The driver needs the rest of the promised five
+/// seconds.
+const END_WITHIN: Duration = Duration::from_millis(3_800);
+/// The part of that time for commands that came before the end.
+const SETTLE_WITHIN: Duration = Duration::from_millis(2_000);
+/// The further time for a slow reader of the output. The rest is for the last records.
+const SHOW_WITHIN: Duration = Duration::from_millis(700);
+
+/// A session's phase.
+#[derive(Clone, Debug)]
+pub(crate) enum SessionPhase {
+    /// The session signs in. It does not accept input yet.
+    Starting {
+        /// When to continue without a tracker.
+        until: Instant,
+    },
+    /// The session accepts input.
+    Running,
+    /// The session accepts no more input and finishes the pending commands.
+    Settling {
+        /// When to abandon the pending commands.
+        until: Instant,
+        /// When the session ends in any case.
+        end: Instant,
+    },
+    /// The session leaves its groups.
+    Leaving {
+        /// When the session ends in any case.
+        end: Instant,
+    },
+    /// The session has ended. Only queued events remain.
+    Ended {
+        /// Why.
+        ending: Ending,
+        /// When to stop waiting for the reader of the output.
+        show_until: Instant,
+    },
+}
+
+/// The reason why a session ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// The user or the driver asked for it.
+    Asked,
+    /// The tracker refused the sign-in, for this reason.
+    Refused(String),
+}
+
+impl SessionPhase {
+    /// Whether the session starts nothing new any more.
+    pub(crate) fn is_over(&self) -> bool {
+        matches!(self, SessionPhase::Leaving { .. } | SessionPhase::Ended { .. })
+    }
+
+    /// Whether only queued events remain.
+    pub(crate) fn has_ended(&self) -> bool {
+        matches!(self, SessionPhase::Ended { .. })
+    }
+
+    /// Whether private messages can be sent now. They cannot before the start is complete, or while the session
+    /// leaves its groups.
+    pub(crate) fn is_writing(&self) -> bool {
+        matches!(self, SessionPhase::Running | SessionPhase::Settling { .. })
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        let (at, reason) = match *self {
+            SessionPhase::Starting { until } => (until, "sign-in"),
+            SessionPhase::Settling { until, .. } => (until, "settle"),
+            SessionPhase::Leaving { end } => (end, "leave"),
+            SessionPhase::Running | SessionPhase::Ended { .. } => return None,
+        };
+        Some(Wakeup { at, reason })
+    }
+
+    /// Stops to accept input. Returns false if that has happened before.
+    #[must_use]
+    pub(crate) fn settle(&mut self, now: Instant) -> bool {
+        let is_open = matches!(self, SessionPhase::Starting { .. } | SessionPhase::Running);
+        if is_open {
+            *self = SessionPhase::Settling { until: now + SETTLE_WITHIN, end: now + END_WITHIN };
+        }
+        is_open
+    }
+
+    /// Returns when the session must end if it starts to leave now, or `None` if it has started before.
+    pub(crate) fn leave_by(&self, now: Instant) -> Option<Instant> {
+        match *self {
+            SessionPhase::Starting { .. } | SessionPhase::Running => Some(now + END_WITHIN),
+            SessionPhase::Settling { end, .. } => Some(end),
+            SessionPhase::Leaving { .. } | SessionPhase::Ended { .. } => None,
+        }
+    }
+
+    /// Enters the last phase.
+    pub(crate) fn end(&mut self, now: Instant, ending: Ending) {
+        let end = if let SessionPhase::Leaving { end } = *self { end } else { now };
+        *self = SessionPhase::Ended { ending, show_until: end + SHOW_WITHIN };
+    }
+
+    /// Returns why the session has ended.
+    pub(crate) fn ending(&self) -> Option<&Ending> {
+        match self {
+            SessionPhase::Ended { ending, .. } => Some(ending),
+            _ => None,
+        }
+    }
+
+    /// Returns when an ended session stops waiting for the reader of the output.
+    pub(crate) fn show_until(&self) -> Option<Instant> {
+        match *self {
+            SessionPhase::Ended { show_until, .. } => Some(show_until),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Answers to input lines that several parts of a session give.
+
+use decury::base::id::GroupName;
+use decury::order::Order;
+
+use super::Core;
+use crate::model::{ErrorCode, Notice};
+
+impl Core {
+    /// Rejects a line for a group that does not exist.
+    pub(crate) fn no_such_group(&mut self, re: Option<u64>, group: GroupName) {
+        self.not_inside(re, group, false, false);
+    }
+
+    /// Rejects a line for a group that only members can use.
+    pub(crate) fn not_a_member(&mut self, re: Option<u64>, group: GroupName) {
+        self.not_inside(re, group, true, false);
+    }
+
+    /// Rejects a line for a group that this node is not in.
+    ///
+    /// The error explains how to join, unless the user wanted to leave.
+    pub(crate) fn not_inside(&mut self, re: Option<u64>, group: GroupName, exists: bool, leaves: bool) {
+        let code = if exists { ErrorCode::NotAMember } else { ErrorCode::NoSuchGroup };
+        let text = match (leaves, exists) {
+            (true, _) => format!("you are not in #{group}"),
+            (false, true) => format!("you are not in #{group}; join it with !j {group}"),
+            (false, false) => format!("unknown group #{group}; create it with !j {group}"),
+        };
+        self.error(re, code, text);
+    }
+
+    /// Rejects a line that names another possible peer.
+    pub(crate) fn too_many_peers(&mut self, re: Option<u64>) {
+        self.error(re, ErrorCode::TooManyPeers, "looking for too many peers; try again later".to_owned());
+    }
+
+    /// Informs the user if a group has another order than the `wanted` one.
+    pub(crate) fn compare_orders(
+        &mut self,
+        re: Option<u64>,
+        group: GroupName,
+        order: Order,
+        wanted: Option<Order>,
+    ) {
+        if let Some(wanted) = wanted.filter(|wanted| *wanted != order) {
+            self.notice(re, Notice::OrderDiffers { group, order, wanted });
+        }
+    }
+
+    /// Answers a line that the end of the session interrupts.
+    pub(crate) fn abandoned(&mut self, re: Option<u64>) {
+        self.error(re, ErrorCode::Abandoned, "cancelled, because you quit before it finished".to_owned());
+    }
+
+    /// Answers a line that waited for a tracker until the end of the session.
+    pub(crate) fn unanswered(&mut self, re: Option<u64>) {
+        let text = "cancelled, because you quit before a tracker answered";
+        self.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
+    }
+}

@@ -1,0 +1,386 @@
+//! Joins groups. The tracker or a peer names the members, and the endpoint joins through them.
+//!
+//! A request to join goes to the tracker if this node is signed in at one. Otherwise the node examines the
+//! information that peers send anyway. If a peer is in a group of that name, this node joins through the group's
+//! members. If none is, this node founds the group after a short wait, in which more peers may appear. While a
+//! tracker may still answer, it does so only if a peer is in reach. Founding a group too early is harmless: if two
+//! sides create the same group, the two merge as soon as they meet.
+//!
+//! Peers can be wrong, and without encryption their words can be forged. So a group that only they mention is never
+//! founded: if none of them is in it, this node asks them again. Otherwise a wrong order would leave it alone in another
+//! group of the same name.
+
+use std::time::Duration;
+
+use decury::base::id::GroupName;
+use decury::base::member::NodeContact;
+use decury::base::time::Instant;
+use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
+use decury::machine::Wakeup;
+use decury::order::Order;
+use decury::wire::membership::Refusal;
+use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
+
+use super::state::{GroupState, JoinIntent, Leave};
+use super::{GroupOutcome, Groups};
+use crate::model::{ErrorCode, JournalRecord, SessionEvent};
+use crate::session::context::Core;
+use crate::tracker_client::QuestionFailure;
+
+/// Time after which a join that has not succeeded asks the tracker for newer contacts.
+const REFRESH_AFTER: Duration = Duration::from_secs(3);
+/// Time after which a join has failed.
+///
+/// It exceeds the tracker's lease. So if all members crash together, their entries expire before the join fails, and
+/// the group can be founded again.
+const JOIN_WITHIN: Duration = Duration::from_secs(30);
+/// Time between two attempts to found a group while no peer is in reach but a tracker may answer.
+const FOUND_AGAIN: Duration = Duration::from_secs(1);
+
+/// The reason why a join has failed, for the user.
+#[derive(Debug)]
+struct JoinFailure {
+    code: ErrorCode,
+    text: String,
+}
+
+impl JoinFailure {
+    fn new(code: ErrorCode, text: String) -> JoinFailure {
+        JoinFailure { code, text }
+    }
+}
+
+impl Groups {
+    /// Starts to join a group.
+    pub(crate) fn join(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        intent: JoinIntent,
+    ) -> GroupOutcome {
+        let intent = JoinIntent { order: core.secrets.order(group).or(intent.order), ..intent };
+        self.states.insert(group, GroupState::Asking(intent));
+        if !core.config.trackers.is_empty() {
+            core.ask_to_join(now, group, intent.order);
+        }
+        let wait = match core.endpoint.is_searching() {
+            true => founding_delay(core.endpoint.incarnation()),
+            false => Duration::ZERO,
+        };
+        self.founded_at.insert(group, now + wait);
+        self.join_through_peers(core, now, group)
+    }
+
+    /// Joins a group through a node that is said to be in it. Other contacts may follow, from a tracker and from peers.
+    ///
+    /// The endpoint founds the group if that node does not answer within about a second.
+    pub(crate) fn join_through(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        intent: JoinIntent,
+        contact: NodeContact,
+    ) -> GroupOutcome {
+        if !core.config.trackers.is_empty() {
+            core.ask_to_join(now, group, intent.order);
+        }
+        let order = intent.order.unwrap_or_default();
+        let join =
+            JoinGroup { name: group, id: core.secrets.id(group, order), order, contacts: vec![contact] };
+        self.enter(core, now, intent, join)
+    }
+
+    /// Returns the requests that no tracker has answered.
+    pub(crate) fn unanswered(&self) -> Vec<(GroupName, JoinIntent)> {
+        let waiting = |(&group, state): (&GroupName, &GroupState)| match state {
+            &GroupState::Waiting(intent) => Some((group, intent)),
+            _ => None,
+        };
+        self.states.iter().filter_map(waiting).collect()
+    }
+
+    /// Repeats a request that no tracker has answered, if there is one for this group.
+    pub(crate) fn ask_again(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+        if let Some(&GroupState::Waiting(intent)) = self.get(group) {
+            self.states.insert(group, GroupState::Asking(intent));
+            core.ask_to_join(now, group, intent.order);
+        }
+    }
+
+    /// Returns the groups that this node is looking for among peers.
+    pub(crate) fn sought(&self) -> Vec<GroupName> {
+        self.founded_at.keys().copied().collect()
+    }
+
+    /// Joins a group that peers know, or founds it if it is time.
+    pub(crate) fn join_through_peers(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+    ) -> GroupOutcome {
+        let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = self.get(group) else {
+            self.founded_at.remove(&group);
+            return GroupOutcome::default();
+        };
+        // The tracker that this node is signed in at will answer.
+        if core.is_signed_in() {
+            return GroupOutcome::default();
+        }
+        let due = self.founded_at.get(&group).is_none_or(|at| *at <= now);
+        let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers();
+        // A node that was misled once trusts the user's choice more than its peers. One that returns gives the members time
+        // to appear, before it takes another group of the same name for its own.
+        let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
+        let takes_any = !intent.is_misled && (due || intent.former_order().is_none());
+        let found = core.find_group(group, intent.former_order());
+        let found = found.filter(|found| takes_any || is_wanted(found.order));
+        let must_exist = found.is_some() && !intent.is_misled;
+        let FoundGroup { order, contacts } = match found {
+            Some(found) => found,
+            None if due && may_found => {
+                FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() }
+            }
+            None => return GroupOutcome::default(),
+        };
+        self.founded_at.remove(&group);
+        let id = core.secrets.id(group, order);
+        let outcome = self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+        if must_exist {
+            core.endpoint.require_members(group);
+        }
+        outcome
+    }
+
+    /// Returns the groups that are to be founded now.
+    pub(crate) fn due_to_found(&self, now: Instant) -> Vec<GroupName> {
+        let due = self.founded_at.iter().filter(|(_, at)| **at <= now);
+        due.map(|(group, _)| *group).collect()
+    }
+
+    /// Founds a group if it is still sought, or tries again later.
+    pub(crate) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+        // A question can fail after the sign-in, and no further sign-in will repeat it.
+        if core.is_signed_in() {
+            self.ask_again(core, now, group);
+        }
+        let outcome = self.join_through_peers(core, now, group);
+        if let Some(at) = self.founded_at.get_mut(&group) {
+            *at = now + FOUND_AGAIN;
+        }
+        outcome
+    }
+
+    /// Handles the tracker's answer to a join: the first one, or one with newer contacts.
+    pub(crate) fn handle_join_answer(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        result: Result<Joined, QuestionFailure>,
+    ) -> GroupOutcome {
+        match (self.get(group), result) {
+            (Some(&GroupState::Asking(intent)), Ok(joined)) => {
+                let Joined { mut id, mut order, .. } = joined;
+                let mut contacts = contacts(&joined.contacts);
+                // Another group may have taken the name. A former member stays with those that are still in its own.
+                if let Some(former) = intent.former_order().filter(|former| *former != order)
+                    && let Some(found) =
+                        core.find_group(group, Some(former)).filter(|found| found.order == former)
+                {
+                    (id, order, contacts) = (core.secrets.id(group, former), former, found.contacts);
+                }
+                return self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+            }
+            (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Unavailable))
+                if intent.re.is_none() || !core.config.input_can_wait =>
+            {
+                self.states.insert(group, GroupState::Waiting(intent));
+                return GroupOutcome { may_retry: true, ..GroupOutcome::default() };
+            }
+            (Some(&GroupState::Asking(intent)), Err(failure)) => {
+                return self.fail(core, group, intent, refused(group, failure));
+            }
+            (Some(&GroupState::Joining { intent, id, .. }), Ok(joined)) => {
+                if joined.id != id {
+                    return self.leave(core, now, group, Leave::Retry(intent));
+                }
+                self.refresh(core, now, group, &contacts(&joined.contacts));
+            }
+            (
+                Some(&GroupState::Joining { intent, .. }),
+                Err(QuestionFailure::Refused(TrackerRefusal::GroupFull)),
+            ) => return self.give_up(core, now, group, intent, full(group)),
+            (Some(GroupState::Joining { .. }), Err(_)) => self.refresh(core, now, group, &[]),
+            (Some(GroupState::Waiting(_) | GroupState::Member { .. } | GroupState::Leaving(_)) | None, _) => {
+            }
+        }
+        GroupOutcome::default()
+    }
+
+    /// Joins the group through its known members.
+    fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) -> GroupOutcome {
+        let JoinGroup { name: group, id, order, .. } = join;
+        let joined = match core.secrets.key(group) {
+            Some(key) => core.endpoint.join_secret(now, join, key),
+            None => core.endpoint.join_through(now, join),
+        };
+        let Err(error) = joined else {
+            let refresh = Some(now + REFRESH_AFTER);
+            let until = now + JOIN_WITHIN;
+            self.states.insert(group, GroupState::Joining { intent, id, order, refresh, until });
+            return GroupOutcome::default();
+        };
+        core.ask_to_leave(now, group);
+        let code = match error {
+            JoinError::Already => ErrorCode::AlreadyJoined,
+            JoinError::TooManyGroups => ErrorCode::TooManyGroups,
+        };
+        self.fail(core, group, intent, JoinFailure::new(code, format!("cannot join #{group}: {error}")))
+    }
+
+    fn refresh(&mut self, core: &mut Core, now: Instant, group: GroupName, contacts: &[NodeContact]) {
+        if let Some(GroupState::Joining { refresh, order, .. }) = self.states.get_mut(&group) {
+            *refresh = Some(now + REFRESH_AFTER);
+            let peers = core.find_group(group, Some(*order)).map(|found| found.contacts).unwrap_or_default();
+            core.endpoint.add_contacts(now, group, &[contacts, &peers].concat());
+        }
+    }
+
+    /// Handles this node's first view of a group.
+    pub(crate) fn handle_joined(&mut self, core: &mut Core, now: Instant, group: GroupName, view: ViewInfo) {
+        let Some(&GroupState::Joining { intent, id, .. }) = self.get(group) else { return };
+        let order = view.order;
+        core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
+        self.states.insert(group, GroupState::Member { id, order, since: core.journal.records() });
+        self.report(core, now, group, &view);
+        let current = self.current() == Some(group);
+        core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current });
+        core.compare_orders(intent.re, group, order, intent.order);
+    }
+
+    /// Handles a member's refusal to admit this node.
+    pub(crate) fn handle_refused(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        reason: Refusal,
+    ) -> GroupOutcome {
+        let Some(&GroupState::Joining { intent, .. }) = self.get(group) else {
+            return GroupOutcome::default();
+        };
+        let failure = match reason {
+            Refusal::Full => full(group),
+            Refusal::NameTaken => {
+                let user = core.config.name;
+                let text = format!("#{group} already has a member called {user}; group not joined");
+                JoinFailure::new(ErrorCode::NameTaken, text)
+            }
+            Refusal::NotHere => {
+                core.endpoint.doubt_groups(now, group);
+                return self.join(core, now, group, JoinIntent { is_misled: true, ..intent });
+            }
+        };
+        core.ask_to_leave(now, group);
+        self.fail(core, group, intent, failure)
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        let joins = self.states.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
+        let found = self.founded_at.values().min().copied();
+        let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
+        Wakeup::earliest(joins, found)
+    }
+
+    /// Returns the groups whose joins have a deadline now.
+    pub(crate) fn due(&self, now: Instant) -> Vec<GroupName> {
+        let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= now);
+        self.states.iter().filter(|(_, state)| is_due(state)).map(|(group, _)| *group).collect()
+    }
+
+    /// Handles the deadline of a join: asks the tracker again, or gives up.
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+        let Some(GroupState::Joining { intent, order, refresh, until, .. }) = self.states.get_mut(&group)
+        else {
+            return GroupOutcome::default();
+        };
+        if *until <= now {
+            let intent = *intent;
+            let text = format!("no answer from the members of #{group}; group not joined");
+            return self.give_up(core, now, group, intent, JoinFailure::new(ErrorCode::Unreachable, text));
+        }
+        *refresh = None;
+        core.ask_to_join(now, group, Some(*order));
+        GroupOutcome::default()
+    }
+
+    /// Ends a failed join that the endpoint is still working on.
+    fn give_up(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        intent: JoinIntent,
+        failure: JoinFailure,
+    ) -> GroupOutcome {
+        self.report_failure(core, group, intent, failure);
+        GroupOutcome { has_failed: true, ..self.leave(core, now, group, Leave::GivenUp) }
+    }
+
+    /// Ends a failed join that the endpoint does not know of.
+    fn fail(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        intent: JoinIntent,
+        failure: JoinFailure,
+    ) -> GroupOutcome {
+        self.states.remove(&group);
+        self.report_failure(core, group, intent, failure);
+        GroupOutcome { has_failed: true, is_over: true, may_retry: false }
+    }
+
+    /// Reports a failed join. If the group was current, no group is: text meant for it must not go to another one.
+    fn report_failure(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        intent: JoinIntent,
+        failure: JoinFailure,
+    ) {
+        core.error(intent.re, failure.code, failure.text);
+        if self.current() == Some(group) {
+            self.clear_current(core);
+        }
+    }
+}
+
+fn contacts(contacts: &[TrackerContact]) -> Vec<NodeContact> {
+    contacts.iter().map(node_contact).collect()
+}
+
+/// Returns the part of the tracker's information that the endpoint needs.
+pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
+    NodeContact { incarnation: contact.incarnation, addresses: contact.addresses.clone() }
+}
+
+fn full(group: GroupName) -> JoinFailure {
+    let text = format!("#{group} is full (limit: ten members); try again when a member has left");
+    JoinFailure::new(ErrorCode::GroupFull, text)
+}
+
+/// Translates the tracker's refusal of a join into an error.
+fn refused(group: GroupName, failure: QuestionFailure) -> JoinFailure {
+    match failure {
+        QuestionFailure::Refused(TrackerRefusal::GroupFull) => full(group),
+        QuestionFailure::Refused(refusal @ TrackerRefusal::TooManyGroups) => {
+            JoinFailure::new(ErrorCode::TooManyGroups, format!("cannot join #{group}: {refusal}"))
+        }
+        failure => {
+            JoinFailure::new(ErrorCode::TrackerUnavailable, format!("cannot join #{group}: {failure}"))
+        }
+    }
+}

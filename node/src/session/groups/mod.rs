@@ -1,0 +1,452 @@
+//! The groups that this node is in, joining or leaving, and the current one, which typed text goes to.
+
+pub(super) mod commands;
+pub(super) mod join;
+pub(super) mod state;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::member::NamedNode;
+use decury::base::time::Instant;
+use decury::endpoint::{Cause, Message, SendError, StoredMessage, ViewInfo};
+use decury::order::Order;
+use decury_tracker::protocol::messages::GroupReport;
+
+use crate::model::{ErrorCode, JournalRecord, MessageRef, Notice, SessionEvent};
+use crate::session::context::Core;
+use state::{GroupState, JoinIntent, Leave};
+
+/// Users whose latest messages are remembered, counted once for each group.
+const LATEST_MAX: usize = 4_096;
+
+/// This node's groups.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Groups {
+    pub(crate) states: BTreeMap<GroupName, GroupState>,
+    /// Groups that admitted this node when it was already leaving them. Their events are not reported.
+    unreported: BTreeSet<GroupName>,
+    /// The group that typed text goes to. This node is in it or is joining it.
+    current: Option<GroupName>,
+    /// The latest line that has asked for another current group. Earlier ones that still wait no longer decide that.
+    chosen_by: Option<u64>,
+    /// Whether that line has made a group current.
+    is_chosen: bool,
+    /// The user's last message to each group, until it is delivered here.
+    undelivered: BTreeMap<GroupName, MessageId>,
+    /// Users whose latest message was private.
+    private: BTreeSet<UserName>,
+    /// The latest message of each user in each group since the start, so that a name can stand for it.
+    latest: BTreeMap<(GroupName, UserName), MessageId>,
+    /// Groups that this node is looking for among peers, and when it founds them.
+    pub(crate) founded_at: BTreeMap<GroupName, Instant>,
+    /// Groups whose name conflict the user knows of.
+    conflicts: BTreeSet<GroupName>,
+}
+
+/// Explains that a message is not known.
+pub(crate) fn unknown(message: MessageRef) -> String {
+    match message {
+        MessageRef::Id(id) => format!("unknown message {id}"),
+        MessageRef::LatestOf(user) => format!("{user} has written nothing here since you started"),
+    }
+}
+
+/// The consequences of a change in a group for the rest of the session.
+#[must_use]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct GroupOutcome {
+    /// The join has failed, so the lines that wait for the group get an error.
+    pub(crate) has_failed: bool,
+    /// This node is no longer in the group, nor on its way there.
+    pub(crate) is_over: bool,
+    /// Lines that wait may be possible now.
+    pub(crate) may_retry: bool,
+}
+
+impl Groups {
+    /// Returns the state of a group, unless this node has nothing to do with it.
+    pub(crate) fn get(&self, group: GroupName) -> Option<&GroupState> {
+        self.states.get(&group)
+    }
+
+    /// Whether this node has nothing to do with any group.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.states.is_empty()
+    }
+
+    /// Returns all groups that this node is in, joining or leaving.
+    pub(crate) fn names(&self) -> Vec<GroupName> {
+        self.states.keys().copied().collect()
+    }
+
+    /// Returns the groups that this node is in.
+    pub(crate) fn joined(&self) -> impl Iterator<Item = GroupName> + '_ {
+        let joined = self.states.iter().filter(|(_, state)| state.is_member());
+        joined.map(|(group, _)| *group)
+    }
+
+    pub(crate) fn is_member(&self, group: GroupName) -> bool {
+        self.get(group).is_some_and(GroupState::is_member)
+    }
+
+    /// Whether this node is leaving a group for good.
+    pub(crate) fn is_leaving(&self, group: GroupName) -> bool {
+        matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
+    }
+
+    /// Whether this node is still joining a group.
+    pub(crate) fn is_joining(&self) -> bool {
+        self.states.values().any(GroupState::is_joining)
+    }
+
+    /// Whether the events of a group are not reported, since this node was leaving it when it was admitted.
+    pub(crate) fn is_unreported(&self, group: GroupName) -> bool {
+        self.unreported.contains(&group)
+    }
+
+    /// Returns whether this node still wants to be in a group that admits it. Otherwise the group is not reported.
+    pub(crate) fn handle_admitted(&mut self, group: GroupName) -> bool {
+        let is_wanted = matches!(self.get(group), Some(GroupState::Joining { .. }));
+        if !is_wanted {
+            self.unreported.insert(group);
+        }
+        is_wanted
+    }
+
+    pub(crate) fn current(&self) -> Option<GroupName> {
+        self.current
+    }
+
+    /// Sets the group that typed text goes to. While the session leaves its groups, the change is not recorded, since
+    /// no user asked for it.
+    fn set_current(&mut self, core: &mut Core, group: Option<GroupName>) {
+        if self.current != group && !core.phase.is_over() {
+            core.append(JournalRecord::Current { group });
+        }
+        self.current = group;
+    }
+
+    /// Notes that this line is about to ask for another current group.
+    pub(crate) fn begin_choice(&mut self, re: Option<u64>) {
+        (self.chosen_by, self.is_chosen) = (re, false);
+    }
+
+    /// Makes no group current unless that line has chosen one: whatever has stopped it, the next lines are not meant
+    /// for the former group.
+    pub(crate) fn end_choice(&mut self, core: &mut Core) {
+        if !self.is_chosen {
+            self.clear_current(core);
+        }
+    }
+
+    /// Makes a group current if this line decides that. Any line does while there has been no choice at all.
+    pub(crate) fn choose(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+        if re == self.chosen_by || (self.chosen_by.is_none() && self.current.is_none()) {
+            self.is_chosen = true;
+            self.set_current(core, Some(group));
+        }
+    }
+
+    /// Makes no group current, and reports that if one was.
+    pub(crate) fn clear_current(&mut self, core: &mut Core) {
+        if self.current.is_some() {
+            self.set_current(core, None);
+            core.emit(SessionEvent::Current { re: None, group: None });
+        }
+    }
+
+    /// Restores the current group of a former session, if this node returns to it.
+    pub(crate) fn restore_current(&mut self, group: Option<GroupName>) {
+        self.current = group.filter(|group| self.states.contains_key(group));
+    }
+
+    /// Makes a group current, and confirms this to the user. A line that a later one has overruled gets that one's group.
+    pub(crate) fn switch(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+        self.choose(core, re, group);
+        let group = if re < self.chosen_by { self.current } else { Some(group) };
+        core.emit(SessionEvent::Current { re, group });
+    }
+
+    /// Lets a request of the user replace an automatic one to join the same group. Returns whether there was one.
+    pub(crate) fn adopt(&mut self, re: Option<u64>, group: GroupName, order: Option<Order>) -> bool {
+        let Some(
+            GroupState::Asking(intent) | GroupState::Waiting(intent) | GroupState::Joining { intent, .. },
+        ) = self.states.get_mut(&group)
+        else {
+            return false;
+        };
+        let is_automatic = intent.re.is_none();
+        if is_automatic {
+            *intent = JoinIntent { re, order: order.or(intent.order), ..*intent };
+        }
+        is_automatic
+    }
+
+    /// Notes who has written what the user sees.
+    pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
+        match event {
+            SessionEvent::Private { from, .. } if self.private.len() < LATEST_MAX => {
+                self.private.insert(*from);
+            }
+            SessionEvent::Message { message: Message { from, .. }, .. } if !self.private.is_empty() => {
+                _ = self.private.remove(from)
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the id of the message that the user answers in a group.
+    ///
+    /// The answer must not reach others than the message, so the message must be one of the group.
+    pub(crate) fn resolve_answered(
+        &self,
+        core: &Core,
+        group: Option<GroupName>,
+        message: MessageRef,
+    ) -> Result<MessageId, String> {
+        let place = group.or(self.current).filter(|group| self.is_member(*group));
+        match (message, place) {
+            (MessageRef::Id(id), Some(group)) if !core.endpoint.has_delivered(group, id) => {
+                Err(format!("there is no message {id} in #{group}"))
+            }
+            (MessageRef::LatestOf(user), _) if group.is_none() && self.private.contains(&user) => {
+                Err(format!(
+                    "the latest message of {user} is private; answer with !p {user}, or name the group, as in !re #lobby \
+                     {user}"
+                ))
+            }
+            _ => self.resolve(group, message).ok_or_else(|| unknown(message)),
+        }
+    }
+
+    /// Returns the id of a message that the user names.
+    pub(crate) fn resolve(&self, group: Option<GroupName>, message: MessageRef) -> Option<MessageId> {
+        match message {
+            MessageRef::Id(id) => Some(id),
+            MessageRef::LatestOf(user) => self.latest.get(&(group.or(self.current)?, user)).copied(),
+        }
+    }
+
+    /// Sends a payload to a group. Returns it if there is no room yet and the line can wait.
+    #[must_use]
+    pub(crate) fn send(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        re: Option<u64>,
+        group: GroupName,
+        payload: Bytes,
+    ) -> Option<Bytes> {
+        match core.endpoint.send(now, group, payload.clone()) {
+            Ok(id) => {
+                core.figures.sent(Some(group));
+                self.undelivered.insert(group, id);
+                core.emit_at_once(SessionEvent::Sent { re, group, id });
+            }
+            Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
+            Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
+            Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),
+            Err(SendError::NotAMember) => core.not_a_member(re, group),
+        }
+        None
+    }
+
+    /// Whether a message from this node has not been delivered here yet.
+    pub(crate) fn awaits_delivery(&self, group: GroupName) -> bool {
+        self.undelivered.contains_key(&group)
+    }
+
+    /// Records the delivery of a message. Returns whether it is the user's last one, since lines may wait for it.
+    #[must_use]
+    pub(crate) fn record_delivery(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        message: StoredMessage,
+        caught_up: bool,
+    ) -> bool {
+        let id = message.id;
+        if self.latest.len() < LATEST_MAX || self.latest.contains_key(&(group, message.from)) {
+            self.latest.insert((group, message.from), id);
+        }
+        core.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up });
+        let is_last = self.undelivered.get(&group) == Some(&id);
+        if is_last {
+            self.undelivered.remove(&group);
+        }
+        is_last
+    }
+
+    /// Returns a group's order.
+    pub(crate) fn order(&self, core: &Core, group: GroupName) -> Order {
+        match self.get(group) {
+            Some(&GroupState::Member { order, .. }) => order,
+            _ => core.endpoint.view(group).map(|view| view.order).unwrap_or_default(),
+        }
+    }
+
+    /// Reports a group's members to the tracker.
+    pub(crate) fn report(&self, core: &mut Core, now: Instant, group: GroupName, view: &ViewInfo) {
+        let Some(&GroupState::Member { id, order, .. }) = self.get(group) else { return };
+        let named = view.members.iter();
+        let named = named.map(|member| NamedNode { incarnation: member.id.incarnation, name: member.name });
+        let group = core.secrets.tracked(group);
+        core.tracker.report(now, GroupReport { group, id, order, members: named.collect() });
+    }
+
+    /// Reports other groups with the names of this node's groups.
+    pub(crate) fn find_conflicts(&mut self, core: &mut Core) {
+        let members = self.states.iter().filter_map(|(&group, state)| match state {
+            &GroupState::Member { order, .. } => Some((group, order)),
+            _ => None,
+        });
+        let conflicts = members.filter(|&(group, _)| core.endpoint.conflicting_order(group).is_some());
+        for (group, order) in conflicts.collect::<Vec<_>>() {
+            self.report_conflict(core, group, order);
+        }
+    }
+
+    /// Reports once that another group has the same name.
+    fn report_conflict(&mut self, core: &mut Core, group: GroupName, order: Order) {
+        if self.conflicts.insert(group) {
+            core.notice(None, Notice::OrderConflict { group, order });
+        }
+    }
+
+    /// Handles the news that the group's name now belongs to another group with another order, which new members will
+    /// join.
+    pub(crate) fn handle_replaced(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+    ) -> GroupOutcome {
+        match self.get(group) {
+            Some(&GroupState::Member { order, .. }) => self.report_conflict(core, group, order),
+            Some(&GroupState::Joining { intent, .. }) => {
+                return self.leave(core, now, group, Leave::Retry(intent));
+            }
+            Some(GroupState::Asking(_) | GroupState::Waiting(_) | GroupState::Leaving(_)) | None => {}
+        }
+        GroupOutcome::default()
+    }
+
+    /// Makes the endpoint leave a group. `why` determines the next step.
+    pub(crate) fn leave(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        why: Leave,
+    ) -> GroupOutcome {
+        self.states.insert(group, GroupState::Leaving(why));
+        match core.endpoint.leave(now, group) {
+            Ok(_) => GroupOutcome::default(),
+            Err(_) => self.handle_left(core, now, group),
+        }
+    }
+
+    /// Handles the end of this node's membership in a group.
+    pub(crate) fn handle_end(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        clean: bool,
+    ) -> GroupOutcome {
+        self.unreported.remove(&group);
+        if !clean && !matches!(self.get(group), Some(GroupState::Leaving(Leave::GivenUp))) {
+            core.notice(None, Notice::LeftUnheard { group });
+        }
+        self.handle_left(core, now, group)
+    }
+
+    /// Handles the end of a departure: the endpoint has left the group.
+    fn handle_left(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+        let (re, again) = match self.states.remove(&group) {
+            None => return GroupOutcome::default(),
+            Some(GroupState::Leaving(Leave::Requested { re })) => (Some(re), None),
+            Some(GroupState::Leaving(Leave::Retry(intent))) => (None, Some(intent)),
+            Some(GroupState::Leaving(Leave::GivenUp)) => (None, None),
+            Some(_) => (Some(None), None),
+        };
+        self.undelivered.remove(&group);
+        self.conflicts.remove(&group);
+        if let Some(re) = re {
+            core.emit_when_stored(SessionEvent::Left { re, group });
+        }
+        let has_failed = match again.filter(|_| !core.phase.is_over()) {
+            Some(intent) => self.join(core, now, group, intent).has_failed,
+            None => {
+                core.ask_to_leave(now, group);
+                // After a failed join the key stays, so that the next attempt does not create an open group.
+                if re.is_some() && !core.journal.returns_to(group) {
+                    core.secrets.forget(group);
+                }
+                self.set_current(core, self.current.filter(|current| *current != group));
+                false
+            }
+        };
+        GroupOutcome { has_failed, is_over: true, may_retry: true }
+    }
+
+    /// Forgets a group that this node is not in, so that it does not return there.
+    pub(crate) fn forget(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
+        self.states.remove(&group);
+        core.secrets.forget(group);
+        core.append(JournalRecord::Left { group });
+        if self.current == Some(group) {
+            self.set_current(core, None);
+        }
+        core.emit_when_stored(SessionEvent::Left { re, group });
+    }
+
+    /// Leaves a group at the user's request.
+    pub(crate) fn leave_on_request(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        re: Option<u64>,
+        group: GroupName,
+    ) -> GroupOutcome {
+        core.append(JournalRecord::Left { group });
+        self.set_current(core, self.current.filter(|current| *current != group));
+        self.leave(core, now, group, Leave::Requested { re })
+    }
+
+    /// Leaves a group because the session ends. This node returns to it with the next session.
+    pub(crate) fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+        match self.get(group) {
+            Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
+                self.states.remove(&group);
+                core.unanswered(intent.re);
+            }
+            Some(&GroupState::Joining { intent, .. }) => {
+                core.abandoned(intent.re);
+                return self.leave(core, now, group, Leave::GivenUp);
+            }
+            Some(GroupState::Member { .. }) => {
+                return self.leave(core, now, group, Leave::Requested { re: None });
+            }
+            Some(&GroupState::Leaving(Leave::Retry(intent))) => {
+                core.abandoned(intent.re);
+                self.states.insert(group, GroupState::Leaving(Leave::GivenUp));
+            }
+            Some(GroupState::Leaving(_)) | None => {}
+        }
+        GroupOutcome::default()
+    }
+
+    /// Shows the views whose members have other names from now on.
+    pub(crate) fn show_renamed(&self, core: &mut Core, name: UserName) {
+        for group in self.joined() {
+            let view = core.endpoint.view(group);
+            if let Some(view) = view.filter(|view| view.names().any(|member| member.unmarked() == name)) {
+                let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
+                core.emit(SessionEvent::View { group, view, joined, left, cause });
+            }
+        }
+    }
+}

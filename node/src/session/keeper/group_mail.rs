@@ -1,0 +1,149 @@
+//! Letters with messages that a group has sent while this node's user was away.
+//!
+//! The group merges them with what its members send. The tracker removes a letter once its messages are on the disk.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::{GroupId, GroupName, MessageId};
+use decury::base::time::Instant;
+use decury::endpoint::StoredMessage;
+
+use super::Keeper;
+use crate::model::payload::private_codec::GroupContent;
+use crate::model::{AccountNotice, Notice, Restored, Ticket};
+use crate::session::context::Core;
+use crate::session::groups::Groups;
+
+/// A letter with messages of a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GroupLetter {
+    pub(crate) content: GroupContent,
+    /// The numbers of its items in the mailbox.
+    pub(crate) numbers: Vec<u64>,
+}
+
+/// A letter whose messages its group has not taken yet.
+#[derive(Clone, Debug)]
+struct OpenLetter {
+    group: GroupName,
+    before: Vec<MessageId>,
+    messages: Vec<StoredMessage>,
+    numbers: Vec<u64>,
+}
+
+/// The letters that are being handled.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GroupMail {
+    letters: Vec<OpenLetter>,
+    /// The numbers of the other letters' items in the mailbox.
+    done: Vec<u64>,
+    /// Whether the mailbox waits for the end.
+    is_open: bool,
+    /// The groups that this computer has been in.
+    known: BTreeMap<GroupName, GroupId>,
+    /// Whether letters stay in the mailbox until this node joins their group.
+    has_unclaimed: bool,
+    /// Whether the user knows that.
+    has_reported: bool,
+}
+
+/// The place where a letter belongs.
+enum LetterPlace {
+    Group(GroupName),
+    /// A group that the user has joined on another computer.
+    OtherComputer,
+    /// The ticket is forged, or the user has left the group.
+    Nowhere,
+}
+
+impl GroupMail {
+    pub(crate) fn new(restored: &Restored) -> GroupMail {
+        let known = restored.former.iter().map(|(name, former)| (*name, former.group)).collect();
+        GroupMail { known, ..GroupMail::default() }
+    }
+
+    /// Notes that this node has joined a group. Returns whether letters in the mailbox may have waited for that.
+    #[must_use]
+    pub(crate) fn handle_joined(&mut self, group: GroupName, id: GroupId) -> bool {
+        self.known.insert(group, id);
+        std::mem::take(&mut self.has_unclaimed)
+    }
+
+    /// Accepts letters. Returns whether there is one for a group.
+    pub(crate) fn receive(
+        &mut self,
+        core: &mut Core,
+        letters: Vec<GroupLetter>,
+        keeper: &Keeper,
+        groups: &Groups,
+    ) -> bool {
+        self.is_open |= !letters.is_empty();
+        for letter in letters {
+            let GroupLetter { content: GroupContent { ticket, before, messages }, numbers } = letter;
+            let place = match keeper.group_of(core, ticket) {
+                Some(group) => LetterPlace::Group(group),
+                None => self.place(core, ticket, groups),
+            };
+            match (place, StoredMessage::decode_all(&messages)) {
+                (LetterPlace::Nowhere, _) | (_, None) => self.done.extend(numbers),
+                (LetterPlace::Group(group), Some(messages)) => {
+                    self.has_unclaimed |= !groups.is_member(group);
+                    self.letters.push(OpenLetter { group, before, messages, numbers });
+                }
+                (LetterPlace::OtherComputer, Some(_)) => {
+                    self.has_unclaimed = true;
+                    if !groups.is_joining() && !std::mem::replace(&mut self.has_reported, true) {
+                        core.notice(None, Notice::Account(AccountNotice::GroupLettersWait));
+                    }
+                }
+            }
+        }
+        !self.letters.is_empty()
+    }
+
+    /// Finds the place of a letter that this computer has not asked for.
+    fn place(&self, core: &Core, ticket: Ticket, groups: &Groups) -> LetterPlace {
+        let Some(id) = core.letters.group_of(ticket) else { return LetterPlace::Nowhere };
+        match self.known.iter().find(|(_, known)| **known == id) {
+            Some((&group, _)) if groups.get(group).is_some() || core.journal.returns_to(group) => {
+                LetterPlace::Group(group)
+            }
+            Some(_) => LetterPlace::Nowhere,
+            None => LetterPlace::OtherComputer,
+        }
+    }
+
+    /// Gives the messages to their groups. Call this when the endpoint has no event.
+    ///
+    /// Returns whether there may be events now.
+    pub(crate) fn deliver(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        is_member: impl Fn(GroupName) -> bool,
+    ) -> bool {
+        // The letters of other groups stay at the tracker until this node is in them.
+        self.letters.retain(|letter| is_member(letter.group));
+        let groups: BTreeSet<GroupName> = self.letters.iter().map(|letter| letter.group).collect();
+        let mut has_delivered = false;
+        for group in groups {
+            let letters = || self.letters.iter().filter(|letter| letter.group == group);
+            let messages = letters().flat_map(|letter| &letter.messages).cloned().collect();
+            let before: BTreeSet<MessageId> = letters().flat_map(|letter| &letter.before).copied().collect();
+            let before: Vec<MessageId> = before.into_iter().collect();
+            if core.endpoint.add_history(now, group, messages, &before) {
+                let taken = self.letters.extract_if(.., |letter| letter.group == group);
+                self.done.extend(taken.flat_map(|letter| letter.numbers));
+                has_delivered = true;
+            }
+        }
+        has_delivered
+    }
+
+    /// Ends the round, once all letters are handled. The tracker can remove these items when their messages are durable.
+    pub(crate) fn finish(&mut self) -> Option<Vec<u64>> {
+        let is_done = self.is_open && self.letters.is_empty();
+        self.is_open &= !is_done;
+        is_done.then(|| std::mem::take(&mut self.done))
+    }
+}

@@ -1,0 +1,111 @@
+//! Checks that someone can store a group's messages for this node's user, before `!keep` promises that.
+//!
+//! The other members put the messages into the user's mailbox. So the tracker must outlast this node, and one of them
+//! must be signed in there. Only the tracker knows that. A user who is alone in the group may subscribe for later members.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use decury::base::id::GroupName;
+use decury::base::time::Instant;
+
+use crate::model::ErrorCode;
+use crate::session::context::Core;
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+
+/// The reason why nothing would be stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum NoStorage {
+    Guest,
+    NoAccount,
+    NoTracker,
+    OwnTracker,
+    NotSignedIn,
+    NoMember,
+}
+
+/// The checks that are under way.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeepChecks {
+    /// The address of the tracker in this process.
+    pub(crate) own_tracker: Option<SocketAddr>,
+    /// The group of each question about a member.
+    asked: BTreeMap<u32, GroupName>,
+    /// The best answer for each group so far.
+    verdicts: BTreeMap<GroupName, Result<(), NoStorage>>,
+}
+
+impl KeepChecks {
+    /// Returns whether messages can be stored, or `None` while the tracker is being asked.
+    pub(crate) fn poll(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+    ) -> Option<Result<(), NoStorage>> {
+        if self.asked.values().any(|asked| *asked == group) {
+            return None;
+        }
+        if let Some(verdict) = self.verdicts.remove(&group) {
+            return Some(verdict);
+        }
+        let obstacle = match core.tracker.tracker() {
+            _ if core.config.is_guest => Some(NoStorage::Guest),
+            _ if core.tracker.lacks_account() => Some(NoStorage::NoAccount),
+            _ if core.config.trackers.is_empty() => Some(NoStorage::NoTracker),
+            None => Some(NoStorage::NotSignedIn),
+            tracker => (tracker == self.own_tracker).then_some(NoStorage::OwnTracker),
+        };
+        let members = core.endpoint.members(group).into_iter().map(|member| member.name);
+        let others: Vec<_> = members.filter(|user| *user != core.config.name).collect();
+        if obstacle.is_some() || others.is_empty() {
+            return Some(obstacle.map_or(Ok(()), Err));
+        }
+        for user in others {
+            self.asked.insert(core.tracker.ask(now, TrackerQuestion::Find { user: user.unmarked() }), group);
+        }
+        None
+    }
+
+    /// Handles the tracker's answer if it belongs to a check. Returns whether it does.
+    pub(crate) fn handle_answer(&mut self, number: u32, result: &Result<Reply, QuestionFailure>) -> bool {
+        let Some(group) = self.asked.remove(&number) else { return false };
+        let verdict = match result {
+            Ok(Reply::Found(_)) => Ok(()),
+            Ok(_) | Err(QuestionFailure::Refused(_)) => Err(NoStorage::NoMember),
+            Err(_) => Err(NoStorage::NotSignedIn),
+        };
+        let best = self.verdicts.entry(group).or_insert(verdict);
+        *best = verdict.min(*best);
+        true
+    }
+
+    /// Forgets results that no line has taken, since they would be out of date for a later one.
+    pub(crate) fn forget_results(&mut self) {
+        self.verdicts.retain(|group, _| self.asked.values().any(|asked| asked == group));
+    }
+}
+
+impl NoStorage {
+    /// Returns the error for the user.
+    pub(crate) fn error(self, group: GroupName) -> (ErrorCode, String) {
+        let why = match self {
+            NoStorage::Guest => "guests have no account at the tracker",
+            NoStorage::NoAccount => "the tracker could not create your account; try again at your next start",
+            NoStorage::NoTracker => "messages wait at a tracker, and this node uses none",
+            NoStorage::OwnTracker => {
+                "the tracker runs inside this program and ends with it; use one that keeps running, with --tracker"
+            }
+            NoStorage::NotSignedIn => "no tracker answers; try again when one does",
+            NoStorage::NoMember => {
+                "no other member is signed in at your tracker; start with a --tracker that all of you reach"
+            }
+        };
+        let code = if self == NoStorage::NotSignedIn {
+            ErrorCode::TrackerUnavailable
+        } else {
+            ErrorCode::BadCommand
+        };
+        (code, format!("nothing of #{group} can be stored for you: {why}"))
+    }
+}

@@ -1,0 +1,316 @@
+//! The user's mailbox at the tracker: messages that came while the user was away, and receipts.
+//!
+//! The node reads it in rounds. The tracker removes an item once the node has it on its disk. After a crash in between,
+//! an item comes again, and the node recognises the message.
+//!
+//! A letter that is damaged, or follows a missing one, is dropped without a receipt. So its sender sends it again.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury_tracker::limits::{
+    LETTER_PART_MAX, LETTER_PARTS_MAX, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
+};
+use decury_tracker::protocol::mail::{MailContent, MailItem};
+
+use super::pass::{MailPass, WholeLetter};
+use crate::model::payload::private_codec;
+use crate::model::payload::private_codec::GroupContent;
+use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent, Text};
+use crate::session::context::Core;
+use crate::session::keeper::group_mail::GroupLetter;
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+
+/// Time after which the mailbox is read again if a question about it has failed.
+const AGAIN_AFTER: Duration = Duration::from_secs(1);
+
+/// Reads the mailbox, and removes what is durable here.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MailboxReader {
+    /// The pass under way.
+    pass: Option<MailPass>,
+    /// Whether a new pass must follow. It starts at the first item, because trackers may store items out of order.
+    is_pass_due: bool,
+    /// When a new pass becomes due because a question has failed.
+    again_at: Option<Instant>,
+    /// Whether the tracker is being asked, or groups still handle what was there.
+    is_in_round: bool,
+    /// Number of letters that have waited for the sign-in, until the user learns it.
+    unannounced: u32,
+    /// Whether there was no room for more messages.
+    was_full: bool,
+    /// Size of the letters read since the last sign-in.
+    bytes: usize,
+    /// The number of the last item that `bytes` includes.
+    counted_to: u64,
+    /// The numbers of items that the tracker can remove once this many records are durable.
+    removable: VecDeque<(u64, Vec<u64>)>,
+}
+
+/// The content of a mailbox that concerns other parts of the session.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MailRead {
+    /// The messages that their receivers' nodes have stored.
+    pub(crate) receipts: Vec<(UserName, MessageId)>,
+    pub(crate) group_letters: Vec<GroupLetter>,
+}
+
+/// The letters that a round could not open.
+struct UnopenedLetters {
+    damaged: Vec<WholeLetter>,
+    /// Those that follow a message which has not come.
+    early: Vec<WholeLetter>,
+}
+
+/// The result of opening a letter.
+enum OpenedLetter {
+    /// The tracker can remove it.
+    Done,
+    /// It stays at the tracker.
+    Stays,
+    /// The message before it has not come.
+    Early,
+    /// It does not open.
+    Damaged,
+    /// It has messages of a group.
+    OfGroup(GroupContent),
+}
+
+impl MailboxReader {
+    /// Handles that something is in the mailbox. `messages` have waited for the sign-in.
+    pub(crate) fn handle_waiting(&mut self, core: &mut Core, now: Instant, messages: u32) {
+        if messages > 0 {
+            (self.bytes, self.counted_to) = (0, 0);
+        }
+        self.unannounced = self.unannounced.max(messages);
+        self.was_full |= messages as usize >= MAILBOX_MESSAGES;
+        self.is_pass_due = true;
+        self.read(core, now);
+    }
+
+    /// Starts again at the first item, because letters that had to stay can be read now.
+    pub(crate) fn rewind(&mut self, core: &mut Core, now: Instant) {
+        self.pass = None;
+        self.handle_waiting(core, now, 0);
+    }
+
+    /// Notes how a question about the mailbox has ended.
+    ///
+    /// After a refusal or a new sign-in the tracker says that letters wait. It does not know of a question that has
+    /// failed here, because too many others were pending.
+    pub(crate) fn note_answer(&mut self, now: Instant, result: &Result<Reply, QuestionFailure>) {
+        if matches!(result, Err(QuestionFailure::Unavailable)) {
+            self.again_at = Some(now + AGAIN_AFTER);
+        }
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        self.again_at.map(|at| Wakeup { at, reason: "session: read the mailbox again" })
+    }
+
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.again_at.take_if(|at| *at <= now).is_some() && core.is_signed_in() {
+            self.handle_waiting(core, now, 0);
+        }
+    }
+
+    /// Begins a round, unless there is one.
+    fn read(&mut self, core: &mut Core, now: Instant) {
+        if self.is_in_round || !self.removable.is_empty() {
+            return;
+        }
+        if self.pass.is_none() && std::mem::take(&mut self.is_pass_due) {
+            self.pass = Some(MailPass::default());
+        }
+        if let Some(pass) = &self.pass {
+            self.is_in_round = true;
+            core.tracker.ask(now, TrackerQuestion::Mail { after: pass.after() });
+        }
+    }
+
+    /// Handles what was in the mailbox: shows the private messages, and returns the rest.
+    ///
+    /// If there are letters for groups, [`MailboxReader::end_round`] must follow.
+    pub(crate) fn handle_mail(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        result: Result<Reply, QuestionFailure>,
+    ) -> MailRead {
+        self.note_answer(now, &result);
+        let mut read = MailRead::default();
+        let (Some(mut pass), Ok(Reply::Mail { items, more })) = (self.pass.take(), result) else {
+            self.end_round(core, now, &[]);
+            return read;
+        };
+        let (mut done, mut letters) = (Vec::new(), std::mem::take(&mut pass.early));
+        for item in &items {
+            self.count(item);
+            letters.extend(pass.add(item));
+            if let MailContent::Receipt { id } = item.content {
+                read.receipts.push((item.from, id));
+                done.push(item.number);
+            }
+        }
+        let UnopenedLetters { mut damaged, early } =
+            self.open_all(core, letters, &mut done, &mut read.group_letters);
+        if more && !pass.is_exhausted() {
+            pass.early = early;
+            self.pass = Some(pass);
+        } else if more {
+            self.is_pass_due = true;
+        } else if !self.is_pass_due {
+            // Nothing has arrived during this pass, so the messages before these are lost.
+            damaged.extend(early);
+        }
+        drop_letters(core, now, &damaged);
+        self.remove_when_stored(core, &done);
+        match read.group_letters.is_empty() {
+            true => self.end_round(core, now, &[]),
+            false => self.handle_stored(core, now),
+        }
+        read
+    }
+
+    /// Adds an item to the size of the mailbox, unless an earlier pass has done that.
+    fn count(&mut self, item: &MailItem) {
+        if let MailContent::Letter { part, .. } = &item.content
+            && item.number > self.counted_to
+        {
+            (self.bytes, self.counted_to) = (self.bytes + part.sealed.len(), item.number);
+            // A letter that was refused has had no more room than this.
+            self.was_full |= self.bytes + LETTER_PARTS_MAX * LETTER_PART_MAX > MAILBOX_BYTES;
+        }
+    }
+
+    /// Opens letters, each after the one that it names, and sorts them.
+    fn open_all(
+        &mut self,
+        core: &mut Core,
+        mut letters: Vec<WholeLetter>,
+        done: &mut Vec<u64>,
+        of_groups: &mut Vec<GroupLetter>,
+    ) -> UnopenedLetters {
+        let mut damaged = Vec::new();
+        loop {
+            let count = letters.len();
+            for letter in std::mem::take(&mut letters) {
+                match self.open(core, &letter) {
+                    OpenedLetter::Done => done.extend(letter.numbers),
+                    OpenedLetter::OfGroup(content) => {
+                        of_groups.push(GroupLetter { content, numbers: letter.numbers });
+                    }
+                    OpenedLetter::Early => letters.push(letter),
+                    OpenedLetter::Damaged => damaged.push(letter),
+                    OpenedLetter::Stays => {}
+                }
+            }
+            if letters.len() == count {
+                return UnopenedLetters { damaged, early: letters };
+            }
+        }
+    }
+
+    /// Ends a round. The tracker can remove these items once all records so far are durable.
+    pub(crate) fn end_round(&mut self, core: &mut Core, now: Instant, numbers: &[u64]) {
+        self.is_in_round = false;
+        self.remove_when_stored(core, numbers);
+        self.handle_stored(core, now);
+    }
+
+    /// Whether there was no room for more messages, and all have been read.
+    pub(crate) fn was_full(&self) -> bool {
+        self.was_full && self.pass.is_none() && !self.is_pass_due && !self.is_in_round
+    }
+
+    /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
+    pub(crate) fn report_full(
+        &mut self,
+        core: &mut Core,
+        subscribed: &[GroupName],
+        is_member: impl Fn(GroupName) -> bool,
+    ) {
+        if !subscribed.iter().all(|group| is_member(*group)) {
+            return;
+        }
+        (self.was_full, self.bytes) = (false, 0);
+        for &group in subscribed {
+            // Other members have sent what did not fit.
+            if core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
+                core.notice(None, Notice::HistoryGap { group });
+            }
+        }
+    }
+
+    fn remove_when_stored(&mut self, core: &Core, numbers: &[u64]) {
+        let records = core.journal.records();
+        self.removable.extend(numbers.chunks(MAIL_PAGE_MAX).map(|part| (records, part.to_vec())));
+    }
+
+    /// Opens a letter. Shows it if it has a private message that has not come before.
+    fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
+        let WholeLetter { from, key, id, .. } = *letter;
+        let to = core.config.name;
+        if core.known_users.key(from).is_some_and(|known| known != key) {
+            core.note_key(from, key);
+            // The letter stays at the tracker until both users have compared a code.
+            return OpenedLetter::Stays;
+        }
+        let (after, sealed) = private_codec::split_envelope(&letter.bytes);
+        if after.is_some_and(|after| after != id && !core.journal.has_private(from, after)) {
+            return OpenedLetter::Early;
+        }
+        let payload = core.letters.open(from, key, to, sealed).unwrap_or_default();
+        if let Some(content) = private_codec::group_letter(&payload) {
+            return OpenedLetter::OfGroup(content);
+        }
+        let Some((id, text)) = private_codec::decode(id, payload.into()) else {
+            log::warn!("dropped a letter from {from} that does not open");
+            return OpenedLetter::Damaged;
+        };
+        // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
+        core.note_key(from, key);
+        if core.journal.note_letter(from, id) {
+            self.announce(core);
+            core.note_seen(from);
+            core.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
+            let text = Text::new(text);
+            core.emit_when_stored(SessionEvent::Private { from, to, id, text, stored: true, again: false });
+        }
+        OpenedLetter::Done
+    }
+
+    /// Tells the user how many letters have waited, before the first of their messages.
+    pub(crate) fn announce(&mut self, core: &mut Core) {
+        if self.unannounced > 0 {
+            let count = std::mem::take(&mut self.unannounced);
+            core.notice(None, Notice::Account(AccountNotice::Mailbox { count }));
+        }
+    }
+
+    /// Lets the tracker remove what is durable here.
+    pub(crate) fn handle_stored(&mut self, core: &mut Core, now: Instant) {
+        while self.removable.front().is_some_and(|(records, _)| core.journal.is_stored(*records))
+            && let Some((_, numbers)) = self.removable.pop_front()
+        {
+            let numbers = numbers.into_iter().collect();
+            core.tracker.ask(now, TrackerQuestion::TakeMail { numbers });
+        }
+        self.read(core, now);
+    }
+}
+
+/// Removes letters without receipts. If they stayed, any user could fill the mailbox for good.
+fn drop_letters(core: &mut Core, now: Instant, letters: &[WholeLetter]) {
+    let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
+    for part in numbers.chunks(MAIL_PAGE_MAX) {
+        core.tracker.ask(now, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
+    }
+    let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
+    for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
+        core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
+    }
+}

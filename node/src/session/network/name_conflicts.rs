@@ -1,0 +1,48 @@
+//! Reports two users with the same name. Their sides of a group cannot merge, and the users should know why.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+
+use crate::model::Notice;
+use crate::session::context::Core;
+
+/// Extra time after the suspicion time. After that, neither node can be a former incarnation of the other.
+const REPORT_AFTER: Duration = Duration::from_secs(1);
+
+/// Users with the name of a member, and when to report each. `None` means that this has been done.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NameConflicts(BTreeMap<(GroupName, UserName), Option<Instant>>);
+
+impl NameConflicts {
+    /// Updates the list of users with the name of a member.
+    pub(crate) fn update(&mut self, core: &Core, now: Instant) {
+        let found = core.endpoint.name_conflicts();
+        self.0.retain(|conflict, _| found.contains(conflict));
+        let report_at = now + core.config.suspect_after + REPORT_AFTER;
+        for conflict in found {
+            self.0.entry(conflict).or_insert(Some(report_at));
+        }
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        let at = self.0.values().flatten().min()?;
+        Some(Wakeup { at: *at, reason: "session: report a name conflict" })
+    }
+
+    /// Reports the users that are due.
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout().is_none_or(|wakeup| wakeup.at > now) {
+            return;
+        }
+        self.update(core, now);
+        for (&(group, user), report_at) in &mut self.0 {
+            if report_at.take_if(|at| *at <= now).is_some() {
+                core.notice(None, Notice::NameConflict { group, user });
+            }
+        }
+    }
+}

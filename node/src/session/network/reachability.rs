@@ -1,0 +1,323 @@
+//! Detects users that are online but out of this node's reach, and finds the reason.
+//!
+//! The tracker names the nodes of a group. If one of them is still out of reach a moment later, this node asks the
+//! tracker for its address, twice. The first request makes both nodes send to each other at the same time, which
+//! opens most firewalls and routers. If they share a group, the tracker may relay their datagrams from then on. The
+//! second request shows whether the other node has contacted the tracker since. If it is signed in at another tracker
+//! of a cluster, neither can relay. So one of the two signs in at its next tracker, until they meet (`moves`).
+//! Only then is the user informed, because a crashed node says nothing about the network. The receiver of a private
+//! message is located in the same way: `sought` are the users whom private messages wait for.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use decury::base::address::Addresses;
+use decury::base::id::{GroupName, Incarnation, UserName};
+use decury::base::limits::PEERS_MAX;
+use decury::base::time::Instant;
+use decury::endpoint::Reached;
+use decury::machine::Wakeup;
+use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
+
+use crate::model::{MemberSummary, Notice, Obstacle};
+use crate::session::context::Core;
+use crate::tracker_client::{LIVENESS_EVERY, QuestionFailure, Reply, TrackerQuestion};
+
+/// Additional time after the suspicion time until the user is informed.
+const GRACE: Duration = Duration::from_millis(250);
+/// Time until the next request about a node that has not contacted the tracker.
+const ASK_AGAIN: Duration = Duration::from_secs(1);
+/// Number of times that each of two nodes changes its tracker to meet the other. It is enough for a cluster of five.
+const MOVES_MAX: u32 = 4;
+/// Time between requests about a node that was reported as unreachable.
+const CHECK_EVERY: Duration = Duration::from_secs(15);
+
+/// The reason why a node is out of reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AbsenceCause {
+    /// The node is running, but the network prevents contact.
+    Unreachable(Obstacle),
+    /// The same, but the nodes share a group, so they may meet again in a moment.
+    CutOff(Obstacle),
+    /// The node does not contact the tracker either: its machine is asleep or gone.
+    Silent,
+}
+
+/// The nodes that are out of reach.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Reachability {
+    absent: BTreeMap<Incarnation, AbsentNode>,
+}
+
+/// A node that is out of reach.
+#[derive(Clone, Debug)]
+struct AbsentNode {
+    name: UserName,
+    /// The groups that both nodes are in, each with whether the user was informed there.
+    groups: BTreeMap<GroupName, bool>,
+    since: Instant,
+    /// The time of the next request, or `None` while the tracker has not answered the last one.
+    ask_at: Option<Instant>,
+    asked_at: Instant,
+    /// When the first answer arrived.
+    answered_at: Option<Instant>,
+    /// Number of attempts to meet the node at one tracker.
+    meetings: u32,
+    /// The reason, once known.
+    why: Option<AbsenceCause>,
+}
+
+impl AbsentNode {
+    fn new(now: Instant, name: UserName, ask_at: Option<Instant>) -> AbsentNode {
+        AbsentNode {
+            name,
+            groups: BTreeMap::new(),
+            since: now,
+            ask_at,
+            asked_at: now,
+            answered_at: None,
+            meetings: 0,
+            why: None,
+        }
+    }
+
+    /// Reports, once in each group, that the node cannot be reached.
+    fn report(&mut self, core: &mut Core, obstacle: Obstacle) {
+        for (&group, is_reported) in &mut self.groups {
+            if !std::mem::replace(is_reported, true) {
+                core.notice(None, Notice::Unreachable { group, user: self.name, obstacle });
+            }
+        }
+    }
+}
+
+impl Reachability {
+    /// Removes a group that this node has left.
+    pub(crate) fn leave(&mut self, group: GroupName) {
+        self.absent.values_mut().for_each(|absent| _ = absent.groups.remove(&group));
+    }
+
+    /// Removes another node from a group that it has left.
+    pub(crate) fn forget(&mut self, group: GroupName, node: Incarnation) {
+        if let Some(absent) = self.absent.get_mut(&node) {
+            absent.groups.remove(&group);
+        }
+    }
+
+    /// Returns why a user is out of reach, once known.
+    pub(crate) fn why(&self, user: UserName) -> Option<AbsenceCause> {
+        self.absent.values().find(|absent| absent.name == user)?.why
+    }
+
+    /// Watches a node. If there are too many, drops another one whose user is not among the `sought`.
+    fn watch(&mut self, node: Incarnation, new: AbsentNode, sought: &BTreeSet<UserName>) -> &mut AbsentNode {
+        if self.absent.len() >= PEERS_MAX && !self.absent.contains_key(&node) {
+            let idle = self.absent.iter().find(|(_, absent)| !sought.contains(&absent.name));
+            idle.map(|(&node, _)| node).map(|node| self.absent.remove(&node));
+        }
+        self.absent.entry(node).or_insert(new)
+    }
+
+    /// Watches a node that the tracker lists in one of this node's groups, since it should soon be in reach.
+    pub(crate) fn expect_node(
+        &mut self,
+        core: &Core,
+        now: Instant,
+        group: GroupName,
+        contact: &TrackerContact,
+        sought: &BTreeSet<UserName>,
+    ) {
+        let node = contact.incarnation;
+        if !core.endpoint.reaches(now, node) {
+            let new = AbsentNode::new(now, contact.name, Some(now + core.config.suspect_after / 2));
+            let soon = new.ask_at;
+            let absent = self.watch(node, new, sought);
+            let is_known = absent.groups.contains_key(&group);
+            absent.groups.entry(group).or_insert(false);
+            if !is_known && absent.why.is_some() {
+                absent.ask_at = absent.ask_at.min(soon);
+            }
+        }
+    }
+
+    /// Forgets nodes that have come into reach. Returns those of the `sought` users whose nodes were found.
+    ///
+    /// A node may be in reach before its name is known. Its user's messages need the entry until then.
+    #[must_use]
+    pub(crate) fn update(&mut self, core: &Core, now: Instant, sought: &BTreeSet<UserName>) -> Vec<UserName> {
+        let mut found = Vec::new();
+        self.absent.retain(|&node, absent| {
+            let is_sought = sought.contains(&absent.name);
+            let is_found = is_sought && core.endpoint.find(absent.name).is_some();
+            if is_found {
+                found.push(absent.name);
+            }
+            is_sought && !is_found || !core.endpoint.reaches(now, node)
+        });
+        found
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        let at = self.absent.values().filter_map(|absent| absent.ask_at).min()?;
+        Some(Wakeup { at, reason: "session: check an unreachable node" })
+    }
+
+    /// Asks the tracker for the nodes that are due.
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant, sought: &BTreeSet<UserName>) {
+        self.absent.retain(|_, absent| {
+            let is_due = absent.ask_at.is_some_and(|at| at <= now);
+            !is_due || !absent.groups.is_empty() || sought.contains(&absent.name)
+        });
+        for absent in self.absent.values_mut() {
+            if absent.ask_at.take_if(|at| *at <= now).is_some() {
+                absent.asked_at = now;
+                core.tracker.ask(now, TrackerQuestion::Find { user: absent.name });
+            }
+        }
+    }
+
+    /// Handles the tracker's answer about a user's node.
+    pub(crate) fn handle_found(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        user: UserName,
+        result: &Result<Reply, QuestionFailure>,
+        sought: &BTreeSet<UserName>,
+    ) {
+        match result {
+            Ok(Reply::Found(found)) if found.contact.name == user => self.judge(core, now, found, sought),
+            Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
+                self.absent.retain(|_, absent| absent.name != user)
+            }
+            _ => {
+                let absent = self.absent.values_mut().filter(|absent| absent.name == user);
+                absent.for_each(|absent| _ = absent.ask_at.get_or_insert(now + ASK_AGAIN));
+            }
+        }
+    }
+
+    /// Determines why a node is out of reach although it is signed in at the tracker.
+    fn judge(&mut self, core: &mut Core, now: Instant, found: &FoundUser, sought: &BTreeSet<UserName>) {
+        let FoundUser { contact, silent_ms, is_elsewhere, .. } = found;
+        let TrackerContact { incarnation: node, name, ref addresses } = *contact;
+        let is_reached = core.endpoint.reaches(now, node);
+        self.absent.retain(|&other, absent| absent.name != name || other == node && !is_reached);
+        if is_reached {
+            return;
+        }
+        if sought.contains(&name) && core.endpoint.find(name).is_none() {
+            core.endpoint.look_for(now, node, addresses);
+            self.watch(node, AbsentNode::new(now, name, None), sought);
+        }
+        let Some(absent) = self.absent.get_mut(&node).filter(|absent| absent.ask_at.is_none()) else {
+            return;
+        };
+        if !absent.groups.is_empty() {
+            core.endpoint.allow_outside_relay(now, node);
+        }
+        let Some(answered_at) = absent.answered_at else {
+            absent.answered_at = Some(now);
+            absent.ask_at = Some(now.max(absent.since + core.config.suspect_after + GRACE));
+            return;
+        };
+        // A running node has contacted the tracker since the first request.
+        let silent = Duration::from_millis(u64::from(*silent_ms));
+        let is_running = silent < absent.asked_at.since(answered_at) + LIVENESS_EVERY;
+        if is_running && *is_elsewhere && !absent.groups.is_empty() && absent.meetings < 2 * MOVES_MAX {
+            let relayed = core.endpoint.reached_over_outside_relay(now);
+            if moves(absent.meetings, core.endpoint.incarnation(), node, relayed) {
+                core.tracker.change_tracker(now);
+            }
+            absent.meetings += 1;
+            absent.ask_at = Some(now + ASK_AGAIN);
+        } else if is_running {
+            let obstacle = find_obstacle(&core.config.addresses, addresses);
+            let cause =
+                if absent.groups.is_empty() { AbsenceCause::Unreachable } else { AbsenceCause::CutOff };
+            absent.why = Some(cause(obstacle));
+            absent.ask_at = Some(now + CHECK_EVERY);
+            absent.report(core, obstacle);
+        } else {
+            // Start again, because a machine that wakes up needs a moment.
+            absent.why = Some(AbsenceCause::Silent);
+            (absent.since, absent.answered_at, absent.ask_at) = (now, None, Some(now + ASK_AGAIN));
+        }
+    }
+
+    /// Returns the members of a group that are known to be out of reach.
+    pub(crate) fn absent_from(&self, group: GroupName) -> impl Iterator<Item = MemberSummary> + '_ {
+        let absent = self.absent.values().filter(move |absent| absent.groups.contains_key(&group));
+        absent.filter_map(|absent| match absent.why {
+            Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
+                let (name, obstacle) = (absent.name, Some(obstacle));
+                Some(MemberSummary { name, reached: Reached::No, rtt: None, obstacle, is_verified: false })
+            }
+            Some(AbsenceCause::Silent) | None => None,
+        })
+    }
+}
+
+/// Whether this node changes its tracker to meet `other`, after so many attempts.
+///
+/// The node with the larger number tries first. A node never leaves one of its `relayed` peers for a node with a
+/// larger number. Otherwise it could move back and forth between the two without end.
+fn moves(
+    attempts: u32,
+    me: Incarnation,
+    other: Incarnation,
+    mut relayed: impl Iterator<Item = Incarnation>,
+) -> bool {
+    let is_my_turn = (me > other) == (attempts < MOVES_MAX);
+    is_my_turn && relayed.all(|peer| peer > other)
+}
+
+/// Determines the obstacle between nodes with these addresses.
+fn find_obstacle(mine: &Addresses, theirs: &Addresses) -> Obstacle {
+    let is_ipv4 = |address: &SocketAddr| address.is_ipv4();
+    let (all_mine, all_theirs) = (mine.iter().all(is_ipv4), theirs.iter().all(is_ipv4));
+    if theirs.iter().all(|address| address.ip().is_loopback()) {
+        Obstacle::Loopback
+    } else if all_mine && !theirs.iter().any(is_ipv4) || all_theirs && !mine.iter().any(is_ipv4) {
+        Obstacle::Family { is_mine_ipv4: all_mine }
+    } else {
+        Obstacle::Blocked { port: mine.first().map_or(0, SocketAddr::port) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_take_turns_to_move_and_stay_with_their_smallest_relayed_peer() {
+        let turns = |me, other, relayed: &[u64]| -> Vec<u32> {
+            let relayed = relayed.iter().copied().map(Incarnation);
+            (0..2 * MOVES_MAX)
+                .filter(|&n| moves(n, Incarnation(me), Incarnation(other), relayed.clone()))
+                .collect()
+        };
+        assert_eq!(turns(9, 5, &[]), [0, 1, 2, 3]);
+        assert_eq!(turns(5, 9, &[]), [4, 5, 6, 7]);
+        assert_eq!(turns(9, 5, &[6]), [0, 1, 2, 3]);
+        assert_eq!(turns(9, 6, &[5]), [0; 0]);
+    }
+
+    #[test]
+    fn the_obstacle_follows_from_the_addresses() {
+        let addresses =
+            |all: &[&str]| -> Addresses { all.iter().map(|address| address.parse().unwrap()).collect() };
+        let (ipv4, ipv6) = (addresses(&["192.0.2.1:7"]), addresses(&["[2001:db8::1]:8"]));
+        let both = addresses(&["192.0.2.2:9", "[2001:db8::2]:9"]);
+        for (mine, theirs, expected) in [
+            (&ipv4, &ipv6, Obstacle::Family { is_mine_ipv4: true }),
+            (&ipv6, &ipv4, Obstacle::Family { is_mine_ipv4: false }),
+            (&ipv4, &both, Obstacle::Blocked { port: 7 }),
+            (&both, &ipv6, Obstacle::Blocked { port: 9 }),
+            (&both, &addresses(&["127.0.0.1:1", "[::1]:1"]), Obstacle::Loopback),
+        ] {
+            assert_eq!(find_obstacle(mine, theirs), expected, "{mine:?} and {theirs:?}");
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Letters to users who are away: the tracker keeps them until their receivers are back.
+//!
+//! The messages stay in their queue meanwhile. If the receiver comes into reach, they are also sent directly, and the
+//! receiver drops what it has already. Both ways begin with the oldest message, and each letter names the message
+//! before it. So none overtakes another, even if the tracker loses a letter.
+
+use decury::base::id::{MessageId, UserName};
+use decury::base::time::Instant;
+use decury::identity::UserKey;
+use decury_tracker::protocol::mail::LetterPart;
+use decury_tracker::protocol::messages::TrackerRefusal;
+
+use super::PrivateMessages;
+use super::queue::QueueStage;
+use crate::model::payload::private_codec;
+use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent, Text};
+use crate::session::context::Core;
+use crate::session::mail::outbox::PostedLetter;
+use crate::tracker_client::{QuestionFailure, Reply};
+
+impl PrivateMessages {
+    /// Accepts all messages to a known user who is away. They wait on this node's disk.
+    pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
+        for message in self.queues.accept(to) {
+            core.record_sent(message.re, to, message.id, message.text);
+        }
+        self.queues.pause(now, to);
+    }
+
+    /// Gives the tracker the messages to a user who is away, one after the other.
+    pub(crate) fn write_letters(&mut self, core: &mut Core, now: Instant, to: UserName, key: UserKey) {
+        core.note_key(to, key);
+        if core.known_users.key(to).is_some_and(|known| known != key) {
+            let text = format!(
+                "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
+                 !verify {to}"
+            );
+            return self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &text);
+        }
+        self.hold(core, now, to);
+        let Some(message) = self.queues.unposted(to) else { return };
+        let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
+        let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
+        let Some(letter) = PostedLetter::seal(core, to, key, id, &envelope, &payload) else { return };
+        letter.ask(core, now, to);
+        self.posted.0.insert(to, letter);
+        self.queues.set_stage(to, QueueStage::Posting);
+    }
+
+    /// Handles the tracker's answer to a part of a letter.
+    pub(crate) fn handle_posted(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        to: UserName,
+        part: &LetterPart,
+        result: &Result<Reply, QuestionFailure>,
+    ) {
+        let Some(letter) = self.posted.0.get_mut(&to) else { return };
+        // The answer may be for a group's letter that this node has given up.
+        if !letter.take_answered(part) {
+            return;
+        }
+        if result.is_ok() && !letter.parts.is_empty() {
+            return letter.ask(core, now, to);
+        }
+        let PostedLetter { key, id, .. } = *letter;
+        self.posted.0.remove(&to);
+        match result {
+            Ok(_) => {
+                if let Some(text) = self.queues.note_stored(to, id) {
+                    core.emit(SessionEvent::Stored { id, to, text: Text::new(text) });
+                }
+                return self.write_letters(core, now, to, key);
+            }
+            Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
+                if let Some(re) = self.queues.note_unconfirmed(to, id) {
+                    let text = format!(
+                        "a storage limit at the tracker is reached; the message will be sent when {to} is back"
+                    );
+                    core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
+                }
+            }
+            Err(QuestionFailure::Refused(TrackerRefusal::NotSaved)) => {
+                if self.queues.note_unconfirmed(to, id).is_some() {
+                    core.notice(None, Notice::Account(AccountNotice::LetterDelayed { user: to }));
+                }
+            }
+            Err(_) => {}
+        }
+        self.queues.pause(now, to);
+    }
+
+    /// Handles a receipt from the mailbox: the receiver's node has the message on its disk.
+    pub(crate) fn handle_receipt(&mut self, core: &mut Core, by: UserName, id: MessageId) {
+        if let Some(message) = self.queues.settle(by, id) {
+            core.emit(SessionEvent::Receipt { id, by, late: Some(Text::new(message.text)) });
+        }
+    }
+}

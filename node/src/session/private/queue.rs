@@ -1,0 +1,504 @@
+//! The queues of unconfirmed private messages from this node, one for each receiver.
+//!
+//! A message keeps its id and its place from when it is typed until the receiver's node has confirmed it. The
+//! messages at the front of a queue are in flight, all in one conversation. When the conversation ends, they wait
+//! again in their places, and the next conversation sends the queue from its beginning. So a message never overtakes
+//! another, whichever node crashes, and the receiver may drop every message whose number is not above the last one it
+//! knows.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use decury::base::id::{MemberId, MessageId, UserName};
+use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
+
+use crate::model::journal_record;
+
+/// The number of users with unsent messages, and so of pending requests to the tracker.
+const UNSENT_USERS_MAX: usize = 32;
+/// The number of simultaneous searches for absent users.
+const SEARCHES_MAX: usize = 32;
+/// The number of absent users with unconfirmed messages.
+const AWAY_USERS_MAX: usize = 64;
+/// The first pause between two searches for an absent user. Each further pause is twice as long.
+const AWAY_FOR: Duration = Duration::from_secs(1);
+/// The longest pause between two searches for an absent user.
+const AWAY_FOR_MAX: Duration = Duration::from_secs(8);
+
+/// A private message from this node.
+#[derive(Clone, Debug)]
+pub(crate) struct PrivateMessage {
+    /// The input line with the message.
+    pub(crate) re: Option<u64>,
+    pub(crate) to: UserName,
+    pub(crate) id: MessageId,
+    pub(crate) text: Bytes,
+    pub(crate) status: KnownStatus,
+}
+
+/// The last status of a message that its author knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KnownStatus {
+    /// No status yet: the message may still be refused.
+    Nothing,
+    /// The message is sent. From now on it is stored until it is confirmed.
+    Sent,
+    /// The message is unconfirmed so far.
+    Unconfirmed,
+    /// The message waits in the receiver's mailbox at the tracker.
+    Stored,
+}
+
+/// The condition that a queue is waiting for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QueueStage {
+    /// Confirmations: all messages are in flight.
+    InFlight,
+    /// The tracker's answer about the user's node.
+    Asking,
+    /// The tracker's answer to a letter with the first message that it does not have.
+    Posting,
+    /// Room in the endpoint.
+    Full {
+        /// When to try again.
+        again: Instant,
+    },
+    /// The user's node to come into reach, since there is no tracker.
+    Seeking {
+        /// When to stop waiting.
+        until: Instant,
+    },
+    /// The user's return.
+    Away {
+        /// When to look for the user again.
+        again: Instant,
+    },
+}
+
+impl QueueStage {
+    /// Returns when to try again.
+    fn again(self) -> Option<Instant> {
+        match self {
+            QueueStage::Full { again }
+            | QueueStage::Away { again }
+            | QueueStage::Seeking { until: again } => Some(again),
+            QueueStage::InFlight | QueueStage::Asking | QueueStage::Posting => None,
+        }
+    }
+}
+
+/// The messages to one user, in the order of typing. A queue is never empty.
+#[derive(Clone, Debug)]
+struct Queue {
+    messages: VecDeque<PrivateMessage>,
+    /// The ids in their conversation of the messages in flight, which are the first ones of the queue.
+    in_flight: VecDeque<MessageId>,
+    stage: QueueStage,
+    /// The length of the next pause between two searches for the user.
+    pause: Duration,
+    /// The queue's number, in the order of creation.
+    number: u64,
+}
+
+impl Queue {
+    fn wait(&mut self, now: Instant) {
+        self.stage = QueueStage::Away { again: now + self.pause };
+        self.pause = AWAY_FOR_MAX.min(self.pause * 2);
+    }
+
+    fn is_away(&self) -> bool {
+        matches!(self.stage, QueueStage::Away { .. })
+    }
+}
+
+/// All queues.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PrivateQueues {
+    queues: BTreeMap<UserName, Queue>,
+    /// The number of queues created so far.
+    begun: u64,
+    /// The sender in the ids of this run's messages, and the number of the last message.
+    sender: Option<MemberId>,
+    count: u64,
+}
+
+impl PrivateQueues {
+    /// Restores the sent but unconfirmed messages of a former run.
+    pub(crate) fn restore(&mut self, messages: Vec<journal_record::UnconfirmedMessage>) {
+        for journal_record::UnconfirmedMessage { to, id, text } in messages {
+            let message = PrivateMessage { re: None, to, id, text, status: KnownStatus::Unconfirmed };
+            self.queue(to, QueueStage::Away { again: Instant::ZERO }).messages.push_back(message);
+        }
+    }
+
+    fn queue(&mut self, to: UserName, stage: QueueStage) -> &mut Queue {
+        self.queues.entry(to).or_insert_with(|| {
+            self.begun += 1;
+            let (messages, in_flight) = Default::default();
+            Queue { messages, in_flight, stage, pause: AWAY_FOR, number: self.begun }
+        })
+    }
+
+    /// Returns the id of the next message. `sender` provides a unique sender.
+    pub(crate) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
+        // A user with a marked name may later get the messages that wait for the plain name. After a higher number of
+        // the same sender, they would count as duplicates.
+        let plain = self.queues.get(&to.unmarked()).filter(|_| to.is_marked());
+        if plain
+            .and_then(|queue| queue.messages.back())
+            .is_some_and(|last| Some(last.id.sender) == self.sender)
+        {
+            self.sender = None;
+        }
+        self.count += 1;
+        MessageId { sender: *self.sender.get_or_insert_with(sender), count: self.count }
+    }
+
+    /// Returns the users with queued messages, and the number of messages for each.
+    pub(crate) fn waiting(&self) -> Vec<(UserName, usize)> {
+        self.queues.iter().map(|(to, queue)| (*to, queue.messages.len())).collect()
+    }
+
+    fn unsent(&self) -> impl Iterator<Item = &PrivateMessage> {
+        self.queues
+            .values()
+            .flat_map(|queue| &queue.messages)
+            .filter(|message| message.status == KnownStatus::Nothing)
+    }
+
+    /// Whether all messages have been sent, directly or to the tracker.
+    pub(crate) fn is_idle(&self) -> bool {
+        let is_posting = self.queues.values().any(|queue| queue.stage == QueueStage::Posting);
+        !is_posting && self.unsent().next().is_none()
+    }
+
+    /// Whether a message to this user has not been sent yet.
+    pub(crate) fn has_unsent(&self, to: UserName) -> bool {
+        self.unsent().any(|message| message.to == to)
+    }
+
+    /// Whether a message to this user has been sent, and is not confirmed.
+    pub(crate) fn has_sent(&self, to: UserName) -> bool {
+        let first = self.queues.get(&to).and_then(|queue| queue.messages.front());
+        first.is_some_and(|message| message.status != KnownStatus::Nothing)
+    }
+
+    /// Whether a search for this user must wait, so that the user's commands still have room at the tracker.
+    pub(crate) fn must_yield(&self, to: UserName) -> bool {
+        let is_busy = |queue: &&Queue| matches!(queue.stage, QueueStage::Asking | QueueStage::Posting);
+        self.queues.values().filter(is_busy).count() >= SEARCHES_MAX && !self.has_unsent(to)
+    }
+
+    /// Whether there is room for another message of `len` bytes.
+    pub(crate) fn has_room(&self, to: UserName, len: usize) -> bool {
+        let bytes: usize = self.unsent().map(|message| message.text.len()).sum();
+        let mut users: BTreeSet<UserName> = self.unsent().map(|message| message.to).collect();
+        users.insert(to);
+        let room = self.unsent().count() < QUEUE_MESSAGES && bytes + len <= QUEUE_BYTES;
+        room && users.len() <= UNSENT_USERS_MAX
+    }
+
+    /// Whether as many messages wait for an absent user as a mailbox would take.
+    pub(crate) fn is_full(&self, to: UserName, len: usize) -> bool {
+        let queue =
+            self.queues.get(&to).filter(|queue| queue.is_away() || queue.stage == QueueStage::Posting);
+        let Some(queue) = queue else { return false };
+        let bytes: usize = queue.messages.iter().map(|message| message.text.len()).sum();
+        queue.messages.len() >= MAILBOX_MESSAGES || bytes + len > MAILBOX_BYTES
+    }
+
+    /// Appends a message to its receiver's queue. Returns whether to look for the receiver now.
+    pub(crate) fn push(&mut self, message: PrivateMessage) -> bool {
+        let queue = self.queue(message.to, QueueStage::InFlight);
+        queue.messages.push_back(message);
+        matches!(queue.stage, QueueStage::InFlight | QueueStage::Away { .. })
+    }
+
+    /// Marks all messages to a user as sent. Returns those that were not.
+    pub(crate) fn accept(&mut self, to: UserName) -> Vec<PrivateMessage> {
+        let messages = self.queues.get_mut(&to).into_iter().flat_map(|queue| &mut queue.messages);
+        let unsent = messages.filter(|message| message.status == KnownStatus::Nothing);
+        let mark = |message: &mut PrivateMessage| {
+            message.status = KnownStatus::Sent;
+            message.clone()
+        };
+        unsent.map(mark).collect()
+    }
+
+    /// Lets the messages to an absent user wait for a while.
+    pub(crate) fn pause(&mut self, now: Instant, to: UserName) {
+        if let Some(queue) = self.queues.get_mut(&to) {
+            queue.wait(now);
+        }
+    }
+
+    /// Returns the first message to a user that the tracker does not have.
+    pub(crate) fn unposted(&self, to: UserName) -> Option<&PrivateMessage> {
+        self.queues.get(&to)?.messages.iter().find(|message| message.status != KnownStatus::Stored)
+    }
+
+    /// Returns the unconfirmed message right before this one.
+    pub(crate) fn before(&self, to: UserName, id: MessageId) -> Option<MessageId> {
+        self.queues
+            .get(&to)?
+            .messages
+            .iter()
+            .map(|message| message.id)
+            .take_while(|other| *other != id)
+            .last()
+    }
+
+    fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
+        self.queues.get_mut(&to)?.messages.iter_mut().find(|message| message.id == id)
+    }
+
+    /// Records that the tracker has a message. Returns its text.
+    pub(crate) fn note_stored(&mut self, to: UserName, id: MessageId) -> Option<Bytes> {
+        let message = self.find(to, id)?;
+        message.status = KnownStatus::Stored;
+        Some(message.text.clone())
+    }
+
+    /// Records that a message stays here for now. Returns its input line if the author does not know that yet.
+    pub(crate) fn note_unconfirmed(&mut self, to: UserName, id: MessageId) -> Option<Option<u64>> {
+        let message = self.find(to, id).filter(|message| message.status == KnownStatus::Sent)?;
+        message.status = KnownStatus::Unconfirmed;
+        Some(message.re)
+    }
+
+    /// Removes a message because the receiver's node has it, whichever way it came.
+    pub(crate) fn settle(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
+        let queue = self.queues.get_mut(&to)?;
+        let place = queue.messages.iter().position(|message| message.id == id)?;
+        queue.in_flight.remove(place);
+        let message = queue.messages.remove(place);
+        if queue.messages.is_empty() {
+            self.queues.remove(&to);
+        }
+        message
+    }
+
+    /// Returns the next message to send to a user.
+    pub(crate) fn next(&self, to: UserName) -> Option<&PrivateMessage> {
+        let queue = self.queues.get(&to)?;
+        queue.messages.get(queue.in_flight.len())
+    }
+
+    /// Records that the next message is in flight under this id.
+    ///
+    /// Returns the message if its author does not know yet that it is sent.
+    pub(crate) fn sent(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
+        let queue = self.queues.get_mut(&to)?;
+        let message = queue.messages.get_mut(queue.in_flight.len())?;
+        queue.in_flight.push_back(id);
+        queue.stage = QueueStage::InFlight;
+        let is_first = message.status == KnownStatus::Nothing;
+        is_first.then(|| {
+            message.status = KnownStatus::Sent;
+            message.clone()
+        })
+    }
+
+    /// Removes the message that is in flight under this id, because the receiver's node has it.
+    pub(crate) fn confirm(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
+        let queue = self.queues.get_mut(&to)?;
+        queue.in_flight.front().filter(|first| **first == id)?;
+        queue.in_flight.pop_front();
+        queue.pause = AWAY_FOR;
+        let message = queue.messages.pop_front();
+        if queue.messages.is_empty() {
+            self.queues.remove(&to);
+        }
+        message
+    }
+
+    /// Ends the conversation with a user: the messages in flight wait again.
+    ///
+    /// Returns those messages whose author does not know yet that they are unconfirmed.
+    pub(crate) fn interrupt(&mut self, now: Instant, to: UserName) -> Vec<PrivateMessage> {
+        let Some(queue) = self.queues.get_mut(&to) else { return Vec::new() };
+        let count = std::mem::take(&mut queue.in_flight).len();
+        queue.wait(now);
+        let unreported =
+            queue.messages.iter_mut().take(count).filter(|message| message.status == KnownStatus::Sent);
+        let mark = |message: &mut PrivateMessage| {
+            message.status = KnownStatus::Unconfirmed;
+            message.clone()
+        };
+        unreported.map(mark).collect()
+    }
+
+    /// Removes the oldest queue of an absent user if there are too many. Queues that a mailbox has do not count.
+    pub(crate) fn overflow(&mut self) -> VecDeque<PrivateMessage> {
+        let is_stored = |queue: &Queue| queue.messages.iter().all(|it| it.status == KnownStatus::Stored);
+        let away = || self.queues.iter().filter(|(_, queue)| queue.is_away() && !is_stored(queue));
+        let first = away().min_by_key(|(_, queue)| queue.number).map(|(to, _)| *to);
+        let first = first.filter(|_| away().count() > AWAY_USERS_MAX);
+        first.and_then(|to| self.queues.remove(&to)).map(|queue| queue.messages).unwrap_or_default()
+    }
+
+    /// Removes and returns the unsent messages to an absent user. Messages that were sent continue to wait.
+    pub(crate) fn refuse(&mut self, now: Instant, to: UserName) -> Vec<PrivateMessage> {
+        let Some(queue) = self.queues.get_mut(&to) else { return Vec::new() };
+        let unsent = queue.take_unsent();
+        match queue.messages.len() {
+            0 => _ = self.queues.remove(&to),
+            sent if sent == queue.in_flight.len() => queue.stage = QueueStage::InFlight,
+            _ => queue.wait(now),
+        }
+        unsent
+    }
+
+    /// Removes and returns all unsent messages at the end of the session, each with the condition it waited for.
+    pub(crate) fn give_up(&mut self) -> Vec<(PrivateMessage, QueueStage)> {
+        let unsent = |queue: &mut Queue| {
+            let stage = queue.stage;
+            queue.take_unsent().into_iter().map(move |message| (message, stage))
+        };
+        self.queues.values_mut().flat_map(unsent).collect()
+    }
+
+    /// Moves the messages to a user who has another name from now on. They are sent again, in the order of writing.
+    pub(crate) fn rename(&mut self, from: UserName, to: UserName) {
+        let Some(renamed) = self.queues.remove(&from) else { return };
+        let this_run = self.sender.map(|sender| sender.incarnation);
+        let queue = self.queue(to, QueueStage::InFlight);
+        queue.in_flight.clear();
+        queue.stage = QueueStage::Away { again: Instant::ZERO };
+        queue.messages.extend(renamed.messages.into_iter().map(|message| PrivateMessage { to, ..message }));
+        // Those of former runs come first.
+        let place = |PrivateMessage { id, .. }: &PrivateMessage| {
+            (Some(id.sender.incarnation) == this_run).then_some(id.count)
+        };
+        queue.messages.make_contiguous().sort_by_key(place);
+    }
+
+    /// Returns the messages whose last known status is that they were sent.
+    pub(crate) fn unconfirmed(&self) -> impl Iterator<Item = &PrivateMessage> {
+        self.queues
+            .values()
+            .flat_map(|queue| &queue.messages)
+            .filter(|message| message.status == KnownStatus::Sent)
+    }
+
+    pub(crate) fn stage(&self, to: UserName) -> Option<QueueStage> {
+        self.queues.get(&to).map(|queue| queue.stage)
+    }
+
+    /// Returns the users whose nodes the tracker is being asked for.
+    pub(crate) fn asked(&self) -> impl Iterator<Item = UserName> {
+        let asked = self.queues.iter().filter(|(_, queue)| queue.stage == QueueStage::Asking);
+        asked.map(|(to, _)| *to)
+    }
+
+    pub(crate) fn set_stage(&mut self, to: UserName, stage: QueueStage) {
+        if let Some(queue) = self.queues.get_mut(&to) {
+            queue.stage = stage;
+        }
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        let at = self.queues.values().filter_map(|queue| queue.stage.again()).min()?;
+        Some(Wakeup { at, reason: "session: retry a private message" })
+    }
+
+    /// Returns the users with a scheduled retry for which `is_due` returns true.
+    pub(crate) fn paused(&self, is_due: impl Fn(UserName, Instant) -> bool) -> Vec<UserName> {
+        let due = |&(&to, queue): &(&UserName, &Queue)| queue.stage.again().is_some_and(|at| is_due(to, at));
+        self.queues.iter().filter(due).map(|(to, _)| *to).collect()
+    }
+}
+
+impl Queue {
+    fn take_unsent(&mut self) -> Vec<PrivateMessage> {
+        // The unsent messages are the last ones in the queue.
+        let sent = self.messages.iter().take_while(|message| message.status != KnownStatus::Nothing).count();
+        self.messages.split_off(sent).into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::base::id::Incarnation;
+
+    use super::*;
+
+    const NOW: Instant = Instant::ZERO;
+
+    fn id(join: u32, count: u64) -> MessageId {
+        MessageId { sender: MemberId { incarnation: Incarnation(1), join }, count }
+    }
+
+    fn push(queues: &mut PrivateQueues, to: UserName) -> MessageId {
+        let id = queues.next_id(to, || id(0, 0).sender);
+        queues.push(PrivateMessage {
+            re: None,
+            to,
+            id,
+            text: Bytes::from_static(b"x"),
+            status: KnownStatus::Nothing,
+        });
+        id
+    }
+
+    fn next(queues: &PrivateQueues, to: UserName) -> Option<u64> {
+        queues.next(to).map(|message| message.id.count)
+    }
+
+    #[test]
+    fn a_message_keeps_its_place_until_it_is_confirmed() {
+        let mut queues = PrivateQueues::default();
+        let bob = "bob".parse().unwrap();
+        (0..4).for_each(|_| _ = push(&mut queues, bob));
+        (1..=3).for_each(|count| assert!(queues.sent(bob, id(1, count)).is_some()));
+        assert_eq!(queues.confirm(bob, id(1, 1)).map(|message| message.id.count), Some(1));
+        assert!(queues.confirm(bob, id(1, 3)).is_none(), "not before the second");
+        assert_eq!(next(&queues, bob), Some(4));
+        assert_eq!(queues.interrupt(NOW, bob).len(), 2, "the two that were in flight");
+        assert!(queues.confirm(bob, id(1, 2)).is_none(), "of a conversation that is over");
+        assert_eq!(next(&queues, bob), Some(2));
+        assert_eq!(queues.refuse(NOW, bob).len(), 1, "the one that was never sent");
+        push(&mut queues, bob);
+        let resent: Vec<u64> = (1..=3)
+            .map(|count| {
+                let next = next(&queues, bob).unwrap();
+                queues.sent(bob, id(2, count));
+                next
+            })
+            .collect();
+        assert_eq!(resent, [2, 3, 5]);
+        assert_eq!(queues.interrupt(NOW, bob).len(), 1, "of the others that was said before");
+        (1..=3).for_each(|count| _ = queues.sent(bob, id(3, count)));
+        (1..=3).for_each(|count| assert!(queues.confirm(bob, id(3, count)).is_some()));
+        assert_eq!(queues.waiting(), []);
+    }
+
+    #[test]
+    fn a_message_with_a_receipt_from_the_mailbox_confirms_no_other() {
+        let (mut queues, bob) = (PrivateQueues::default(), "bob".parse().unwrap());
+        let [first, second] = [(); 2].map(|()| push(&mut queues, bob));
+        (1..=2).for_each(|count| _ = queues.sent(bob, id(1, count)));
+        assert!(queues.settle(bob, first).is_some());
+        assert!(queues.confirm(bob, id(1, 1)).is_none());
+        assert_eq!(queues.confirm(bob, id(1, 2)).map(|message| message.id), Some(second));
+    }
+
+    #[test]
+    fn when_too_many_users_are_away_the_queue_that_began_first_is_given_up() {
+        let mut queues = PrivateQueues::default();
+        let users = (0..=AWAY_USERS_MAX).rev().map(|n| format!("user{n}").parse().unwrap());
+        let users: Vec<UserName> = users.collect();
+        for to in &users {
+            assert!(queues.overflow().is_empty());
+            let id = push(&mut queues, *to);
+            queues.sent(*to, id);
+            queues.interrupt(NOW, *to);
+        }
+        assert_eq!(queues.overflow().iter().map(|message| message.to).collect::<Vec<_>>(), users[..1]);
+        assert!(queues.overflow().is_empty());
+    }
+}

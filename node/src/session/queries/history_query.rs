@@ -1,0 +1,163 @@
+//! Answers requests for earlier messages from the store.
+
+use std::collections::VecDeque;
+
+use decury::base::id::GroupName;
+
+use crate::model::journal_record::{
+    ExportRequest, FoundMessage, HISTORY_QUERY_MAX, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery,
+    StoreTrouble,
+};
+use crate::model::{Chat, ErrorCode, HistoryPart, JournalRecord, Notice, SessionEvent, StoreTask};
+use crate::session::context::Core;
+
+/// The number of history requests under way. At this limit, the session accepts no input.
+const QUERIES_MAX: usize = 2;
+
+/// The number of messages that a search returns.
+const SEARCH_MAX: usize = 50;
+
+/// An unanswered history request or search.
+#[derive(Clone, Debug)]
+struct PendingQuery {
+    /// The input line behind it.
+    re: Option<u64>,
+    /// The conversations that may have the history. A search is in all of them.
+    chats: Vec<Chat>,
+}
+
+/// The unanswered requests, oldest first. The store answers them in this order.
+#[derive(Clone, Debug)]
+pub(crate) struct HistoryQueries {
+    queries: VecDeque<PendingQuery>,
+    /// Whether the last request is an export. No line follows it before it is done, so that `!q` cannot cut it short.
+    is_exporting: bool,
+    excess: Option<HistoryExcess>,
+}
+
+impl HistoryQueries {
+    pub(crate) fn new(excess: Option<HistoryExcess>) -> HistoryQueries {
+        HistoryQueries { queries: VecDeque::new(), is_exporting: false, excess }
+    }
+
+    /// Warns if more is stored than the limit allows.
+    pub(crate) fn announce_excess(&self, core: &mut Core) {
+        if let Some(excess) = self.excess {
+            core.notice(None, Notice::HistoryExcess(excess));
+            core.append(JournalRecord::LimitAnnounced { limit: excess.limit });
+        }
+    }
+
+    /// Whether there is room for another history request.
+    pub(crate) fn has_room(&self) -> bool {
+        self.queries.len() < QUERIES_MAX && !self.is_exporting
+    }
+
+    /// Whether no request is unanswered.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.queries.is_empty()
+    }
+
+    /// Requests earlier messages from the store. Call this only if there is room.
+    pub(crate) fn query(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        chats: Vec<Chat>,
+        last: usize,
+        part: HistoryPart,
+    ) {
+        self.queries.push_back(PendingQuery { re, chats: chats.clone() });
+        core.journal.request(StoreTask::Query(HistoryQuery {
+            chats,
+            last: last.min(HISTORY_QUERY_MAX),
+            part,
+        }));
+    }
+
+    /// Requests the messages with these words from the store. Call this only if there is room.
+    pub(crate) fn search(&mut self, core: &mut Core, re: Option<u64>, words: Vec<String>) {
+        self.queries.push_back(PendingQuery { re, chats: Vec::new() });
+        core.journal.request(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX }));
+    }
+
+    /// Writes the messages of a group to a file. Call this only if there is room.
+    pub(crate) fn export(&mut self, core: &mut Core, re: Option<u64>, request: ExportRequest) {
+        self.is_exporting = true;
+        self.queries.push_back(PendingQuery { re, chats: vec![Chat::Group(request.group)] });
+        core.journal.request(StoreTask::Export(request));
+    }
+
+    /// Reports an export, which lacks this many `missing` messages.
+    pub(crate) fn handle_exported(&mut self, core: &mut Core, exported: Result<usize, String>, missing: u64) {
+        self.is_exporting = false;
+        let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
+        match exported {
+            Ok(count) => core.notice(re, Notice::Exported { count, missing }),
+            Err(why) => core.error(re, ErrorCode::StoreUnavailable, format!("nothing was exported: {why}")),
+        }
+    }
+
+    pub(crate) fn handle_found(&mut self, core: &mut Core, found: Result<Vec<FoundMessage>, StoreTrouble>) {
+        let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
+        match found {
+            Ok(messages) => core.emit(SessionEvent::Found { re, messages }),
+            Err(trouble) => unreadable(core, re, trouble),
+        }
+    }
+
+    pub(crate) fn handle_history(
+        &mut self,
+        core: &mut Core,
+        answer: HistoryResult,
+        is_member: impl Fn(GroupName) -> bool,
+    ) {
+        let Some(PendingQuery { re, chats }) = self.queries.pop_front() else { return };
+        let is_mine = |chat: &Chat| match chat {
+            Chat::Group(group) => is_member(*group),
+            Chat::User(_) => false,
+        };
+        match answer {
+            Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, messages }),
+            Ok(None) => match chats.iter().copied().find(is_mine) {
+                Some(chat) => core.emit(SessionEvent::History { re, chat, messages: Vec::new() }),
+                None => {
+                    let text =
+                        "no stored messages of that group or user; usage: !h [GROUP|USER] [N]".to_owned();
+                    core.error(re, ErrorCode::NoSuchGroup, text);
+                }
+            },
+            Err(trouble) => unreadable(core, re, trouble),
+        }
+    }
+
+    /// Answers all pending history requests with an error, because the session ends.
+    pub(crate) fn give_up(&mut self, core: &mut Core) {
+        while let Some(query) = self.queries.pop_front() {
+            core.abandoned(query.re);
+        }
+    }
+}
+
+/// Returns the conversations of a request, by default the current group. Rejects the line if there is none.
+pub(crate) fn chats_or_current(
+    core: &mut Core,
+    re: Option<u64>,
+    mut chats: Vec<Chat>,
+    current: Option<GroupName>,
+) -> Option<Vec<Chat>> {
+    if chats.is_empty() {
+        let Some(group) = current else {
+            let text = "no current group; use !h GROUP or !h USER";
+            core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
+            return None;
+        };
+        chats.push(Chat::Group(group));
+    }
+    Some(chats)
+}
+
+fn unreadable(core: &mut Core, re: Option<u64>, trouble: StoreTrouble) {
+    let text = format!("cannot read earlier messages: {trouble}");
+    core.error(re, ErrorCode::StoreUnavailable, text);
+}

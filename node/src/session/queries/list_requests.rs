@@ -1,0 +1,245 @@
+//! Answers the user's questions about groups, members and users: from the tracker, from peers, or from both.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::limits::MEMBERS_MAX;
+use decury::base::time::Instant;
+use decury::endpoint::{KnownGroup, MemberStatus, Reached};
+use decury::order::Order;
+use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
+
+use crate::model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
+use crate::session::context::Core;
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+
+/// The questions that a tracker is being asked, by the number of the request.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ListRequests {
+    /// The input line behind each question about groups.
+    groups: BTreeMap<u32, Option<u64>>,
+    searches: BTreeMap<u32, UserSearch>,
+}
+
+/// A search for users.
+#[derive(Clone, Debug)]
+pub(crate) struct UserSearch {
+    /// The input line behind it.
+    pub(crate) re: Option<u64>,
+    pub(crate) pattern: Option<Pattern>,
+    /// The name after which the list begins.
+    pub(crate) after: Option<UserName>,
+}
+
+/// Number of users in one list.
+const USERS_LISTED: usize = 200;
+
+impl ListRequests {
+    /// Whether no question is pending.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.groups.is_empty() && self.searches.is_empty()
+    }
+
+    /// Answers all pending questions with an error, because the session ends.
+    pub(crate) fn give_up(&mut self, core: &mut Core) {
+        let searches = std::mem::take(&mut self.searches).into_values().map(|search| search.re);
+        for re in std::mem::take(&mut self.groups).into_values().chain(searches) {
+            core.unanswered(re);
+        }
+    }
+
+    /// Lists all groups.
+    pub(crate) fn list_groups(&mut self, core: &mut Core, now: Instant, re: Option<u64>) {
+        if let Some(groups) = groups_by_peers(core) {
+            return show_groups(core, re, groups);
+        }
+        if core.lacks_tracker() {
+            core.notice(None, Notice::TrackerAwaited { group: None });
+        }
+        self.groups.insert(core.tracker.ask(now, TrackerQuestion::Groups), re);
+    }
+
+    /// Lists the members of a group that this node is not in.
+    pub(crate) fn list_members(&mut self, core: &mut Core, now: Instant, re: Option<u64>, group: GroupName) {
+        if core.is_signed_in() {
+            self.groups.insert(core.tracker.ask(now, TrackerQuestion::Members { group }), re);
+        } else if core.config.trackers.is_empty() {
+            emit_members(core, re, group, Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)));
+        } else {
+            emit_members(core, re, group, Err(QuestionFailure::Unavailable));
+        }
+    }
+
+    /// Rejects a line for a group that this node is not in. The error says whether the group exists.
+    pub(crate) fn reject(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        re: Option<u64>,
+        group: GroupName,
+        leaves: bool,
+    ) {
+        let is_known = core.endpoint.find_group(group, None).is_some();
+        if !is_known && core.is_signed_in() {
+            self.groups.insert(core.tracker.ask(now, TrackerQuestion::Exists { group, leaves }), re);
+        } else {
+            core.not_inside(re, group, is_known || !core.config.trackers.is_empty(), leaves);
+        }
+    }
+
+    /// Lists users: those that the tracker (if this node is signed in) and the peers know, and those seen before.
+    pub(crate) fn list_users(&mut self, core: &mut Core, now: Instant, search: UserSearch) {
+        if core.is_signed_in() {
+            let question = TrackerQuestion::Users { after: search.after };
+            self.searches.insert(core.tracker.ask(now, question), search);
+        } else {
+            emit_users(core, &search, &[], false);
+        }
+    }
+
+    /// Removes a pending question about groups. Returns the input line behind it.
+    pub(crate) fn take(&mut self, number: u32) -> Option<Option<u64>> {
+        self.groups.remove(&number)
+    }
+
+    /// Handles the tracker's answer to a question, or its failure.
+    pub(crate) fn handle_answer(
+        &mut self,
+        core: &mut Core,
+        number: u32,
+        question: &TrackerQuestion,
+        result: Result<Reply, QuestionFailure>,
+    ) {
+        if let Some(search) = self.searches.remove(&number) {
+            return match result {
+                Ok(Reply::Users { users, more }) => emit_users(core, &search, &users, more),
+                _ => emit_users(core, &search, &[], false),
+            };
+        }
+        let Some(re) = self.take(number) else { return };
+        match *question {
+            TrackerQuestion::Groups => emit_groups(core, re, result),
+            TrackerQuestion::Members { group } => emit_members(core, re, group, result),
+            TrackerQuestion::Exists { group, leaves } => {
+                let exists = !matches!(result, Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)));
+                core.not_inside(re, group, exists, leaves);
+            }
+            TrackerQuestion::Join { .. }
+            | TrackerQuestion::Leave { .. }
+            | TrackerQuestion::Users { .. }
+            | TrackerQuestion::DeleteAccount
+            | TrackerQuestion::Post { .. }
+            | TrackerQuestion::Mail { .. }
+            | TrackerQuestion::TakeMail { .. }
+            | TrackerQuestion::DropMail { .. }
+            | TrackerQuestion::Find { .. } => {}
+        }
+    }
+}
+
+/// Lists the members of a group that this node is in. `absent` are those that are known to be out of reach.
+pub(crate) fn emit_own_members(
+    core: &mut Core,
+    re: Option<u64>,
+    group: GroupName,
+    absent: impl Iterator<Item = MemberSummary>,
+) {
+    let users = &core.known_users;
+    let summary = |MemberStatus { name, reached, rtt, .. }: MemberStatus| MemberSummary {
+        name,
+        reached,
+        rtt,
+        obstacle: None,
+        is_verified: users.is_verified(name),
+    };
+    let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
+    let names: BTreeSet<UserName> = members.iter().map(|member| member.name).collect();
+    members.extend(absent.filter(|absent| !names.contains(&absent.name)));
+    core.emit(SessionEvent::Members { re, group, members });
+}
+
+/// Lists the members that the tracker, if one was asked, and the peers have reported.
+fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Result<Reply, QuestionFailure>) {
+    let known = core.endpoint.known_groups().into_iter().find(|known| known.name == group);
+    let names: BTreeSet<UserName> = match (result, known) {
+        (Ok(Reply::Members { members, .. }), known) => {
+            members.into_iter().chain(known.into_iter().flat_map(|known| known.members)).collect()
+        }
+        (_, Some(known)) => known.members,
+        (Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)), None) => {
+            return core.no_such_group(re, group);
+        }
+        (_, None) => return core.not_a_member(re, group),
+    };
+    let summary = |name| {
+        let is_me = name == core.config.name;
+        let (reached, rtt) = if is_me { (Reached::Me, None) } else { core.endpoint.reached(name) };
+        MemberSummary { name, reached, rtt, obstacle: None, is_verified: false }
+    };
+    let members = names.into_iter().map(summary).collect();
+    core.emit(SessionEvent::Members { re, group, members });
+}
+
+/// Lists users. `found` are those that the tracker knows, and `more` says whether there are others after them.
+fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: bool) {
+    let summary = |name, is_online, seen_us| UserSummary { name, is_online, seen_us };
+    let seen = core.seen().iter().map(|&name| summary(name, false, None));
+    let found_users = found.iter().map(|user| summary(user.name, user.seen_us.is_none(), user.seen_us));
+    let mut in_reach = core.endpoint.users_in_reach();
+    in_reach.insert(core.config.name);
+    let in_reach = in_reach.into_iter().map(|name| summary(name, true, None));
+    let all: BTreeMap<UserName, UserSummary> =
+        seen.chain(found_users).chain(in_reach).map(|user| (user.name, user)).collect();
+    // Users after the tracker's last one belong to the next list.
+    let end = found.last().filter(|_| more).map(|last| last.name);
+    let is_wanted = |user: &UserSummary| {
+        let is_in_part = Some(user.name) > search.after && end.is_none_or(|end| user.name <= end);
+        is_in_part && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name))
+    };
+    let mut wanted = all.into_values().filter(is_wanted);
+    let users: Vec<UserSummary> = wanted.by_ref().take(USERS_LISTED).collect();
+    let more_after = if wanted.next().is_some() { users.last().map(|last| last.name) } else { end };
+    core.emit(SessionEvent::Users { re: search.re, users, more_after });
+}
+
+fn emit_groups(core: &mut Core, re: Option<u64>, result: Result<Reply, QuestionFailure>) {
+    let groups = match result {
+        Ok(Reply::Groups(groups)) => {
+            let summary = |group: GroupEntry| summary(group.name, group.order, usize::from(group.members));
+            Ok(groups.into_iter().map(summary).collect())
+        }
+        Ok(_) => Err(QuestionFailure::Unavailable),
+        Err(failure) => groups_by_peers(core).ok_or(failure),
+    };
+    match groups {
+        Ok(groups) => show_groups(core, re, groups),
+        Err(failure) => core.error(re, ErrorCode::TrackerUnavailable, failure.to_string()),
+    }
+}
+
+/// Lists these groups and the secret ones that this node is in, which no one else lists.
+fn show_groups(core: &mut Core, re: Option<u64>, mut groups: Vec<GroupSummary>) {
+    for group in core.secrets.names() {
+        if let Some(view) = core.endpoint.view(group) {
+            groups.retain(|other| other.name != group);
+            groups.push(summary(group, view.order, view.members.len()));
+        }
+    }
+    groups.sort_by_key(|group| group.name);
+    core.emit(SessionEvent::Groups { re, groups });
+}
+
+fn summary(name: GroupName, order: Order, members: usize) -> GroupSummary {
+    GroupSummary { name, order, members, limit: MEMBERS_MAX }
+}
+
+/// Returns the groups that peers know, or `None` if the tracker should be asked.
+///
+/// The tracker should be asked if this node is signed in there, or if one is configured and this node knows
+/// neither a peer nor a group.
+fn groups_by_peers(core: &Core) -> Option<Vec<GroupSummary>> {
+    let summary = |group: KnownGroup| summary(group.name, group.order, group.members.len());
+    let groups: Vec<GroupSummary> = core.endpoint.known_groups().into_iter().map(summary).collect();
+    let is_answer = core.config.trackers.is_empty() || !groups.is_empty() || core.endpoint.has_peers();
+    (!core.is_signed_in() && is_answer).then_some(groups)
+}

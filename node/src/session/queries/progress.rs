@@ -1,0 +1,99 @@
+//! Reports how far the latest messages have come, if a front end asks for it (`!progress on`).
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::{Message, Spread};
+use decury::machine::Wakeup;
+
+use crate::model::{Notice, SessionEvent};
+use crate::session::context::Core;
+use crate::session::keeper::Keeper;
+
+/// The number of messages to watch. A newer one takes the place of the oldest.
+const WATCHED_MAX: usize = 16;
+/// Time between two looks at the members. Most messages are everywhere before the first one.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// The latest messages that some members do not have yet.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress {
+    is_on: bool,
+    watched: VecDeque<WatchedMessage>,
+    look_at: Option<Instant>,
+}
+
+#[derive(Clone, Debug)]
+struct WatchedMessage {
+    group: GroupName,
+    id: MessageId,
+    /// The states that have been reported.
+    reported: Vec<(UserName, Spread)>,
+}
+
+impl Progress {
+    /// Turns the reports on or off.
+    pub(crate) fn switch(&mut self, core: &mut Core, re: Option<u64>, is_on: bool) {
+        if is_on != self.is_on {
+            *self = Progress { is_on, ..Progress::default() };
+        }
+        core.notice(re, Notice::Progress { is_on });
+    }
+
+    /// Notes that the front end gets this event. Messages are watched from then on.
+    pub(crate) fn report(&mut self, now: Instant, event: &SessionEvent) {
+        let &SessionEvent::Message { message: Message { group, id, caught_up: false, .. }, .. } = event
+        else {
+            return;
+        };
+        if self.is_on {
+            self.watched.truncate(WATCHED_MAX - 1);
+            self.watched.push_front(WatchedMessage { group, id, reported: Vec::new() });
+            self.look_at.get_or_insert(now + LOOK_EVERY);
+        }
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        self.look_at.map(|at| Wakeup { at, reason: "session: see how far messages have come" })
+    }
+
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
+        if self.look_at.is_some_and(|at| at <= now) {
+            self.watched.retain_mut(|message| message.look(core, keeper));
+            self.look_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
+        }
+    }
+}
+
+impl WatchedMessage {
+    /// Reports what has changed. Returns whether more may follow.
+    fn look(&mut self, core: &mut Core, keeper: &Keeper) -> bool {
+        // A message from before the last change of members is everywhere, and has no states any more.
+        let states = spread(core, keeper, self.group, self.id);
+        for &(by, state) in states.iter().filter(|state| !self.reported.contains(state)) {
+            core.emit(SessionEvent::Progress { group: self.group, id: self.id, by, state });
+        }
+        self.reported = states;
+        self.reported.iter().any(|(_, state)| matches!(state, Spread::Sent | Spread::Held))
+    }
+}
+
+/// Reports how far a message has come, in the first of these groups that knows it.
+pub(crate) fn emit_info(
+    core: &mut Core,
+    keeper: &Keeper,
+    re: Option<u64>,
+    id: MessageId,
+    groups: impl Iterator<Item = GroupName>,
+) {
+    let of = |group| spread(core, keeper, group, id);
+    let members = groups.map(of).find(|found| !found.is_empty()).unwrap_or_default();
+    core.emit(SessionEvent::Info { re, id, members });
+}
+
+/// Returns how far a message has come at the other members, and then for those who are away.
+fn spread(core: &Core, keeper: &Keeper, group: GroupName, id: MessageId) -> Vec<(UserName, Spread)> {
+    core.endpoint.spread(group, id).into_iter().chain(keeper.spread(group, id)).collect()
+}

@@ -1,0 +1,134 @@
+//! Follows events until the front end has written them, so that a killed node loses none.
+//!
+//! A message is on the disk before it is shown, and the program may be killed in between. So the store learns up to
+//! which message each conversation is shown, and the next run shows the rest. That may include messages that were
+//! written just before the end. They are marked with `again`.
+//!
+//! A confirmed private message stays in the outbox until its receipt is shown. After a crash the next run sends it
+//! once more, the receiver recognises it, and the receipt comes again.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use decury::base::id::{MessageId, ViewId};
+use decury::base::time::Instant;
+use decury::endpoint::Message;
+use decury::machine::Wakeup;
+
+use crate::model::journal_record::{UNSHOWN_MAX, UnshownMessages};
+use crate::model::payload::group_codec;
+use crate::model::{Chat, JournalRecord, Notice, SessionEvent, Text};
+use crate::session::context::Core;
+
+/// Time after which the store learns what is shown: one record for each conversation, however many messages came.
+const RECORD_AFTER: Duration = Duration::from_millis(100);
+
+/// The reported events that the front end has not written yet, and what follows once it has.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ShownEvents {
+    /// Messages that the former run may not have shown.
+    former: Vec<UnshownMessages>,
+    /// The number of events reported so far.
+    reported: u64,
+    /// The records that follow when these events are shown, by the event's number.
+    pending: VecDeque<(u64, JournalRecord)>,
+    /// The last shown message of each conversation, unless the store knows it.
+    last: BTreeMap<Chat, MessageId>,
+    /// The number of records up to the last one about shown messages.
+    recorded: u64,
+    record_at: Option<Instant>,
+}
+
+impl ShownEvents {
+    pub(crate) fn new(former: Vec<UnshownMessages>) -> ShownEvents {
+        ShownEvents { former, ..ShownEvents::default() }
+    }
+
+    /// Notes that the front end gets this event.
+    pub(crate) fn report(&mut self, now: Instant, event: &SessionEvent) {
+        self.reported += 1;
+        let record = match *event {
+            SessionEvent::Message { message: Message { group, id, .. }, .. } => {
+                JournalRecord::Shown { chat: Chat::Group(group), id }
+            }
+            SessionEvent::Private { from, id, .. } => JournalRecord::Shown { chat: Chat::User(from), id },
+            SessionEvent::Receipt { id, .. } => JournalRecord::Settled { id },
+            _ => return,
+        };
+        self.pending.push_back((self.reported, record));
+        self.record_at.get_or_insert(now + RECORD_AFTER);
+    }
+
+    /// Handles that the front end has written this many events, counted from the first.
+    pub(crate) fn handle_shown(&mut self, core: &mut Core, events: u64) {
+        while self.pending.front().is_some_and(|next| next.0 <= events)
+            && let Some((_, record)) = self.pending.pop_front()
+        {
+            match record {
+                JournalRecord::Shown { chat, id } => _ = self.last.insert(chat, id),
+                record => core.append(record),
+            }
+        }
+        if core.phase.has_ended() {
+            self.record(core);
+        }
+    }
+
+    /// Tells the store up to which message each conversation is shown.
+    fn record(&mut self, core: &mut Core) {
+        for (chat, id) in std::mem::take(&mut self.last) {
+            core.append(JournalRecord::Shown { chat, id });
+            self.recorded = core.journal.records();
+        }
+    }
+
+    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+        self.record_at.map(|at| Wakeup { at, reason: "session: record what was shown" })
+    }
+
+    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.record_at.is_some_and(|at| at <= now) {
+            // A slow disk gets no further records about this before it has saved the last ones.
+            if core.journal.is_stored(self.recorded) {
+                self.record(core);
+            }
+            let is_done = self.pending.is_empty() && self.last.is_empty();
+            self.record_at = (!is_done).then_some(now + RECORD_AFTER);
+        }
+    }
+
+    /// Shows the messages that the former run may not have shown.
+    pub(crate) fn show_again(&mut self, core: &mut Core) {
+        for UnshownMessages { chat, order, mut messages } in std::mem::take(&mut self.former) {
+            let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
+            messages.drain(..surplus);
+            if let Chat::Group(group) = chat
+                && surplus > 0
+            {
+                core.notice(None, Notice::HistoryGap { group });
+            }
+            for message in messages {
+                let (id, from) = (message.id, message.from);
+                core.emit(match chat {
+                    Chat::User(_) => {
+                        let text = Text::new(message.payload);
+                        SessionEvent::Private {
+                            from,
+                            to: core.config.name,
+                            id,
+                            text,
+                            stored: false,
+                            again: true,
+                        }
+                    }
+                    Chat::Group(group) => {
+                        // This run has no view yet.
+                        let message = message.caught_up(group, ViewId { number: 0, coordinator: id.sender });
+                        let text = group_codec::decode(&message.payload);
+                        SessionEvent::Message { message, order, text, again: true }
+                    }
+                });
+            }
+        }
+    }
+}

@@ -1,0 +1,316 @@
+//! Passes each input line to the part of the session that executes it.
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+
+use super::waiting_lines::WaitingLine;
+use crate::model::journal_record::ExportRequest;
+use crate::model::payload::group_codec;
+use crate::model::{
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, SessionEvent,
+};
+use crate::session::groups::commands::{GroupAction, GroupCommand, GroupFollowUp};
+use crate::session::private::WriteOutcome;
+use crate::session::queries::history_query::chats_or_current;
+use crate::session::queries::list_requests::{UserSearch, emit_own_members};
+use crate::session::queries::progress;
+use crate::session::{Session, groups};
+
+impl Command {
+    /// Whether the lines after this one are meant for another group than those before it.
+    pub fn changes_group(&self) -> bool {
+        use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch};
+        matches!(self, Join { .. } | CreateSecret { .. } | Accept { .. } | Switch { .. } | RefuseJoin { .. })
+    }
+
+    /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
+    fn keyed_group(&self) -> Option<GroupName> {
+        match self {
+            Command::CreateSecret { group, .. } => Some(*group),
+            Command::Accept { invitation } => Some(invitation.group),
+            _ => None,
+        }
+    }
+}
+
+impl Session {
+    /// Executes a command. At least one event with the line's number answers it.
+    ///
+    /// Call this only while [`Session::wants_input`] returns true.
+    pub fn submit(&mut self, now: Instant, request: InputLine) {
+        if !request.command.changes_group() {
+            return self.execute(now, request);
+        }
+        self.groups.begin_choice(request.re);
+        self.execute(now, request);
+        self.groups.end_choice(&mut self.core);
+    }
+
+    fn execute(&mut self, now: Instant, request: InputLine) {
+        let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
+        if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
+            self.waiting.defer(&mut self.core, WaitingLine::AfterLeave(request));
+        } else {
+            self.route(now, request);
+        }
+        if let Some(group) = self.waiting.group_at(waiting) {
+            // The next lines are meant for this group, although the line has to wait.
+            if changes_group {
+                self.groups.choose(&mut self.core, re, group);
+            }
+            self.groups.explain_wait(&mut self.core, group);
+        }
+        self.drain_tracker(now);
+    }
+
+    fn route(&mut self, now: Instant, InputLine { re, command }: InputLine) {
+        let core = &mut self.core;
+        match command {
+            Command::Join { group, order } => self.act_on(now, re, Some(group), GroupAction::Join(order)),
+            Command::Switch { group } => self.act_on(now, re, Some(group), GroupAction::Switch),
+            Command::CreateSecret { group, order } => {
+                if self.groups.create_key(core, re, group, order) {
+                    self.act_on(now, re, Some(group), GroupAction::Join(order));
+                }
+            }
+            Command::Invite { group } => self.act_on(now, re, group, GroupAction::Invite),
+            Command::Accept { invitation } => self.accept(now, re, &invitation),
+            Command::Send { group, text } => {
+                self.act_on(now, re, group, GroupAction::Send(group_codec::encode(&text)))
+            }
+            Command::Private { to, text } => self.write(now, re, to, text),
+            Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
+            Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
+            Command::Info { message } => match self.groups.resolve(None, message) {
+                Some(id) => progress::emit_info(core, &self.keeper, re, id, self.groups.joined()),
+                None => core.error(re, ErrorCode::BadCommand, groups::unknown(message)),
+            },
+            Command::Notify { of } => core.notice(re, Notice::Alerts { of }),
+            Command::Progress { is_on } => self.progress.switch(core, re, is_on),
+            Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
+            Command::History { chats, last, part } => self.query_history(re, chats, last, part),
+            Command::Export { path } => {
+                if let Some(group) = self.groups.target(core, re, None) {
+                    self.export(re, ExportRequest { group, path });
+                }
+            }
+            Command::SendFile { chats, path } => {
+                self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
+            }
+            Command::Files => core.emit(SessionEvent::Files { re, files: self.files.list() }),
+            Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
+            Command::CancelFile { number } => self.files.cancel(core, re, number),
+            Command::Find { words } => self.search(re, words),
+            Command::Keep { group, is_on } => {
+                self.act(now, GroupCommand { re, group, action: GroupAction::Keep { is_on } });
+            }
+            Command::Leave { group } => self.act_on(now, re, group, GroupAction::Leave),
+            Command::Groups => self.lists.list_groups(core, now, re),
+            Command::Users { pattern, after } => {
+                self.lists.list_users(core, now, UserSearch { re, pattern, after });
+            }
+            Command::DeleteAccount { name, is_confirmed } => {
+                self.deletion.request(core, re, name, is_confirmed);
+                self.deletion_due(now);
+            }
+            Command::Peer { host: HostName::Address(address) } => {
+                self.peers.try_address(core, now, re, address);
+            }
+            Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
+            Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
+            Command::Figures => {
+                let figures = Box::new(core.figures.figures(now, &core.endpoint));
+                core.emit(SessionEvent::Figures { re, figures });
+            }
+            Command::Fault { change } => self.faults.change(core, now, re, change),
+            Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
+            Command::Refuse { code, text } | Command::RefuseJoin { code, text } => core.error(re, code, text),
+            Command::Quit => self.finish(now),
+        }
+    }
+
+    /// Executes a command that was typed elsewhere than the lines for the current group, which stays current.
+    ///
+    /// Its number must be above those of all such lines. Call this only while [`Session::wants_aside`] returns true.
+    pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
+        self.execute(now, request);
+    }
+
+    /// Whether [`Session::submit_aside`] may be called now.
+    ///
+    /// Unlike piped input, such a line does not wait for lines about groups that this node is joining.
+    pub fn wants_aside(&self) -> bool {
+        self.has_room() && !self.waiting.awaits_room(|group| self.groups.is_member(group))
+    }
+
+    /// Executes the waiting lines whose commands are possible now.
+    pub(crate) fn retry_waiting(&mut self, now: Instant) {
+        for line in self.waiting.take() {
+            match line {
+                WaitingLine::Task(task) => self.act(now, task),
+                WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
+                WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
+                WaitingLine::Search { re, words } => self.search(re, words),
+                WaitingLine::Export { re, request } => self.export(re, request),
+                WaitingLine::AfterLeave(line) => self.execute(now, line),
+            }
+        }
+    }
+
+    /// Writes a private message. It is sent, queued or refused.
+    pub(crate) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
+        let to = self.core.known_users.current_name(to);
+        match self.private.write(&mut self.core, re, to, text) {
+            WriteOutcome::Done => {}
+            WriteOutcome::LookForReceiver => self.look_for(now, to),
+            WriteOutcome::NoRoom(text) => {
+                self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text })
+            }
+        }
+    }
+
+    /// Sends a payload to a group, when that is possible.
+    pub(crate) fn send_to(&mut self, now: Instant, re: Option<u64>, group: GroupName, payload: Bytes) {
+        self.act(now, GroupCommand { re, group, action: GroupAction::Send(payload) });
+    }
+
+    /// Answers a message in a group.
+    fn reply(
+        &mut self,
+        now: Instant,
+        re: Option<u64>,
+        group: Option<GroupName>,
+        to: MessageRef,
+        text: &[u8],
+    ) {
+        match self.groups.resolve_answered(&self.core, group, to) {
+            Ok(id) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, text))),
+            Err(text) => self.core.error(re, ErrorCode::BadCommand, text),
+        }
+    }
+
+    /// Executes an action on a group, by default the current one.
+    fn act_on(&mut self, now: Instant, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
+        if let Some(group) = self.groups.target(&mut self.core, re, group) {
+            self.act(now, GroupCommand { re, group, action });
+        }
+    }
+
+    /// Passes a command to the groups, and its rest to the other parts.
+    fn act(&mut self, now: Instant, task: GroupCommand) {
+        let GroupCommand { re, group, .. } = task;
+        let core = &mut self.core;
+        match self.groups.execute(core, now, task) {
+            GroupFollowUp::Done => {}
+            GroupFollowUp::Wait(action) => {
+                self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
+            }
+            GroupFollowUp::Retry => self.retry_waiting(now),
+            GroupFollowUp::Joining(outcome) => {
+                self.apply_outcome(now, group, outcome);
+                self.groups.explain_join(&mut self.core, re, group);
+            }
+            GroupFollowUp::Subscribe(order) => match self.keep_checks.poll(core, now, group) {
+                None => {
+                    let action = GroupAction::Keep { is_on: true };
+                    self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
+                }
+                Some(Ok(())) => {
+                    let subscription = core.letters.subscription(core.secrets.id(group, order));
+                    self.send_to(now, re, group, group_codec::encode_subscription(Some(subscription)));
+                }
+                Some(Err(obstacle)) => {
+                    let (code, text) = obstacle.error(group);
+                    core.error(re, code, text);
+                }
+            },
+            GroupFollowUp::Leave => {
+                self.keeper.withdraw_subscription(core, now, group);
+                let outcome = self.groups.leave_on_request(core, now, re, group);
+                self.apply_outcome(now, group, outcome);
+            }
+            GroupFollowUp::ListOwnMembers => self.list_members(re, group),
+            GroupFollowUp::ListOtherMembers => self.lists.list_members(core, now, re, group),
+            GroupFollowUp::Reject { leaves } => self.lists.reject(core, now, re, group, leaves),
+        }
+    }
+
+    /// Joins the group of an invitation through the node that wrote it.
+    fn accept(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
+        let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
+        let is_mine = inviter == self.core.endpoint.incarnation();
+        if !self.groups.accept_key(&mut self.core, re, invitation) {
+            return;
+        }
+        if !is_mine {
+            self.peers.look_for_inviter(&mut self.core, now, addresses);
+            if self.groups.is_empty() {
+                self.adoption.begin(&mut self.core, now, invitation);
+                self.drain_tracker(now);
+            }
+        }
+        if is_mine || self.groups.get(group).is_some() {
+            return self.act(now, GroupCommand { re, group, action: GroupAction::Join(Some(order)) });
+        }
+        let outcome = self.groups.join_invited(&mut self.core, now, re, invitation);
+        self.apply_outcome(now, group, outcome);
+    }
+
+    /// Lists the members of a group that this node is in.
+    pub(crate) fn list_members(&mut self, re: Option<u64>, group: GroupName) {
+        emit_own_members(&mut self.core, re, group, self.reachability.absent_from(group));
+    }
+
+    /// Requests earlier messages, by default those of the current group.
+    ///
+    /// The answer includes everything that the user typed there before, so the request may have to wait for it.
+    fn query_history(&mut self, re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart) {
+        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current()) else { return };
+        if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
+            return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
+        }
+        self.history.query(&mut self.core, re, chats, last, part);
+    }
+
+    /// Searches all conversations for messages with these words.
+    ///
+    /// Like a request for the history, this waits for what the user typed before.
+    fn search(&mut self, re: Option<u64>, words: Vec<String>) {
+        let is_behind = self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
+        if is_behind || !self.history.has_room() {
+            return self.waiting.defer(&mut self.core, WaitingLine::Search { re, words });
+        }
+        self.history.search(&mut self.core, re, words);
+    }
+
+    /// Writes a group's messages to a file, once this node is in the group and the user's earlier lines are delivered.
+    fn export(&mut self, re: Option<u64>, request: ExportRequest) {
+        let is_behind = !self.groups.is_member(request.group) && self.groups.get(request.group).is_some()
+            || self.is_history_behind(Chat::Group(request.group))
+            || !self.files.is_idle();
+        if is_behind || !self.history.has_room() {
+            return self.waiting.defer(&mut self.core, WaitingLine::Export { re, request });
+        }
+        self.history.export(&mut self.core, re, request);
+    }
+
+    /// Whether a message that the user typed for this conversation is not in its history yet.
+    fn is_history_behind(&self, chat: Chat) -> bool {
+        let is_sending = match chat {
+            Chat::Group(group) if !self.groups.is_member(group) => return false,
+            Chat::Group(group) => self.groups.awaits_delivery(group),
+            Chat::User(user) => self.private.has_unsent(user),
+        };
+        is_sending || self.waiting.has_message(chat)
+    }
+
+    /// Verifies a user, and passes a new name on.
+    fn verify(&mut self, now: Instant, re: Option<u64>, user: UserName, code: Option<&str>) {
+        if let Some(renamed) = self.core.verify(re, user, code) {
+            self.private.rename(renamed.from, renamed.to);
+            self.groups.show_renamed(&mut self.core, renamed.to);
+            self.mailbox.rewind(&mut self.core, now);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Input lines that wait until their commands are possible.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, UserName};
+use decury::endpoint::SendError;
+
+use crate::model::journal_record::ExportRequest;
+use crate::model::{Chat, ErrorCode, HistoryPart, InputLine};
+use crate::session::context::Core;
+use crate::session::groups::commands::{GroupAction, GroupCommand};
+
+/// The number of lines that can wait. Further lines fail with `busy`.
+const WAITING_MAX: usize = 64;
+
+/// The lines that cannot be executed yet, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct WaitingLines {
+    lines: VecDeque<WaitingLine>,
+}
+
+impl WaitingLines {
+    pub(crate) fn len(&self) -> usize {
+        self.lines.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lines.is_empty()
+    }
+
+    /// Returns the group that the line at this position waits for.
+    pub(crate) fn group_at(&self, index: usize) -> Option<GroupName> {
+        match self.lines.get(index)? {
+            WaitingLine::Task(task) => Some(task.group),
+            _ => None,
+        }
+    }
+
+    /// Whether a line waits for room, rather than for a join or the history.
+    pub(crate) fn awaits_room(&self, is_member: impl Fn(GroupName) -> bool) -> bool {
+        let waits_for_room = |line: &WaitingLine| match line {
+            WaitingLine::Task(task) => is_member(task.group),
+            WaitingLine::Private { .. } => true,
+            WaitingLine::History { .. }
+            | WaitingLine::Search { .. }
+            | WaitingLine::Export { .. }
+            | WaitingLine::AfterLeave(_) => false,
+        };
+        self.lines.iter().any(waits_for_room)
+    }
+
+    /// Whether a message for this conversation waits.
+    pub(crate) fn has_message(&self, chat: Chat) -> bool {
+        let waits = |line: &WaitingLine| match (line, chat) {
+            (
+                WaitingLine::Task(GroupCommand { group, action: GroupAction::Send(_), .. }),
+                Chat::Group(its),
+            ) => *group == its,
+            (WaitingLine::Private { to, .. }, Chat::User(user)) => *to == user,
+            _ => false,
+        };
+        self.lines.iter().any(waits)
+    }
+
+    /// Queues a line until its command is possible, if there is room.
+    pub(crate) fn defer(&mut self, core: &mut Core, line: WaitingLine) {
+        match self.lines.len() {
+            0..WAITING_MAX => self.lines.push_back(line),
+            _ => core.error(line.re(), ErrorCode::Busy, SendError::Busy.to_string()),
+        }
+    }
+
+    /// Answers the lines that wait for a group that this node could not join.
+    pub(crate) fn refuse(&mut self, core: &mut Core, group: GroupName) {
+        let waiting = std::mem::take(&mut self.lines).into_iter();
+        let (lost, rest): (VecDeque<WaitingLine>, _) = waiting.partition(|line| line.is_for(group));
+        self.lines = rest;
+        lost.into_iter().for_each(|line| core.not_a_member(line.re(), group));
+    }
+
+    /// Removes all lines, for another attempt.
+    pub(crate) fn take(&mut self) -> VecDeque<WaitingLine> {
+        std::mem::take(&mut self.lines)
+    }
+
+    /// Answers all lines with an error, because the session ends.
+    pub(crate) fn give_up(&mut self, core: &mut Core) {
+        self.lines.drain(..).for_each(|line| core.abandoned(line.re()));
+    }
+}
+
+/// A line that waits until its command is possible.
+#[derive(Clone, Debug)]
+pub(crate) enum WaitingLine {
+    /// The line waits for its group.
+    Task(GroupCommand),
+    /// The line waits for room behind other private messages.
+    Private { re: Option<u64>, to: UserName, text: Bytes },
+    /// The request waits until the user's own earlier messages are in the history.
+    History { re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart },
+    /// The search waits until other requests are answered.
+    Search { re: Option<u64>, words: Vec<String> },
+    /// The export waits until the earlier lines are in the history.
+    Export { re: Option<u64>, request: ExportRequest },
+    /// The join waits until this node has left another group of that name.
+    AfterLeave(InputLine),
+}
+
+impl WaitingLine {
+    /// Returns the line's number.
+    fn re(&self) -> Option<u64> {
+        match self {
+            WaitingLine::Task(task) => task.re,
+            WaitingLine::AfterLeave(line) => line.re,
+            WaitingLine::Private { re, .. }
+            | WaitingLine::History { re, .. }
+            | WaitingLine::Export { re, .. }
+            | WaitingLine::Search { re, .. } => *re,
+        }
+    }
+
+    /// Whether the line waits for this group.
+    fn is_for(&self, group: GroupName) -> bool {
+        match self {
+            WaitingLine::Task(task) => task.group == group,
+            WaitingLine::Export { request, .. } => request.group == group,
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,9 @@
+//! The line editor at a terminal, and the screen that it shares with the output.
+
+pub mod editor;
+mod entry;
+mod keys;
+pub mod line_history;
+mod rows;
+pub mod screen;
+pub mod terminal_modes;
