@@ -19,6 +19,17 @@ pub enum Obstacle {
     },
 }
 
+/// The reason why a node is out of reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AbsenceCause {
+    /// The node is running, but the network prevents contact.
+    Unreachable(Obstacle),
+    /// The same, but the nodes share a group, so they may meet again in a moment.
+    CutOff(Obstacle),
+    /// The node does not contact the tracker either: its machine is asleep or gone.
+    Silent,
+}
+
 impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -6,11 +6,9 @@
 //! tracker makes the endpoint look for peers. The driver sees both as one machine. The front end sees one queue in
 //! each direction.
 //!
-//! The session only routes. Each of its parts, such as `Groups`, `PrivateMessages`, `Peers` or `Reachability`, is a
-//! state machine with its own data. A part borrows the `Core`, which has the things that all parts use, for one call.
-//! Parts do not know each other: if a result concerns another part, the session passes it on (`dispatch.rs`).
-//! Input reaches the parts through `commands.rs` (from the user), `events.rs` (from the endpoint and the tracker client)
-//! and `machine.rs` (from the driver).
+//! Each folder has the state machines of one feature. Such a part borrows the `context` for one call, and queues an
+//! `Effect` there if it has news for another part. The `router` passes input to the parts, and then runs the effects
+//! until none is left. `ARCHITECTURE.md` says which folder may import which.
 //!
 //! Each group passes through several `GroupState`s, and the session through several `SessionPhase`s. A line that must
 //! wait, because its group is being joined or the window is full, waits in a queue. [`Session::wants_input`] then
@@ -33,34 +31,24 @@ mod router;
 use std::net::SocketAddr;
 
 use decury::base::address::Addresses;
-use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
-use decury::endpoint::{self, Endpoint, Protection};
-use decury::identity::{Certificate, NodeKeys};
-use decury_tracker::protocol::frame_stream::StreamProtection;
+use decury::endpoint;
 
-pub use context::config::{SessionConfig, TrackerChoice};
-pub use context::phase::Ending;
+pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use files::{FileReply, FileTask, FoundFile};
 
 use crate::model::{Restored, SessionEvent, journal_record};
-use crate::tracker_client::{self, KnownTrackers, TrackerClient};
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
 use account::tracker_adoption::TrackerAdoption;
-use context::Core;
-use context::journal::Journal;
-use context::known_users::KnownUsers;
-use context::letter_keys::LetterKeys;
-use context::phase::SessionPhase;
+use context::{Core, Part, SessionPhase};
 use files::Files;
-use groups::Groups;
-use groups::state::JoinIntent;
+use groups::{Groups, JoinIntent};
 use keeper::Keeper;
 use keeper::group_mail::GroupMail;
 use keeper::keep_check::KeepChecks;
-use mail::inbox::MailboxReader;
+use mail::{Inbox, Outbox};
 use network::address_book::AddressBook;
 use network::faults::FaultInjector;
 use network::foreign_traffic::ForeignTraffic;
@@ -75,7 +63,7 @@ use queries::history_query::HistoryQueries;
 use queries::list_requests::ListRequests;
 use queries::progress::Progress;
 use queries::shown_events::ShownEvents;
-use router::waiting_lines::WaitingLines;
+use router::WaitingLines;
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
 const EVENTS_MAX: usize = 64;
@@ -91,7 +79,8 @@ pub struct Session {
     keep_checks: KeepChecks,
     group_mail: GroupMail,
     private: PrivateMessages,
-    mailbox: MailboxReader,
+    inbox: Inbox,
+    outbox: Outbox,
     peers: Peers,
     lookups: Lookups,
     adoption: TrackerAdoption,
@@ -110,43 +99,52 @@ pub struct Session {
     progress: Progress,
 }
 
+/// Lists the fields that implement [`Part`], for shared and for exclusive access.
+macro_rules! parts {
+    [$($part:ident),*] => {
+        fn parts(&self) -> impl Iterator<Item = &dyn Part> {
+            [$(&self.$part as &dyn Part),*].into_iter()
+        }
+
+        fn for_each_part(&mut self, call: impl Fn(&mut dyn Part, &mut Core)) {
+            $(call(&mut self.$part, &mut self.core);)*
+        }
+    };
+}
+
 impl Session {
+    // This is also the order of their events at the start and at the end.
+    parts![
+        waiting,
+        shown,
+        faults,
+        private,
+        files,
+        history,
+        lists,
+        deletion,
+        groups,
+        peers,
+        reachability,
+        address_book,
+        name_conflicts,
+        lookups,
+        sleep,
+        progress,
+        inbox,
+        keeper
+    ];
+
     /// Creates a session that signs in at once and returns to the groups that a former session had not left.
     ///
     /// [`SessionEvent::Ready`] follows within two seconds, or at once if there is no tracker to ask. If a tracker
     /// refuses the sign-in, the session ends instead.
     pub fn new(mut config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
-        let endpoint = endpoint::Config {
-            protection: config.protection.clone(),
-            name: config.name,
-            addresses: config.addresses.clone(),
-            suspect_after: config.suspect_after,
-            history: HISTORY_MAX,
-            store: STORE_MESSAGES,
-            deliveries: DELIVERIES_MAX,
-            limits: config.limits,
-            seed: config.seed,
-        };
-        let (certificate, protection) = introduction(&config, &restored);
-        let tracker = tracker_client::TrackerClientConfig {
-            trackers: Vec::new(),
-            awaits_trackers: !config.trackers.is_empty(),
-            certificate,
-            incarnation: config.protection.incarnation(),
-            is_guest: config.is_guest,
-            protection,
-            known_trackers: KnownTrackers::new(config.tracker_key, std::mem::take(&mut restored.trackers)),
-            addresses: config.addresses.clone(),
-            seed: config.seed.wrapping_add(1),
-        };
         let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
-        let mut endpoint = Endpoint::new(endpoint, now);
-        endpoint.expect_user(config.name, restored.user.key());
-        let known_users = KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users));
-        restored.outbox.iter_mut().for_each(|message| message.to = known_users.current_name(message.to));
-        let (tracker, letters) = (TrackerClient::new(tracker, now), LetterKeys::new(restored.user.clone()));
+        let core = Core::new(config, &mut restored, now);
+        restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
         let mut session = Session {
-            core: Core::new(now, config, endpoint, tracker, Journal::new(&restored), known_users, letters),
+            core,
             faults,
             groups: Groups::default(),
             files: Files::new(std::mem::take(&mut restored.files)),
@@ -154,7 +152,8 @@ impl Session {
             keep_checks: KeepChecks::default(),
             group_mail: GroupMail::new(&restored),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
-            mailbox: MailboxReader::default(),
+            inbox: Inbox::default(),
+            outbox: Outbox::default(),
             peers: Peers::default(),
             lookups: Lookups::default(),
             adoption: TrackerAdoption::default(),
@@ -181,6 +180,7 @@ impl Session {
         if session.core.config.trackers.is_empty() {
             session.start(None);
         }
+        session.settle(now);
         session
     }
 
@@ -194,7 +194,7 @@ impl Session {
         }
         for journal_record::StoredGroup { group, order, key } in restored.groups {
             self.core.secrets.set(group, key, order);
-            self.join(now, group, JoinIntent { re: None, order: Some(order), is_misled: false });
+            self.groups.join(&mut self.core, now, group, JoinIntent::new(None, Some(order)));
         }
         self.groups.restore_current(restored.current);
     }
@@ -210,6 +210,12 @@ impl Session {
             peers.into_iter().for_each(|address| self.peers.look_for(&mut self.core, now, address));
             self.set_trackers(now);
         }
+        self.settle(now);
+    }
+
+    /// Passes the known addresses of the trackers to the tracker client.
+    fn set_trackers(&mut self, now: Instant) {
+        self.core.tracker.set_trackers(now, self.lookups.trackers(&self.core.config));
     }
 
     /// Handles a change of this machine's addresses: informs peers and the tracker.
@@ -218,6 +224,7 @@ impl Session {
     /// addresses.
     pub fn handle_addresses(&mut self, now: Instant, addresses: Addresses, lost: Option<SocketAddr>) {
         self.addresses.handle_change(&mut self.core, now, addresses, lost);
+        self.settle(now);
     }
 
     /// Notes the address of the tracker in this process, if one runs. It stores nothing while this node is away.
@@ -236,11 +243,12 @@ impl Session {
             self.core.endpoint.handle_announcement(now, from, bytes);
             self.foreign_traffic.check(&mut self.core, now);
         }
+        self.settle(now);
     }
 
     /// Whether [`Session::submit`] may be called now. Any other call may change this.
     pub fn wants_input(&self) -> bool {
-        self.has_room() && (self.waiting.is_empty() || !self.core.config.input_can_wait)
+        self.has_room() && (self.waiting.is_idle(&self.core) || !self.core.config.input_can_wait)
     }
 
     fn has_room(&self) -> bool {
@@ -250,7 +258,7 @@ impl Session {
 
     /// Whether lines wait for a tracker that does not answer.
     pub fn awaits_tracker(&self) -> bool {
-        !self.waiting.is_empty() && self.core.config.input_can_wait && self.core.lacks_tracker()
+        !self.waiting.is_idle(&self.core) && self.core.config.input_can_wait && self.core.lacks_tracker()
     }
 
     /// Accepts further lines although earlier ones wait. If a line cannot wait, it gets an error.
@@ -304,9 +312,8 @@ impl Session {
 
     /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds.
     pub fn finish(&mut self, now: Instant) {
-        if self.core.phase.settle(now) {
-            self.phase_due(now);
-        }
+        self.core.phase.finish(now);
+        self.settle(now);
     }
 
     /// Leaves all groups at once, and ends within five seconds.
@@ -314,6 +321,7 @@ impl Session {
         if let Some(end) = self.core.phase.leave_by(now) {
             self.leave_all(now, end);
         }
+        self.settle(now);
     }
 
     /// Returns why the session has ended, or `None` while it continues. The last events may still be queued.
@@ -329,16 +337,3 @@ impl Session {
 
 #[cfg(test)]
 mod tests;
-
-/// Returns how a session introduces itself to trackers: with its certificate, over a protected stream.
-fn introduction(config: &SessionConfig, restored: &Restored) -> (Certificate, StreamProtection) {
-    match &config.protection {
-        Protection::Sealed(keys) => {
-            let random = keys.rng("tracker").bytes();
-            (keys.certificate(), StreamProtection::sealed(keys.pair().clone(), random))
-        }
-        Protection::Plain(_) => {
-            (NodeKeys::new(&restored.user, config.name, [0; 32]).certificate(), StreamProtection::Plain)
-        }
-    }
-}

@@ -40,8 +40,8 @@ use decury::machine::Wakeup;
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamItem;
 use decury_tracker::protocol::messages::{
-    GroupReport, SignIn, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
-    TrackerRequestFrame, Welcome,
+    FoundUser, GroupReport, SignIn, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal,
+    TrackerRequest, TrackerRequestFrame, Welcome,
 };
 use decury_tracker::protocol::stream;
 use decury_tracker::protocol::tracker_key::TrackerKey;
@@ -58,6 +58,13 @@ pub const BACK_OFF_MAX: Duration = Duration::from_secs(5);
 
 /// The shortest time between messages that only show other nodes that this one is alive.
 pub const LIVENESS_EVERY: Duration = Duration::from_millis(250);
+
+/// Whether a user's node has contacted the tracker since another node began to look for it, `sought_for` ago.
+///
+/// That is the only sign that it runs: a sleeping machine stays signed in until its lease ends.
+pub fn has_answered(found: &FoundUser, sought_for: Duration) -> bool {
+    Duration::from_millis(found.silent_ms.into()) < sought_for + LIVENESS_EVERY
+}
 
 /// The client.
 #[derive(Clone, Debug)]

@@ -243,8 +243,8 @@ fn pasted_commands_are_sent_as_text() {
     bob.hears("lobby", "ann", "!q again");
     // A pasted private message reaches the group only after a question.
     ann.press("\x1b[200~>> bob: quoted\x1b[201~\r");
-    ann.until_row("run or send?");
-    ann.press("s");
+    ann.until_line("run or send?");
+    ann.press("s\r");
     bob.hears("lobby", "ann", ">> bob: quoted");
     // Text typed before a paste can make the line a command. After `!p bob`, all pasted lines go only to bob.
     ann.press("!p bob \x1b[200~one\n!two\x1b[201~\r");

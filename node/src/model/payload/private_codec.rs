@@ -1,7 +1,6 @@
 //! The payload of a private message: its id and its text.
 //!
 //! The id stays the same however often the message is sent, so a receiver detects a duplicate in any conversation.
-//! Earlier versions leave the id of a message that is sent for the first time to the conversation.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use decury::base::id::MessageId;
@@ -10,8 +9,6 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use super::id_codec::{ID_LEN, put_id, read_id};
 use crate::model::subscription::Ticket;
 
-/// Payload without an id: the text follows, and the conversation's id counts. Only earlier versions send this.
-const WITHOUT_ID: u8 = 0;
 /// Payload with an id, followed by the text.
 const WITH_ID: u8 = 1;
 /// Messages of a group, behind the ticket that its members know. Only letters have them.
@@ -36,16 +33,10 @@ pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
     payload.freeze()
 }
 
-/// Decodes the id and the text of a payload that its conversation calls `id`. Returns `None` if the payload is
-/// malformed.
-pub(crate) fn decode(id: MessageId, mut payload: Bytes) -> Option<(MessageId, Bytes)> {
-    let kind = payload.split_to(payload.len().min(1));
-    let id = match *kind {
-        [WITHOUT_ID] => id,
-        [WITH_ID] if payload.len() > ID_LEN => read_id(&payload.split_to(ID_LEN))?,
-        _ => return None,
-    };
-    (!payload.is_empty() && payload.len() <= MESSAGE_MAX).then_some((id, payload))
+/// Decodes the id and the text of a payload. Returns `None` if it is malformed.
+pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
+    let (id, text) = payload.strip_prefix(&[WITH_ID])?.split_at_checked(ID_LEN)?;
+    (1..=MESSAGE_MAX).contains(&text.len()).then_some((read_id(id)?, payload.slice_ref(text)))
 }
 
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
@@ -111,14 +102,8 @@ mod tests {
         for text in ["x".to_owned(), "y".repeat(MESSAGE_MAX)] {
             let payload = encode(id(u64::MAX), text.as_bytes());
             assert!(payload.len() <= PAYLOAD_MAX);
-            assert_eq!(decode(id(1), payload), Some((id(u64::MAX), Bytes::from(text))));
+            assert_eq!(decode(payload), Some((id(u64::MAX), Bytes::from(text))));
         }
-    }
-
-    #[test]
-    fn a_message_of_an_earlier_version_has_the_id_of_its_conversation() {
-        let decoded = decode(id(1), Bytes::from_static(b"\0hello"));
-        assert_eq!(decoded, Some((id(1), Bytes::from_static(b"hello"))));
     }
 
     #[test]
@@ -126,9 +111,9 @@ mod tests {
         let with_id = encode(id(7), b"x");
         let too_long = encode(id(7), "x".repeat(MESSAGE_MAX + 1).as_bytes());
         for payload in
-            [&b""[..], &[WITHOUT_ID], &[WITH_ID], &[2, b'x'], &with_id[..with_id.len() - 1], &too_long]
+            [&b""[..], b"\0hello", &[WITH_ID], &[2, b'x'], &with_id[..with_id.len() - 1], &too_long]
         {
-            assert_eq!(decode(id(1), Bytes::copy_from_slice(payload)), None);
+            assert_eq!(decode(Bytes::copy_from_slice(payload)), None);
         }
     }
 }

@@ -5,7 +5,7 @@ use decury::base::time::Instant;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::{AccountNotice, ErrorCode, Notice};
-use crate::session::context::Core;
+use crate::session::context::{Asker, Core, Part};
 use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The deletion of the user's account.
@@ -47,15 +47,23 @@ impl AccountDeletion {
     /// Sends the request to the tracker.
     pub(crate) fn send(&mut self, core: &mut Core, now: Instant) {
         self.pending = self.pending.map(|request| DeletionRequest { is_deferred: false, ..request });
-        core.tracker.ask(now, TrackerQuestion::DeleteAccount);
+        core.ask(now, Asker::Deletion, TrackerQuestion::DeleteAccount);
     }
 
-    /// Handles the tracker's answer. Returns whether the account is deleted, so that the session must end.
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, result: &Result<Reply, QuestionFailure>) -> bool {
-        let Some(DeletionRequest { re, .. }) = self.pending.take() else { return false };
+    /// Handles the tracker's answer. The session ends with the account.
+    pub(crate) fn handle_answer(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        result: Result<Reply, QuestionFailure>,
+    ) {
+        let Some(DeletionRequest { re, .. }) = self.pending.take() else { return };
         let user = core.config.name;
         match result {
-            Ok(_) => core.notice(re, Notice::Account(AccountNotice::Deleted { user })),
+            Ok(_) => {
+                core.notice(re, Notice::Account(AccountNotice::Deleted { user }));
+                core.phase.finish(now);
+            }
             Err(QuestionFailure::Refused(TrackerRefusal::NoAccount)) => {
                 let text = format!("{user} has no account at this tracker");
                 core.error(re, ErrorCode::NoSuchUser, text);
@@ -69,16 +77,17 @@ impl AccountDeletion {
                 core.error(re, ErrorCode::TrackerUnavailable, text);
             }
         }
-        result.is_ok()
     }
+}
 
+impl Part for AccountDeletion {
     /// Whether no request is pending.
-    pub(crate) fn is_idle(&self) -> bool {
+    fn is_idle(&self, _: &Core) -> bool {
         self.pending.is_none()
     }
 
     /// Answers a pending request with an error, because the session ends.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
         match self.pending.take() {
             Some(DeletionRequest { re, is_deferred: true }) if core.is_signed_in() => core.abandoned(re),
             Some(DeletionRequest { re, .. }) => core.unanswered(re),

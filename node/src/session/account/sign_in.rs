@@ -7,7 +7,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::{ErrorCode, Notice, SessionEvent};
 use crate::session::context::Core;
-use crate::session::context::phase::Ending;
+use crate::session::context::Ending;
 
 /// The result of the sign-ins in this run.
 #[derive(Clone, Debug, Default)]

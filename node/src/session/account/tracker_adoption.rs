@@ -7,7 +7,7 @@ use decury::base::time::Instant;
 
 use crate::model::{Invitation, JournalRecord, Restored};
 use crate::session::context::Core;
-use crate::session::context::config::TrackerChoice;
+use crate::session::context::TrackerChoice;
 
 /// The state of the adoption in this run.
 #[derive(Clone, Debug, Default)]

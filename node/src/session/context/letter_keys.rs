@@ -15,11 +15,6 @@ impl LetterKeys {
         LetterKeys(user)
     }
 
-    /// Returns the public key of this node's user.
-    pub(crate) fn user(&self) -> UserKey {
-        self.0.key()
-    }
-
     /// Opens a letter from a user with this key.
     pub(crate) fn open(&self, from: UserName, key: UserKey, to: UserName, letter: &[u8]) -> Option<Vec<u8>> {
         open_letter(&self.0, key, &purpose(from, to), letter)
@@ -34,7 +29,7 @@ impl LetterKeys {
         let id = group.0.to_le_bytes();
         let mut ticket = self.0.derive("ticket", &id);
         ticket[..id.len()].copy_from_slice(&id);
-        Subscription { key: self.user(), ticket: Ticket(ticket) }
+        Subscription { key: self.0.key(), ticket: Ticket(ticket) }
     }
 
     /// Returns the group of a ticket if this user has issued it, on whichever computer.

@@ -1,39 +1,44 @@
-//! The core of a session, which all its parts use: configuration, protocol, trackers, store and output.
+//! The state that all parts of a session use: configuration, protocol, tracker, journal, and the queues of output.
 //!
-//! A part borrows the core for one call. Parts do not know each other: if something concerns another part, it is a
-//! result, and the session passes it on.
+//! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
-pub(super) mod config;
+mod config;
 mod duplicates;
 mod figures;
-pub(super) mod journal;
-pub(super) mod known_users;
-pub(super) mod letter_keys;
-pub(super) mod phase;
+mod journal;
+mod known_users;
+mod letter_keys;
+mod part;
+mod phase;
 mod secret_groups;
 mod shared_errors;
 mod user_verification;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
 use decury::base::time::Instant;
-use decury::endpoint::{Endpoint, FoundGroup, ViewInfo};
-use decury::identity::UserKey;
+use decury::endpoint::{self, Endpoint, FoundGroup, Protection, StoredMessage, ViewInfo};
+use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
+use decury_tracker::protocol::figures::Figures;
+use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::model::invitation::most_useful;
-use crate::model::{ErrorCode, Invitation, JournalRecord, Notice, SessionEvent};
-use crate::tracker_client::{TrackerClient, TrackerQuestion};
-use config::{SessionConfig, TrackerChoice};
+use crate::model::{ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
+use crate::tracker_client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
+pub use config::{SessionConfig, TrackerChoice};
 use figures::RunStatistics;
 use journal::Journal;
 use known_users::KnownUsers;
 use letter_keys::LetterKeys;
-use phase::{Ending, SessionPhase};
+pub(crate) use part::{Answer, Asker, Effect, Label, Part, Whereabouts};
+pub use phase::Ending;
+pub(crate) use phase::SessionPhase;
 use secret_groups::SecretGroups;
 
 /// Time for the first sign-in, after which the session starts without a tracker.
@@ -53,41 +58,92 @@ pub(crate) struct Core {
     /// The key of this node's user.
     pub(crate) me: UserKey,
     pub(crate) letters: LetterKeys,
-    pub(crate) figures: RunStatistics,
     pub(crate) secrets: SecretGroups,
+    figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
+    effects: VecDeque<Effect>,
+    /// The asker of each pending question to the tracker, by its number.
+    askers: BTreeMap<u32, Asker>,
+    /// The user's last message to each group, until it is delivered here.
+    undelivered: BTreeMap<GroupName, MessageId>,
     /// Users that were online at some time in this run.
     seen: BTreeSet<UserName>,
 }
 
 impl Core {
-    pub(crate) fn new(
-        now: Instant,
-        config: SessionConfig,
-        endpoint: Endpoint,
-        tracker: TrackerClient,
-        journal: Journal,
-        known_users: KnownUsers,
-        letters: LetterKeys,
-    ) -> Core {
-        let phase = SessionPhase::Starting { until: now + SIGN_IN_WITHIN };
-        let (events, seen) = Default::default();
-        let (figures, secrets) = (RunStatistics::new(now), SecretGroups::new(&config));
+    pub(crate) fn new(config: SessionConfig, restored: &mut Restored, now: Instant) -> Core {
+        let endpoint = endpoint::Config {
+            protection: config.protection.clone(),
+            name: config.name,
+            addresses: config.addresses.clone(),
+            suspect_after: config.suspect_after,
+            history: HISTORY_MAX,
+            store: STORE_MESSAGES,
+            deliveries: DELIVERIES_MAX,
+            limits: config.limits,
+            seed: config.seed,
+        };
+        let mut endpoint = Endpoint::new(endpoint, now);
+        endpoint.expect_user(config.name, restored.user.key());
+        let (certificate, protection) = match &config.protection {
+            Protection::Sealed(keys) => {
+                let random = keys.rng("tracker").bytes();
+                (keys.certificate(), StreamProtection::sealed(keys.pair().clone(), random))
+            }
+            Protection::Plain(_) => {
+                (NodeKeys::new(&restored.user, config.name, [0; 32]).certificate(), StreamProtection::Plain)
+            }
+        };
+        let tracker = TrackerClientConfig {
+            trackers: Vec::new(),
+            awaits_trackers: !config.trackers.is_empty(),
+            certificate,
+            incarnation: config.protection.incarnation(),
+            is_guest: config.is_guest,
+            protection,
+            known_trackers: KnownTrackers::new(config.tracker_key, std::mem::take(&mut restored.trackers)),
+            addresses: config.addresses.clone(),
+            seed: config.seed.wrapping_add(1),
+        };
         Core {
+            known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
+            secrets: SecretGroups::new(&config),
             config,
             endpoint,
-            tracker,
-            phase,
-            journal,
-            known_users,
-            me: letters.user(),
-            letters,
-            figures,
-            secrets,
-            events,
-            seen,
+            tracker: TrackerClient::new(tracker, now),
+            phase: SessionPhase::Starting { until: now + SIGN_IN_WITHIN },
+            journal: Journal::new(restored),
+            me: restored.user.key(),
+            letters: LetterKeys::new(restored.user.clone()),
+            figures: RunStatistics::new(now),
+            events: VecDeque::new(),
+            effects: VecDeque::new(),
+            askers: BTreeMap::new(),
+            undelivered: BTreeMap::new(),
+            seen: BTreeSet::new(),
         }
+    }
+
+    /// Queues news for other parts. They get it before the call into the session returns.
+    pub(crate) fn push(&mut self, effect: Effect) {
+        self.effects.push_back(effect);
+    }
+
+    pub(crate) fn poll_effect(&mut self) -> Option<Effect> {
+        self.effects.pop_front()
+    }
+
+    /// Asks the tracker. An [`Answer`] with the returned number reaches the asker within a few seconds.
+    pub(crate) fn ask(&mut self, now: Instant, asker: Asker, question: TrackerQuestion) -> u32 {
+        let number = self.tracker.ask(now, question);
+        self.askers.insert(number, asker);
+        number
+    }
+
+    /// Returns the part that waits for the answer with this number, if one does.
+    pub(crate) fn take_asker(&mut self, number: u32) -> Option<Asker> {
+        self.askers.remove(&number)
     }
 
     /// Queues an event, unless the session has ended.
@@ -133,21 +189,27 @@ impl Core {
         self.events.len()
     }
 
-    /// Starts to accept input. [`SessionEvent::Ready`] and the events of `first` come before all others.
-    pub(crate) fn start(&mut self, tracker: Option<SocketAddr>, first: impl FnOnce(&mut Core)) {
+    /// Starts to accept input. [`SessionEvent::Ready`] comes first. Returns the earlier events, for [`Core::requeue`].
+    pub(crate) fn start(&mut self, tracker: Option<SocketAddr>) -> VecDeque<(u64, SessionEvent)> {
         let (user, key) = (self.config.name, self.me);
         let udp = self.config.addresses.first().copied();
         let udp = udp.unwrap_or(SocketAddr::from(([127, 0, 0, 1], 0)));
         self.phase = SessionPhase::Running;
-        let others = std::mem::take(&mut self.events);
-        self.emit(SessionEvent::Ready { user, udp, tracker, key });
-        first(self);
-        self.events.extend(others);
+        std::mem::replace(&mut self.events, [(0, SessionEvent::Ready { user, udp, tracker, key })].into())
+    }
+
+    pub(crate) fn requeue(&mut self, events: VecDeque<(u64, SessionEvent)>) {
+        self.events.extend(events);
+    }
+
+    /// Returns the statistics of this run.
+    pub(crate) fn figures(&self, now: Instant) -> Box<Figures> {
+        Box::new(self.figures.figures(now, &self.endpoint))
     }
 
     /// Signs out, and ends the session with its last event.
     pub(crate) fn end(&mut self, now: Instant, ending: Ending) {
-        let figures = Box::new(self.figures.figures(now, &self.endpoint));
+        let figures = self.figures(now);
         let mut reported = (*figures).clone();
         reported.groups =
             figures.groups.iter().filter(|(group, _)| !self.secrets.had(*group)).copied().collect();
@@ -160,6 +222,32 @@ impl Core {
     /// Passes a record to the store.
     pub(crate) fn append(&mut self, record: JournalRecord) {
         self.journal.append(record);
+    }
+
+    /// Reports that a group has accepted a message of the user.
+    pub(crate) fn note_sent(&mut self, re: Option<u64>, group: GroupName, id: MessageId) {
+        self.figures.sent(Some(group));
+        self.undelivered.insert(group, id);
+        self.emit_at_once(SessionEvent::Sent { re, group, id });
+    }
+
+    /// Records a delivery. Lines may wait for the user's last message to be in the history.
+    pub(crate) fn record_delivery(&mut self, group: GroupName, message: StoredMessage, caught_up: bool) {
+        if self.undelivered.get(&group) == Some(&message.id) {
+            self.stop_awaiting(group);
+        }
+        self.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up });
+    }
+
+    /// Whether a message of the user to this group has not been delivered here yet.
+    pub(crate) fn awaits_delivery(&self, group: GroupName) -> bool {
+        self.undelivered.contains_key(&group)
+    }
+
+    /// Notes that no message of the user is on its way in this group.
+    pub(crate) fn stop_awaiting(&mut self, group: GroupName) {
+        self.undelivered.remove(&group);
+        self.push(Effect::RetryLines);
     }
 
     /// Records that a private message will arrive, now or later.
@@ -244,7 +332,7 @@ impl Core {
     /// Asks the tracker for the members of a group that this node joins.
     pub(crate) fn ask_to_join(&mut self, now: Instant, group: GroupName, order: Option<Order>) {
         let group = self.secrets.tracked(group);
-        self.tracker.ask(now, TrackerQuestion::Join { group, order });
+        self.ask(now, Asker::Groups, TrackerQuestion::Join { group, order });
     }
 
     /// Informs the tracker that this node is not in a group.

@@ -9,7 +9,7 @@ use decury::machine::Wakeup;
 /// seconds.
 const END_WITHIN: Duration = Duration::from_millis(3_800);
 /// The part of that time for commands that came before the end.
-const SETTLE_WITHIN: Duration = Duration::from_millis(2_000);
+const FINISH_WITHIN: Duration = Duration::from_millis(2_000);
 /// The further time for a slow reader of the output. The rest is for the last records.
 const SHOW_WITHIN: Duration = Duration::from_millis(700);
 
@@ -24,7 +24,7 @@ pub(crate) enum SessionPhase {
     /// The session accepts input.
     Running,
     /// The session accepts no more input and finishes the pending commands.
-    Settling {
+    Finishing {
         /// When to abandon the pending commands.
         until: Instant,
         /// When the session ends in any case.
@@ -67,34 +67,31 @@ impl SessionPhase {
     /// Whether private messages can be sent now. They cannot before the start is complete, or while the session
     /// leaves its groups.
     pub(crate) fn is_writing(&self) -> bool {
-        matches!(self, SessionPhase::Running | SessionPhase::Settling { .. })
+        matches!(self, SessionPhase::Running | SessionPhase::Finishing { .. })
     }
 
     pub(crate) fn timeout(&self) -> Option<Wakeup> {
         let (at, reason) = match *self {
             SessionPhase::Starting { until } => (until, "sign-in"),
-            SessionPhase::Settling { until, .. } => (until, "settle"),
+            SessionPhase::Finishing { until, .. } => (until, "finish"),
             SessionPhase::Leaving { end } => (end, "leave"),
             SessionPhase::Running | SessionPhase::Ended { .. } => return None,
         };
         Some(Wakeup { at, reason })
     }
 
-    /// Stops to accept input. Returns false if that has happened before.
-    #[must_use]
-    pub(crate) fn settle(&mut self, now: Instant) -> bool {
-        let is_open = matches!(self, SessionPhase::Starting { .. } | SessionPhase::Running);
-        if is_open {
-            *self = SessionPhase::Settling { until: now + SETTLE_WITHIN, end: now + END_WITHIN };
+    /// Stops to accept input, unless that has happened before.
+    pub(crate) fn finish(&mut self, now: Instant) {
+        if matches!(self, SessionPhase::Starting { .. } | SessionPhase::Running) {
+            *self = SessionPhase::Finishing { until: now + FINISH_WITHIN, end: now + END_WITHIN };
         }
-        is_open
     }
 
     /// Returns when the session must end if it starts to leave now, or `None` if it has started before.
     pub(crate) fn leave_by(&self, now: Instant) -> Option<Instant> {
         match *self {
             SessionPhase::Starting { .. } | SessionPhase::Running => Some(now + END_WITHIN),
-            SessionPhase::Settling { end, .. } => Some(end),
+            SessionPhase::Finishing { end, .. } => Some(end),
             SessionPhase::Leaving { .. } | SessionPhase::Ended { .. } => None,
         }
     }

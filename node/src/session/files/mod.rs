@@ -27,7 +27,7 @@ use decury::machine::Wakeup;
 use crate::model::{
     Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, SessionEvent,
 };
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect, Part};
 use incoming::IncomingFile;
 use known_files::KnownFiles;
 use outgoing::{Fetched, OutgoingFiles};
@@ -57,14 +57,6 @@ struct UnreadFile {
     chat: Chat,
 }
 
-/// An offer to send as a message.
-#[derive(Clone, Debug)]
-pub(crate) struct NewOffer {
-    pub(crate) re: Option<u64>,
-    pub(crate) chat: Chat,
-    pub(crate) offer: FileOffer,
-}
-
 impl Files {
     /// Restores the files of a former session, and continues those that were on their way.
     pub(crate) fn new(former: Vec<FileReport>) -> Files {
@@ -78,7 +70,7 @@ impl Files {
         self.known.iter().cloned().collect()
     }
 
-    /// Reads a file in order to offer it. [`Files::handle_reply`] returns the offer.
+    /// Reads a file in order to offer it. [`Effect::Offer`] follows.
     ///
     /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
     pub(crate) fn prepare(
@@ -93,16 +85,6 @@ impl Files {
         let number = self.known.next_number();
         self.tasks.push_back(FileTask::Describe { number, path });
         self.unread.insert(number, UnreadFile { re, chat });
-    }
-
-    /// Whether no file waits to be offered.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.unread.is_empty()
-    }
-
-    /// Abandons the files that are not offered yet, because the session ends.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
-        std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
     }
 
     /// Withdraws a file if an event refuses the message with its offer.
@@ -200,24 +182,16 @@ impl Files {
         self.tasks.pop_front()
     }
 
-    /// Handles an answer of the disk. Returns the offer of a file that the disk has read.
-    #[must_use]
-    pub(crate) fn handle_reply(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        reply: FileReply,
-    ) -> Option<NewOffer> {
+    /// Handles an answer of the disk.
+    pub(crate) fn handle_reply(&mut self, core: &mut Core, now: Instant, reply: FileReply) {
         match reply {
-            FileReply::Described { number, path, found } => {
-                return self.handle_described(core, number, path, found);
-            }
+            FileReply::Described { number, path, found } => self.handle_described(core, number, path, found),
             FileReply::Read { number, to, request, bytes } => match bytes {
                 Some(bytes) => self.outgoing.handle_read(core, now, to, &request, &bytes),
                 None => self.handle_changed(core, now, number, to, request),
             },
             FileReply::Begun { number, path, done } => {
-                let file = self.known.get_mut(number)?;
+                let Some(file) = self.known.get_mut(number) else { return };
                 if file.state == FileState::Running {
                     file.path = Some(path);
                     core.append(JournalRecord::File(Box::new(file.clone())));
@@ -249,7 +223,6 @@ impl Files {
                 self.pump(core, now);
             }
         }
-        None
     }
 
     fn fail(&mut self, core: &mut Core, number: u32, why: String) {
@@ -268,20 +241,21 @@ impl Files {
         number: u32,
         path: PathBuf,
         found: Result<FoundFile, String>,
-    ) -> Option<NewOffer> {
-        let UnreadFile { re, chat } = self.unread.remove(&number)?;
+    ) {
+        let Some(UnreadFile { re, chat }) = self.unread.remove(&number) else { return };
         match found {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
                 self.add(core, re, FileReport { path: Some(path), modified_us: Some(modified_us), ..file });
                 self.unsent.extend(re.map(|line| (line, number)));
-                Some(NewOffer { re, chat, offer })
+                core.push(Effect::Offer { re, chat, offer });
             }
             Err(why) => {
                 core.error(re, ErrorCode::NoSuchFile, format!("{}: {why}; file not sent", path.display()));
-                None
             }
         }
+        // An export waits for offers, also for those that fail.
+        core.push(Effect::RetryLines);
     }
 
     /// Handles that a file is gone or has changed since it was offered or has arrived. Others no longer get it, since that
@@ -431,16 +405,28 @@ impl Files {
             core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+impl Part for Files {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         let at = self.incoming.values().filter_map(IncomingFile::timeout).min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout().is_some_and(|wakeup| wakeup.at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {
             self.pump(core, now);
         }
+    }
+
+    /// Whether no file waits to be offered.
+    fn is_idle(&self, _: &Core) -> bool {
+        self.unread.is_empty()
+    }
+
+    /// Abandons the files that are not offered yet, because the session ends.
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
+        std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
     }
 }
 

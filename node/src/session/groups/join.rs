@@ -16,15 +16,14 @@ use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
-use decury::machine::Wakeup;
 use decury::order::Order;
 use decury::wire::membership::Refusal;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
 use super::state::{GroupState, JoinIntent, Leave};
-use super::{GroupOutcome, Groups};
+use super::{Groups, select};
 use crate::model::{ErrorCode, JournalRecord, SessionEvent};
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect};
 use crate::tracker_client::QuestionFailure;
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
@@ -52,13 +51,7 @@ impl JoinFailure {
 
 impl Groups {
     /// Starts to join a group.
-    pub(crate) fn join(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        intent: JoinIntent,
-    ) -> GroupOutcome {
+    pub(crate) fn join(&mut self, core: &mut Core, now: Instant, group: GroupName, intent: JoinIntent) {
         let intent = JoinIntent { order: core.secrets.order(group).or(intent.order), ..intent };
         self.states.insert(group, GroupState::Asking(intent));
         if !core.config.trackers.is_empty() {
@@ -82,7 +75,7 @@ impl Groups {
         group: GroupName,
         intent: JoinIntent,
         contact: NodeContact,
-    ) -> GroupOutcome {
+    ) {
         if !core.config.trackers.is_empty() {
             core.ask_to_join(now, group, intent.order);
         }
@@ -92,13 +85,18 @@ impl Groups {
         self.enter(core, now, intent, join)
     }
 
-    /// Returns the requests that no tracker has answered.
-    pub(crate) fn unanswered(&self) -> Vec<(GroupName, JoinIntent)> {
-        let waiting = |(&group, state): (&GroupName, &GroupState)| match state {
-            &GroupState::Waiting(intent) => Some((group, intent)),
-            _ => None,
-        };
-        self.states.iter().filter_map(waiting).collect()
+    /// Repeats the requests that no tracker has answered, now that this node is signed in.
+    pub(crate) fn handle_signed_in(&mut self, core: &mut Core, now: Instant) {
+        for group in select(&self.states, |_| true) {
+            if let Some(&GroupState::Waiting(intent)) = self.get(group) {
+                self.join(core, now, group, intent);
+            }
+        }
+    }
+
+    /// Joins the sought groups that peers know now.
+    pub(crate) fn handle_peer_changes(&mut self, core: &mut Core, now: Instant) {
+        select(&self.founded_at, |_| true).for_each(|group| self.join_through_peers(core, now, group));
     }
 
     /// Repeats a request that no tracker has answered, if there is one for this group.
@@ -109,25 +107,15 @@ impl Groups {
         }
     }
 
-    /// Returns the groups that this node is looking for among peers.
-    pub(crate) fn sought(&self) -> Vec<GroupName> {
-        self.founded_at.keys().copied().collect()
-    }
-
     /// Joins a group that peers know, or founds it if it is time.
-    pub(crate) fn join_through_peers(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-    ) -> GroupOutcome {
+    pub(crate) fn join_through_peers(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = self.get(group) else {
             self.founded_at.remove(&group);
-            return GroupOutcome::default();
+            return;
         };
         // The tracker that this node is signed in at will answer.
         if core.is_signed_in() {
-            return GroupOutcome::default();
+            return;
         }
         let due = self.founded_at.get(&group).is_none_or(|at| *at <= now);
         let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers();
@@ -143,34 +131,26 @@ impl Groups {
             None if due && may_found => {
                 FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() }
             }
-            None => return GroupOutcome::default(),
+            None => return,
         };
         self.founded_at.remove(&group);
         let id = core.secrets.id(group, order);
-        let outcome = self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+        self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
         if must_exist {
             core.endpoint.require_members(group);
         }
-        outcome
-    }
-
-    /// Returns the groups that are to be founded now.
-    pub(crate) fn due_to_found(&self, now: Instant) -> Vec<GroupName> {
-        let due = self.founded_at.iter().filter(|(_, at)| **at <= now);
-        due.map(|(group, _)| *group).collect()
     }
 
     /// Founds a group if it is still sought, or tries again later.
-    pub(crate) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+    pub(crate) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         // A question can fail after the sign-in, and no further sign-in will repeat it.
         if core.is_signed_in() {
             self.ask_again(core, now, group);
         }
-        let outcome = self.join_through_peers(core, now, group);
+        self.join_through_peers(core, now, group);
         if let Some(at) = self.founded_at.get_mut(&group) {
             *at = now + FOUND_AGAIN;
         }
-        outcome
     }
 
     /// Handles the tracker's answer to a join: the first one, or one with newer contacts.
@@ -180,7 +160,7 @@ impl Groups {
         now: Instant,
         group: GroupName,
         result: Result<Joined, QuestionFailure>,
-    ) -> GroupOutcome {
+    ) {
         match (self.get(group), result) {
             (Some(&GroupState::Asking(intent)), Ok(joined)) => {
                 let Joined { mut id, mut order, .. } = joined;
@@ -192,16 +172,16 @@ impl Groups {
                 {
                     (id, order, contacts) = (core.secrets.id(group, former), former, found.contacts);
                 }
-                return self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+                self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
             }
             (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Unavailable))
                 if intent.re.is_none() || !core.config.input_can_wait =>
             {
                 self.states.insert(group, GroupState::Waiting(intent));
-                return GroupOutcome { may_retry: true, ..GroupOutcome::default() };
+                core.push(Effect::RetryLines);
             }
             (Some(&GroupState::Asking(intent)), Err(failure)) => {
-                return self.fail(core, group, intent, refused(group, failure));
+                self.fail(core, group, intent, refused(group, failure))
             }
             (Some(&GroupState::Joining { intent, id, .. }), Ok(joined)) => {
                 if joined.id != id {
@@ -212,16 +192,15 @@ impl Groups {
             (
                 Some(&GroupState::Joining { intent, .. }),
                 Err(QuestionFailure::Refused(TrackerRefusal::GroupFull)),
-            ) => return self.give_up(core, now, group, intent, full(group)),
+            ) => self.abort(core, now, group, intent, full(group)),
             (Some(GroupState::Joining { .. }), Err(_)) => self.refresh(core, now, group, &[]),
             (Some(GroupState::Waiting(_) | GroupState::Member { .. } | GroupState::Leaving(_)) | None, _) => {
             }
         }
-        GroupOutcome::default()
     }
 
     /// Joins the group through its known members.
-    fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) -> GroupOutcome {
+    fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let joined = match core.secrets.key(group) {
             Some(key) => core.endpoint.join_secret(now, join, key),
@@ -231,7 +210,7 @@ impl Groups {
             let refresh = Some(now + REFRESH_AFTER);
             let until = now + JOIN_WITHIN;
             self.states.insert(group, GroupState::Joining { intent, id, order, refresh, until });
-            return GroupOutcome::default();
+            return;
         };
         core.ask_to_leave(now, group);
         let code = match error {
@@ -268,9 +247,9 @@ impl Groups {
         now: Instant,
         group: GroupName,
         reason: Refusal,
-    ) -> GroupOutcome {
+    ) {
         let Some(&GroupState::Joining { intent, .. }) = self.get(group) else {
-            return GroupOutcome::default();
+            return;
         };
         let failure = match reason {
             Refusal::Full => full(group),
@@ -288,59 +267,39 @@ impl Groups {
         self.fail(core, group, intent, failure)
     }
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
-        let joins = self.states.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
-        let found = self.founded_at.values().min().copied();
-        let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
-        Wakeup::earliest(joins, found)
-    }
-
-    /// Returns the groups whose joins have a deadline now.
-    pub(crate) fn due(&self, now: Instant) -> Vec<GroupName> {
-        let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= now);
-        self.states.iter().filter(|(_, state)| is_due(state)).map(|(group, _)| *group).collect()
-    }
-
     /// Handles the deadline of a join: asks the tracker again, or gives up.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+    pub(super) fn handle_join_timeout(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         let Some(GroupState::Joining { intent, order, refresh, until, .. }) = self.states.get_mut(&group)
         else {
-            return GroupOutcome::default();
+            return;
         };
         if *until <= now {
             let intent = *intent;
             let text = format!("no answer from the members of #{group}; group not joined");
-            return self.give_up(core, now, group, intent, JoinFailure::new(ErrorCode::Unreachable, text));
+            return self.abort(core, now, group, intent, JoinFailure::new(ErrorCode::Unreachable, text));
         }
         *refresh = None;
         core.ask_to_join(now, group, Some(*order));
-        GroupOutcome::default()
     }
 
     /// Ends a failed join that the endpoint is still working on.
-    fn give_up(
+    fn abort(
         &mut self,
         core: &mut Core,
         now: Instant,
         group: GroupName,
         intent: JoinIntent,
         failure: JoinFailure,
-    ) -> GroupOutcome {
+    ) {
         self.report_failure(core, group, intent, failure);
-        GroupOutcome { has_failed: true, ..self.leave(core, now, group, Leave::GivenUp) }
+        self.leave(core, now, group, Leave::GivenUp);
     }
 
     /// Ends a failed join that the endpoint does not know of.
-    fn fail(
-        &mut self,
-        core: &mut Core,
-        group: GroupName,
-        intent: JoinIntent,
-        failure: JoinFailure,
-    ) -> GroupOutcome {
+    fn fail(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: JoinFailure) {
         self.states.remove(&group);
         self.report_failure(core, group, intent, failure);
-        GroupOutcome { has_failed: true, is_over: true, may_retry: false }
+        core.push(Effect::GroupOver(group));
     }
 
     /// Reports a failed join. If the group was current, no group is: text meant for it must not go to another one.
@@ -352,6 +311,7 @@ impl Groups {
         failure: JoinFailure,
     ) {
         core.error(intent.re, failure.code, failure.text);
+        core.push(Effect::JoinFailed(group));
         if self.current() == Some(group) {
             self.clear_current(core);
         }

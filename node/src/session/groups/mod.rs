@@ -1,8 +1,8 @@
 //! The groups that this node is in, joining or leaving, and the current one, which typed text goes to.
 
-pub(super) mod commands;
-pub(super) mod join;
-pub(super) mod state;
+mod commands;
+mod join;
+mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,13 +10,16 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NamedNode;
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, Message, SendError, StoredMessage, ViewInfo};
+use decury::endpoint::{Cause, Message, SendError, ViewInfo};
+use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::model::{ErrorCode, JournalRecord, MessageRef, Notice, SessionEvent};
-use crate::session::context::Core;
-use state::{GroupState, JoinIntent, Leave};
+use crate::session::context::{Core, Effect, Part};
+pub(crate) use join::node_contact;
+use state::Leave;
+pub(crate) use state::{GroupState, JoinIntent};
 
 /// Users whose latest messages are remembered, counted once for each group.
 const LATEST_MAX: usize = 4_096;
@@ -24,7 +27,7 @@ const LATEST_MAX: usize = 4_096;
 /// This node's groups.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Groups {
-    pub(crate) states: BTreeMap<GroupName, GroupState>,
+    states: BTreeMap<GroupName, GroupState>,
     /// Groups that admitted this node when it was already leaving them. Their events are not reported.
     unreported: BTreeSet<GroupName>,
     /// The group that typed text goes to. This node is in it or is joining it.
@@ -33,14 +36,12 @@ pub(crate) struct Groups {
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
     is_chosen: bool,
-    /// The user's last message to each group, until it is delivered here.
-    undelivered: BTreeMap<GroupName, MessageId>,
     /// Users whose latest message was private.
     private: BTreeSet<UserName>,
     /// The latest message of each user in each group since the start, so that a name can stand for it.
     latest: BTreeMap<(GroupName, UserName), MessageId>,
     /// Groups that this node is looking for among peers, and when it founds them.
-    pub(crate) founded_at: BTreeMap<GroupName, Instant>,
+    founded_at: BTreeMap<GroupName, Instant>,
     /// Groups whose name conflict the user knows of.
     conflicts: BTreeSet<GroupName>,
 }
@@ -53,18 +54,6 @@ pub(crate) fn unknown(message: MessageRef) -> String {
     }
 }
 
-/// The consequences of a change in a group for the rest of the session.
-#[must_use]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct GroupOutcome {
-    /// The join has failed, so the lines that wait for the group get an error.
-    pub(crate) has_failed: bool,
-    /// This node is no longer in the group, nor on its way there.
-    pub(crate) is_over: bool,
-    /// Lines that wait may be possible now.
-    pub(crate) may_retry: bool,
-}
-
 impl Groups {
     /// Returns the state of a group, unless this node has nothing to do with it.
     pub(crate) fn get(&self, group: GroupName) -> Option<&GroupState> {
@@ -74,11 +63,6 @@ impl Groups {
     /// Whether this node has nothing to do with any group.
     pub(crate) fn is_empty(&self) -> bool {
         self.states.is_empty()
-    }
-
-    /// Returns all groups that this node is in, joining or leaving.
-    pub(crate) fn names(&self) -> Vec<GroupName> {
-        self.states.keys().copied().collect()
     }
 
     /// Returns the groups that this node is in.
@@ -170,7 +154,13 @@ impl Groups {
     }
 
     /// Lets a request of the user replace an automatic one to join the same group. Returns whether there was one.
-    pub(crate) fn adopt(&mut self, re: Option<u64>, group: GroupName, order: Option<Order>) -> bool {
+    pub(crate) fn adopt(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        request: JoinIntent,
+    ) -> bool {
         let Some(
             GroupState::Asking(intent) | GroupState::Waiting(intent) | GroupState::Joining { intent, .. },
         ) = self.states.get_mut(&group)
@@ -179,7 +169,10 @@ impl Groups {
         };
         let is_automatic = intent.re.is_none();
         if is_automatic {
-            *intent = JoinIntent { re, order: order.or(intent.order), ..*intent };
+            *intent = JoinIntent { re: request.re, order: request.order.or(intent.order), ..*intent };
+            self.ask_again(core, now, group);
+            self.choose(core, request.re, group);
+            self.explain_wait(core, group);
         }
         is_automatic
     }
@@ -240,11 +233,7 @@ impl Groups {
         payload: Bytes,
     ) -> Option<Bytes> {
         match core.endpoint.send(now, group, payload.clone()) {
-            Ok(id) => {
-                core.figures.sent(Some(group));
-                self.undelivered.insert(group, id);
-                core.emit_at_once(SessionEvent::Sent { re, group, id });
-            }
+            Ok(id) => core.note_sent(re, group, id),
             Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
             Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
             Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),
@@ -253,30 +242,11 @@ impl Groups {
         None
     }
 
-    /// Whether a message from this node has not been delivered here yet.
-    pub(crate) fn awaits_delivery(&self, group: GroupName) -> bool {
-        self.undelivered.contains_key(&group)
-    }
-
-    /// Records the delivery of a message. Returns whether it is the user's last one, since lines may wait for it.
-    #[must_use]
-    pub(crate) fn record_delivery(
-        &mut self,
-        core: &mut Core,
-        group: GroupName,
-        message: StoredMessage,
-        caught_up: bool,
-    ) -> bool {
-        let id = message.id;
-        if self.latest.len() < LATEST_MAX || self.latest.contains_key(&(group, message.from)) {
-            self.latest.insert((group, message.from), id);
+    /// Notes a user's latest message in a group, so that the name can stand for it.
+    pub(crate) fn note_latest(&mut self, group: GroupName, from: UserName, id: MessageId) {
+        if self.latest.len() < LATEST_MAX || self.latest.contains_key(&(group, from)) {
+            self.latest.insert((group, from), id);
         }
-        core.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up });
-        let is_last = self.undelivered.get(&group) == Some(&id);
-        if is_last {
-            self.undelivered.remove(&group);
-        }
-        is_last
     }
 
     /// Returns a group's order.
@@ -317,45 +287,24 @@ impl Groups {
 
     /// Handles the news that the group's name now belongs to another group with another order, which new members will
     /// join.
-    pub(crate) fn handle_replaced(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-    ) -> GroupOutcome {
+    pub(crate) fn handle_replaced(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         match self.get(group) {
             Some(&GroupState::Member { order, .. }) => self.report_conflict(core, group, order),
-            Some(&GroupState::Joining { intent, .. }) => {
-                return self.leave(core, now, group, Leave::Retry(intent));
-            }
+            Some(&GroupState::Joining { intent, .. }) => self.leave(core, now, group, Leave::Retry(intent)),
             Some(GroupState::Asking(_) | GroupState::Waiting(_) | GroupState::Leaving(_)) | None => {}
         }
-        GroupOutcome::default()
     }
 
     /// Makes the endpoint leave a group. `why` determines the next step.
-    pub(crate) fn leave(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        why: Leave,
-    ) -> GroupOutcome {
+    pub(crate) fn leave(&mut self, core: &mut Core, now: Instant, group: GroupName, why: Leave) {
         self.states.insert(group, GroupState::Leaving(why));
-        match core.endpoint.leave(now, group) {
-            Ok(_) => GroupOutcome::default(),
-            Err(_) => self.handle_left(core, now, group),
+        if core.endpoint.leave(now, group).is_err() {
+            self.handle_left(core, now, group);
         }
     }
 
     /// Handles the end of this node's membership in a group.
-    pub(crate) fn handle_end(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        clean: bool,
-    ) -> GroupOutcome {
+    pub(crate) fn handle_end(&mut self, core: &mut Core, now: Instant, group: GroupName, clean: bool) {
         self.unreported.remove(&group);
         if !clean && !matches!(self.get(group), Some(GroupState::Leaving(Leave::GivenUp))) {
             core.notice(None, Notice::LeftUnheard { group });
@@ -364,21 +313,20 @@ impl Groups {
     }
 
     /// Handles the end of a departure: the endpoint has left the group.
-    fn handle_left(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+    fn handle_left(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         let (re, again) = match self.states.remove(&group) {
-            None => return GroupOutcome::default(),
+            None => return,
             Some(GroupState::Leaving(Leave::Requested { re })) => (Some(re), None),
             Some(GroupState::Leaving(Leave::Retry(intent))) => (None, Some(intent)),
             Some(GroupState::Leaving(Leave::GivenUp)) => (None, None),
             Some(_) => (Some(None), None),
         };
-        self.undelivered.remove(&group);
         self.conflicts.remove(&group);
         if let Some(re) = re {
             core.emit_when_stored(SessionEvent::Left { re, group });
         }
-        let has_failed = match again.filter(|_| !core.phase.is_over()) {
-            Some(intent) => self.join(core, now, group, intent).has_failed,
+        match again.filter(|_| !core.phase.is_over()) {
+            Some(intent) => self.join(core, now, group, intent),
             None => {
                 core.ask_to_leave(now, group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
@@ -386,10 +334,10 @@ impl Groups {
                     core.secrets.forget(group);
                 }
                 self.set_current(core, self.current.filter(|current| *current != group));
-                false
             }
-        };
-        GroupOutcome { has_failed, is_over: true, may_retry: true }
+        }
+        core.push(Effect::GroupOver(group));
+        core.stop_awaiting(group);
     }
 
     /// Forgets a group that this node is not in, so that it does not return there.
@@ -401,6 +349,7 @@ impl Groups {
             self.set_current(core, None);
         }
         core.emit_when_stored(SessionEvent::Left { re, group });
+        core.push(Effect::RetryLines);
     }
 
     /// Leaves a group at the user's request.
@@ -410,14 +359,14 @@ impl Groups {
         now: Instant,
         re: Option<u64>,
         group: GroupName,
-    ) -> GroupOutcome {
+    ) {
         core.append(JournalRecord::Left { group });
         self.set_current(core, self.current.filter(|current| *current != group));
         self.leave(core, now, group, Leave::Requested { re })
     }
 
     /// Leaves a group because the session ends. This node returns to it with the next session.
-    pub(crate) fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) -> GroupOutcome {
+    pub(crate) fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         match self.get(group) {
             Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
                 self.states.remove(&group);
@@ -425,10 +374,10 @@ impl Groups {
             }
             Some(&GroupState::Joining { intent, .. }) => {
                 core.abandoned(intent.re);
-                return self.leave(core, now, group, Leave::GivenUp);
+                self.leave(core, now, group, Leave::GivenUp);
             }
             Some(GroupState::Member { .. }) => {
-                return self.leave(core, now, group, Leave::Requested { re: None });
+                self.leave(core, now, group, Leave::Requested { re: None });
             }
             Some(&GroupState::Leaving(Leave::Retry(intent))) => {
                 core.abandoned(intent.re);
@@ -436,7 +385,6 @@ impl Groups {
             }
             Some(GroupState::Leaving(_)) | None => {}
         }
-        GroupOutcome::default()
     }
 
     /// Shows the views whose members have other names from now on.
@@ -449,4 +397,32 @@ impl Groups {
             }
         }
     }
+}
+
+impl Part for Groups {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        let joins = self.states.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
+        let found = self.founded_at.values().min().copied();
+        let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
+        Wakeup::earliest(joins, found)
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= now);
+        select(&self.states, is_due).for_each(|group| self.handle_join_timeout(core, now, group));
+        select(&self.founded_at, |at| *at <= now).for_each(|group| self.found(core, now, group));
+    }
+
+    fn is_idle(&self, _: &Core) -> bool {
+        !self.is_joining()
+    }
+
+    fn give_up(&mut self, core: &mut Core, now: Instant) {
+        select(&self.states, |_| true).for_each(|group| self.leave_at_end(core, now, group));
+    }
+}
+
+/// Returns the groups whose entries match now, so that the map can change while they are handled.
+fn select<T>(map: &BTreeMap<GroupName, T>, matches: impl Fn(&T) -> bool) -> std::vec::IntoIter<GroupName> {
+    Vec::from_iter(map.iter().filter(|(_, entry)| matches(entry)).map(|(group, _)| *group)).into_iter()
 }

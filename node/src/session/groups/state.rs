@@ -17,6 +17,10 @@ pub(crate) struct JoinIntent {
 }
 
 impl JoinIntent {
+    pub(crate) fn new(re: Option<u64>, order: Option<Order>) -> JoinIntent {
+        JoinIntent { re, order, is_misled: false }
+    }
+
     /// Returns the order that the group had when this node was in it, if the node returns by itself.
     pub(crate) fn former_order(&self) -> Option<Order> {
         self.order.filter(|_| self.re.is_none())

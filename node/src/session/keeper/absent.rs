@@ -10,11 +10,11 @@ use decury::base::time::Instant;
 use decury::endpoint::{Spread, StoredMessage};
 use decury::noise::LETTER_OVERHEAD;
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
+use decury_tracker::protocol::messages::FoundUser;
 
 use super::report::{MessageRange, STORED_MAX};
 use crate::model::payload::private_codec::GROUP_LETTER_HEAD;
-use crate::session::mail::outbox::PostedLetter;
-use crate::tracker_client::LIVENESS_EVERY;
+use crate::tracker_client::{LIVENESS_EVERY, has_answered};
 
 /// Time that each member gives those before it to store a message.
 const TURN: Duration = Duration::from_secs(5);
@@ -49,7 +49,7 @@ pub(super) enum KeeperStage {
     /// The tracker's answer whether the user is away.
     Asking,
     /// The tracker's answer to a letter with these messages.
-    Posting { letter: PostedLetter, content: Vec<MessageRange> },
+    Posting(Vec<MessageRange>),
     /// The user's return, because the tracker accepts no more.
     Refused,
 }
@@ -125,16 +125,15 @@ impl AbsentMember {
         Some(until.max(self.queue.front()?.at + TURN * rank))
     }
 
-    /// Handles that the user is signed in, and was last heard `silent` ago. Returns when to ask again.
+    /// Handles that the user is signed in. Returns when to ask again.
     ///
     /// Returns `None` if the node does not answer: the tracker counts a sleeping machine as connected for a while.
-    pub(super) fn handle_signed_in(&mut self, now: Instant, silent: Duration) -> Option<Instant> {
+    pub(super) fn handle_signed_in(&mut self, now: Instant, found: &FoundUser) -> Option<Instant> {
         let sought_at = *self.sought_at.get_or_insert(now);
         if now < sought_at + ANSWERS_WITHIN {
             return Some(sought_at + ANSWERS_WITHIN);
         }
-        let has_answered = silent < now.since(sought_at) + 2 * LIVENESS_EVERY;
-        has_answered.then(|| {
+        has_answered(found, now.since(sought_at) + LIVENESS_EVERY).then(|| {
             self.sought_at = Some(now);
             now + AGAIN_AFTER
         })
@@ -156,7 +155,7 @@ impl AbsentMember {
     pub(super) fn is_idle(&self, rank: u32) -> bool {
         match self.stage {
             KeeperStage::Waiting { .. } => rank > 0 || self.queue.is_empty(),
-            KeeperStage::Asking | KeeperStage::Posting { .. } => false,
+            KeeperStage::Asking | KeeperStage::Posting(_) => false,
             KeeperStage::Refused => true,
         }
     }

@@ -13,14 +13,7 @@ use crate::model::payload::private_codec::GroupContent;
 use crate::model::{AccountNotice, Notice, Restored, Ticket};
 use crate::session::context::Core;
 use crate::session::groups::Groups;
-
-/// A letter with messages of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct GroupLetter {
-    pub(crate) content: GroupContent,
-    /// The numbers of its items in the mailbox.
-    pub(crate) numbers: Vec<u64>,
-}
+use crate::session::mail::{GroupLetter, Inbox};
 
 /// A letter whose messages its group has not taken yet.
 #[derive(Clone, Debug)]
@@ -69,14 +62,9 @@ impl GroupMail {
         std::mem::take(&mut self.has_unclaimed)
     }
 
-    /// Accepts letters. Returns whether there is one for a group.
-    pub(crate) fn receive(
-        &mut self,
-        core: &mut Core,
-        letters: Vec<GroupLetter>,
-        keeper: &Keeper,
-        groups: &Groups,
-    ) -> bool {
+    /// Takes the letters that the inbox has for groups.
+    pub(crate) fn receive(&mut self, core: &mut Core, inbox: &mut Inbox, keeper: &Keeper, groups: &Groups) {
+        let letters = inbox.take_group_letters();
         self.is_open |= !letters.is_empty();
         for letter in letters {
             let GroupLetter { content: GroupContent { ticket, before, messages }, numbers } = letter;
@@ -98,7 +86,9 @@ impl GroupMail {
                 }
             }
         }
-        !self.letters.is_empty()
+        if !self.letters.is_empty() {
+            inbox.announce_count(core);
+        }
     }
 
     /// Finds the place of a letter that this computer has not asked for.
@@ -113,15 +103,18 @@ impl GroupMail {
         }
     }
 
-    /// Gives the messages to their groups. Call this when the endpoint has no event.
+    /// Gives the messages to their groups, and then ends the inbox's round. Call this when the endpoint has no event.
     ///
-    /// Returns whether there may be events now.
+    /// Returns whether it has done either.
     pub(crate) fn deliver(
         &mut self,
         core: &mut Core,
+        inbox: &mut Inbox,
         now: Instant,
-        is_member: impl Fn(GroupName) -> bool,
+        keeper: &Keeper,
+        groups: &Groups,
     ) -> bool {
+        let is_member = |group| groups.is_member(group);
         // The letters of other groups stay at the tracker until this node is in them.
         self.letters.retain(|letter| is_member(letter.group));
         let groups: BTreeSet<GroupName> = self.letters.iter().map(|letter| letter.group).collect();
@@ -137,13 +130,14 @@ impl GroupMail {
                 has_delivered = true;
             }
         }
+        if !has_delivered && self.letters.is_empty() && std::mem::take(&mut self.is_open) {
+            inbox.end_round(core, now, &std::mem::take(&mut self.done));
+            return true;
+        }
+        if !has_delivered && inbox.was_full() {
+            let subscribed = keeper.subscribed(core);
+            inbox.report_full(core, &subscribed, is_member);
+        }
         has_delivered
-    }
-
-    /// Ends the round, once all letters are handled. The tracker can remove these items when their messages are durable.
-    pub(crate) fn finish(&mut self) -> Option<Vec<u64>> {
-        let is_done = self.is_open && self.letters.is_empty();
-        self.is_open &= !is_done;
-        is_done.then(|| std::mem::take(&mut self.done))
     }
 }

@@ -10,7 +10,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 
 use crate::model::ErrorCode;
-use crate::session::context::Core;
+use crate::session::context::{Answer, Asker, Core, Effect};
 use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The reason why nothing would be stored.
@@ -31,8 +31,8 @@ pub(crate) struct KeepChecks {
     pub(crate) own_tracker: Option<SocketAddr>,
     /// The group of each question about a member.
     asked: BTreeMap<u32, GroupName>,
-    /// The best answer for each group so far.
-    verdicts: BTreeMap<GroupName, Result<(), NoStorage>>,
+    /// The best answer for each group so far, and the time of the latest one.
+    verdicts: BTreeMap<GroupName, (Result<(), NoStorage>, Instant)>,
 }
 
 impl KeepChecks {
@@ -46,7 +46,8 @@ impl KeepChecks {
         if self.asked.values().any(|asked| *asked == group) {
             return None;
         }
-        if let Some(verdict) = self.verdicts.remove(&group) {
+        // The line that waits takes the verdict at once. An older one was for a line that is gone.
+        if let Some((verdict, _)) = self.verdicts.remove(&group).filter(|(_, at)| *at == now) {
             return Some(verdict);
         }
         let obstacle = match core.tracker.tracker() {
@@ -62,33 +63,28 @@ impl KeepChecks {
             return Some(obstacle.map_or(Ok(()), Err));
         }
         for user in others {
-            self.asked.insert(core.tracker.ask(now, TrackerQuestion::Find { user: user.unmarked() }), group);
+            let question = TrackerQuestion::Find { user: user.unmarked() };
+            self.asked.insert(core.ask(now, Asker::KeepChecks, question), group);
         }
         None
     }
 
-    /// Handles the tracker's answer if it belongs to a check. Returns whether it does.
-    pub(crate) fn handle_answer(&mut self, number: u32, result: &Result<Reply, QuestionFailure>) -> bool {
-        let Some(group) = self.asked.remove(&number) else { return false };
-        let verdict = match result {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+        let Some(group) = self.asked.remove(&answer.number) else { return };
+        let verdict = match answer.result {
             Ok(Reply::Found(_)) => Ok(()),
             Ok(_) | Err(QuestionFailure::Refused(_)) => Err(NoStorage::NoMember),
             Err(_) => Err(NoStorage::NotSignedIn),
         };
-        let best = self.verdicts.entry(group).or_insert(verdict);
-        *best = verdict.min(*best);
-        true
-    }
-
-    /// Forgets results that no line has taken, since they would be out of date for a later one.
-    pub(crate) fn forget_results(&mut self) {
-        self.verdicts.retain(|group, _| self.asked.values().any(|asked| asked == group));
+        let best = self.verdicts.get(&group).map_or(verdict, |(best, _)| verdict.min(*best));
+        self.verdicts.insert(group, (best, now));
+        core.push(Effect::RetryLines);
     }
 }
 
 impl NoStorage {
-    /// Returns the error for the user.
-    pub(crate) fn error(self, group: GroupName) -> (ErrorCode, String) {
+    /// Rejects the line.
+    pub(crate) fn report(self, core: &mut Core, re: Option<u64>, group: GroupName) {
         let why = match self {
             NoStorage::Guest => "guests have no account at the tracker",
             NoStorage::NoAccount => "the tracker could not create your account; try again at your next start",
@@ -106,6 +102,6 @@ impl NoStorage {
         } else {
             ErrorCode::BadCommand
         };
-        (code, format!("nothing of #{group} can be stored for you: {why}"))
+        core.error(re, code, format!("nothing of #{group} can be stored for you: {why}"));
     }
 }

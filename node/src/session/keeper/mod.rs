@@ -19,15 +19,14 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
-use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::payload::{group_codec, private_codec};
 use crate::model::{
     AccountNotice, ErrorCode, JournalRecord, Notice, Restored, SessionEvent, Subscription, Ticket,
 };
-use crate::session::context::Core;
-use crate::session::mail::outbox::PostedLetter;
+use crate::session::context::{Answer, Asker, Core, Label, Part};
+use crate::session::mail::Outbox;
 use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
 use kept_group::KeptGroup;
@@ -199,53 +198,16 @@ impl Keeper {
         true
     }
 
-    /// Whether nothing waits to be stored. `is_sending` tells whether a message of this node to a group is on its way.
-    pub(crate) fn is_idle(&self, core: &Core, is_sending: impl Fn(GroupName) -> bool) -> bool {
-        let is_idle = |(group, kept): (&GroupName, &KeptGroup)| {
-            let mut open =
-                kept.absent.values().filter(|absent| !matches!(absent.stage, KeeperStage::Refused));
-            open.all(|absent| absent.is_idle(kept.rank) && !is_sending(*group))
-        };
-        !core.is_signed_in() || self.groups.iter().all(is_idle)
-    }
-
-    pub(crate) fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        let can_store = core.is_signed_in();
-        let due = |kept: &KeptGroup| {
-            let letters = kept.absent.values().filter_map(|absent| absent.due(kept.rank));
-            letters.filter(|_| can_store).chain(kept.report_at).min()
-        };
-        let at = self.groups.values().filter_map(due).min().filter(|_| core.phase.is_writing())?;
-        Some(Wakeup { at, reason: "session: store messages for absent members" })
-    }
-
-    /// Reports subscriptions, and asks the tracker whether the users are away whose messages are due.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
-            return;
-        }
-        for (&group, kept) in &mut self.groups {
-            if kept.report_at.take_if(|at| *at <= now).is_some() {
-                kept.report_subscriptions(core, now, group);
-            }
-            for (&user, absent) in &mut kept.absent {
-                if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= now) {
-                    absent.stage = KeeperStage::Asking;
-                    core.tracker.ask(now, TrackerQuestion::Find { user });
-                }
-            }
-        }
-    }
-
     /// Handles the tracker's answer about a user.
-    pub(crate) fn handle_found(
+    pub(crate) fn handle_answer(
         &mut self,
         core: &mut Core,
+        outbox: &mut Outbox,
         now: Instant,
-        user: UserName,
-        result: &Result<Reply, QuestionFailure>,
+        answer: Answer,
     ) {
-        for kept in self.groups.values_mut() {
+        let TrackerQuestion::Find { user } = answer.question else { return };
+        for (&group, kept) in &mut self.groups {
             let (Some(absent), Some(subscription)) =
                 (kept.absent.get_mut(&user), kept.subscriptions.get(&user))
             else {
@@ -254,14 +216,14 @@ impl Keeper {
             if !matches!(absent.stage, KeeperStage::Asking) {
                 continue;
             }
-            match result {
+            match &answer.result {
                 Ok(Reply::Away { key }) if *key == subscription.key => {
-                    post(core, now, user, subscription, absent)
+                    post(core, outbox, now, (group, user), subscription, absent)
                 }
                 Ok(Reply::Found(found)) if found.key == Some(subscription.key) => {
-                    match absent.handle_signed_in(now, Duration::from_millis(found.silent_ms.into())) {
+                    match absent.handle_signed_in(now, found) {
                         Some(until) => absent.stage = KeeperStage::Waiting { until },
-                        None => post(core, now, user, subscription, absent),
+                        None => post(core, outbox, now, (group, user), subscription, absent),
                     }
                 }
                 // The user has no mailbox, or another user has the name at this tracker.
@@ -273,45 +235,37 @@ impl Keeper {
         }
     }
 
-    /// Handles the tracker's answer to a part of a letter. Returns whether the letter is one of these.
+    /// Handles the fate of a letter, and writes the next one.
     pub(crate) fn handle_posted(
         &mut self,
         core: &mut Core,
+        outbox: &mut Outbox,
         now: Instant,
-        to: UserName,
-        part: &LetterPart,
-        result: &Result<Reply, QuestionFailure>,
-    ) -> bool {
-        for (&group, kept) in &mut self.groups {
-            let (Some(absent), Some(subscription)) = (kept.absent.get_mut(&to), kept.subscriptions.get(&to))
-            else {
-                continue;
-            };
-            let KeeperStage::Posting { letter, content } = &mut absent.stage else { continue };
-            if !letter.take_answered(part) {
-                continue;
+        (group, to): (GroupName, UserName),
+        result: Result<(), QuestionFailure>,
+    ) {
+        let Some(kept) = self.groups.get_mut(&group) else { return };
+        let (Some(absent), Some(subscription)) = (kept.absent.get_mut(&to), kept.subscriptions.get(&to))
+        else {
+            return;
+        };
+        let KeeperStage::Posting(content) = absent.stage.clone() else { return };
+        match result {
+            Ok(()) => {
+                absent.settle(&content);
+                post(core, outbox, now, (group, to), subscription, absent);
+                kept.report(core, now, group, to, &content);
+                kept.save_backlogs(core, group);
             }
-            match result {
-                Ok(_) if !letter.parts.is_empty() => letter.ask(core, now, to),
-                Ok(_) => {
-                    let content = std::mem::take(content);
-                    absent.settle(&content);
-                    post(core, now, to, subscription, absent);
-                    kept.report(core, now, group, to, &content);
-                    kept.save_backlogs(core, group);
-                }
-                Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
-                    let text = format!(
-                        "a storage limit at the tracker is reached; {to} gets the rest of #{group} from members"
-                    );
-                    core.error(None, ErrorCode::MailboxFull, text);
-                    absent.stage = KeeperStage::Refused
-                }
-                Err(_) => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
+            Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
+                let text = format!(
+                    "a storage limit at the tracker is reached; {to} gets the rest of #{group} from members"
+                );
+                core.error(None, ErrorCode::MailboxFull, text);
+                absent.stage = KeeperStage::Refused
             }
-            return true;
+            Err(_) => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
         }
-        false
     }
 
     /// Withdraws the user's subscription before the user leaves a group.
@@ -325,15 +279,58 @@ impl Keeper {
     }
 }
 
+impl Part for Keeper {
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        let can_store = core.is_signed_in();
+        let due = |kept: &KeptGroup| {
+            let letters = kept.absent.values().filter_map(|absent| absent.due(kept.rank));
+            letters.filter(|_| can_store).chain(kept.report_at).min()
+        };
+        let at = self.groups.values().filter_map(due).min().filter(|_| core.phase.is_writing())?;
+        Some(Wakeup { at, reason: "session: store messages for absent members" })
+    }
+
+    /// Reports subscriptions, and asks the tracker whether the users are away whose messages are due.
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
+            return;
+        }
+        for (&group, kept) in &mut self.groups {
+            if kept.report_at.take_if(|at| *at <= now).is_some() {
+                kept.report_subscriptions(core, now, group);
+            }
+            for (&user, absent) in &mut kept.absent {
+                if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= now) {
+                    absent.stage = KeeperStage::Asking;
+                    core.ask(now, Asker::Keeper, TrackerQuestion::Find { user });
+                }
+            }
+        }
+    }
+
+    /// Whether nothing waits to be stored, nor will once the user's own messages are delivered.
+    fn is_idle(&self, core: &Core) -> bool {
+        let is_idle = |(group, kept): (&GroupName, &KeptGroup)| {
+            let mut open =
+                kept.absent.values().filter(|absent| !matches!(absent.stage, KeeperStage::Refused));
+            open.all(|absent| absent.is_idle(kept.rank) && !core.awaits_delivery(*group))
+        };
+        !core.is_signed_in() || self.groups.iter().all(is_idle)
+    }
+}
+
 /// Gives the tracker the next letter for a user who is away.
-fn post(core: &mut Core, now: Instant, to: UserName, subscription: &Subscription, absent: &mut AbsentMember) {
+fn post(
+    core: &mut Core,
+    outbox: &mut Outbox,
+    now: Instant,
+    (group, to): (GroupName, UserName),
+    &Subscription { key, ticket }: &Subscription,
+    absent: &mut AbsentMember,
+) {
     absent.stage = KeeperStage::Waiting { until: now };
     let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
-    let payload = private_codec::encode_group_letter(subscription.ticket, &absent.before, &bytes);
-    if let Some(letter) = PostedLetter::seal(core, to, subscription.key, id, &[], &payload) {
-        // After a restart, the same messages may be sealed with another `before`.
-        let letter = letter.named_after_its_bytes();
-        letter.ask(core, now, to);
-        absent.stage = KeeperStage::Posting { letter, content };
-    }
+    let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
+    outbox.post(core, now, Label { to, key, group: Some(group), id }, &[], &payload);
+    absent.stage = KeeperStage::Posting(content);
 }

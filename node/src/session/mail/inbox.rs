@@ -8,7 +8,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_tracker::limits::{
@@ -17,11 +17,9 @@ use decury_tracker::limits::{
 use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
-use crate::model::payload::private_codec;
-use crate::model::payload::private_codec::GroupContent;
+use crate::model::payload::private_codec::{self, GroupContent};
 use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent, Text};
-use crate::session::context::Core;
-use crate::session::keeper::group_mail::GroupLetter;
+use crate::session::context::{Answer, Asker, Core, Effect, Part};
 use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// Time after which the mailbox is read again if a question about it has failed.
@@ -29,7 +27,7 @@ const AGAIN_AFTER: Duration = Duration::from_secs(1);
 
 /// Reads the mailbox, and removes what is durable here.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MailboxReader {
+pub(crate) struct Inbox {
     /// The pass under way.
     pass: Option<MailPass>,
     /// Whether a new pass must follow. It starts at the first item, because trackers may store items out of order.
@@ -48,14 +46,15 @@ pub(crate) struct MailboxReader {
     counted_to: u64,
     /// The numbers of items that the tracker can remove once this many records are durable.
     removable: VecDeque<(u64, Vec<u64>)>,
+    group_letters: Vec<GroupLetter>,
 }
 
-/// The content of a mailbox that concerns other parts of the session.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct MailRead {
-    /// The messages that their receivers' nodes have stored.
-    pub(crate) receipts: Vec<(UserName, MessageId)>,
-    pub(crate) group_letters: Vec<GroupLetter>,
+/// A letter with messages of a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GroupLetter {
+    pub(crate) content: GroupContent,
+    /// The numbers of its items in the mailbox.
+    pub(crate) numbers: Vec<u64>,
 }
 
 /// The letters that a round could not open.
@@ -79,7 +78,7 @@ enum OpenedLetter {
     OfGroup(GroupContent),
 }
 
-impl MailboxReader {
+impl Inbox {
     /// Handles that something is in the mailbox. `messages` have waited for the sign-in.
     pub(crate) fn handle_waiting(&mut self, core: &mut Core, now: Instant, messages: u32) {
         if messages > 0 {
@@ -97,24 +96,20 @@ impl MailboxReader {
         self.handle_waiting(core, now, 0);
     }
 
-    /// Notes how a question about the mailbox has ended.
-    ///
-    /// After a refusal or a new sign-in the tracker says that letters wait. It does not know of a question that has
-    /// failed here, because too many others were pending.
-    pub(crate) fn note_answer(&mut self, now: Instant, result: &Result<Reply, QuestionFailure>) {
-        if matches!(result, Err(QuestionFailure::Unavailable)) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+        // After a refusal or a new sign-in the tracker says that letters wait. It does not know of a question that has
+        // failed here, because too many others were pending.
+        if matches!(answer.result, Err(QuestionFailure::Unavailable)) {
             self.again_at = Some(now + AGAIN_AFTER);
         }
-    }
-
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
-        self.again_at.map(|at| Wakeup { at, reason: "session: read the mailbox again" })
-    }
-
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.again_at.take_if(|at| *at <= now).is_some() && core.is_signed_in() {
-            self.handle_waiting(core, now, 0);
+        if matches!(answer.question, TrackerQuestion::Mail { .. }) {
+            self.handle_mail(core, now, answer.result);
         }
+    }
+
+    /// Returns the letters that [`Effect::GroupLetters`] has announced. [`Inbox::end_round`] must follow.
+    pub(crate) fn take_group_letters(&mut self) -> Vec<GroupLetter> {
+        std::mem::take(&mut self.group_letters)
     }
 
     /// Begins a round, unless there is one.
@@ -127,36 +122,25 @@ impl MailboxReader {
         }
         if let Some(pass) = &self.pass {
             self.is_in_round = true;
-            core.tracker.ask(now, TrackerQuestion::Mail { after: pass.after() });
+            core.ask(now, Asker::Inbox, TrackerQuestion::Mail { after: pass.after() });
         }
     }
 
-    /// Handles what was in the mailbox: shows the private messages, and returns the rest.
-    ///
-    /// If there are letters for groups, [`MailboxReader::end_round`] must follow.
-    pub(crate) fn handle_mail(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        result: Result<Reply, QuestionFailure>,
-    ) -> MailRead {
-        self.note_answer(now, &result);
-        let mut read = MailRead::default();
+    /// Handles what was in the mailbox: shows the private messages, and passes the rest on.
+    fn handle_mail(&mut self, core: &mut Core, now: Instant, result: Result<Reply, QuestionFailure>) {
         let (Some(mut pass), Ok(Reply::Mail { items, more })) = (self.pass.take(), result) else {
-            self.end_round(core, now, &[]);
-            return read;
+            return self.end_round(core, now, &[]);
         };
         let (mut done, mut letters) = (Vec::new(), std::mem::take(&mut pass.early));
         for item in &items {
             self.count(item);
             letters.extend(pass.add(item));
             if let MailContent::Receipt { id } = item.content {
-                read.receipts.push((item.from, id));
+                core.push(Effect::Receipt(item.from, id));
                 done.push(item.number);
             }
         }
-        let UnopenedLetters { mut damaged, early } =
-            self.open_all(core, letters, &mut done, &mut read.group_letters);
+        let UnopenedLetters { mut damaged, early } = self.open_all(core, letters, &mut done);
         if more && !pass.is_exhausted() {
             pass.early = early;
             self.pass = Some(pass);
@@ -168,11 +152,11 @@ impl MailboxReader {
         }
         drop_letters(core, now, &damaged);
         self.remove_when_stored(core, &done);
-        match read.group_letters.is_empty() {
-            true => self.end_round(core, now, &[]),
-            false => self.handle_stored(core, now),
+        if self.group_letters.is_empty() {
+            return self.end_round(core, now, &[]);
         }
-        read
+        core.push(Effect::GroupLetters);
+        self.handle_stored(core, now);
     }
 
     /// Adds an item to the size of the mailbox, unless an earlier pass has done that.
@@ -192,7 +176,6 @@ impl MailboxReader {
         core: &mut Core,
         mut letters: Vec<WholeLetter>,
         done: &mut Vec<u64>,
-        of_groups: &mut Vec<GroupLetter>,
     ) -> UnopenedLetters {
         let mut damaged = Vec::new();
         loop {
@@ -201,7 +184,7 @@ impl MailboxReader {
                 match self.open(core, &letter) {
                     OpenedLetter::Done => done.extend(letter.numbers),
                     OpenedLetter::OfGroup(content) => {
-                        of_groups.push(GroupLetter { content, numbers: letter.numbers });
+                        self.group_letters.push(GroupLetter { content, numbers: letter.numbers });
                     }
                     OpenedLetter::Early => letters.push(letter),
                     OpenedLetter::Damaged => damaged.push(letter),
@@ -267,14 +250,14 @@ impl MailboxReader {
         if let Some(content) = private_codec::group_letter(&payload) {
             return OpenedLetter::OfGroup(content);
         }
-        let Some((id, text)) = private_codec::decode(id, payload.into()) else {
+        let Some((id, text)) = private_codec::decode(payload.into()) else {
             log::warn!("dropped a letter from {from} that does not open");
             return OpenedLetter::Damaged;
         };
         // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
         core.note_key(from, key);
         if core.journal.note_letter(from, id) {
-            self.announce(core);
+            self.announce_count(core);
             core.note_seen(from);
             core.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
             let text = Text::new(text);
@@ -284,7 +267,7 @@ impl MailboxReader {
     }
 
     /// Tells the user how many letters have waited, before the first of their messages.
-    pub(crate) fn announce(&mut self, core: &mut Core) {
+    pub(crate) fn announce_count(&mut self, core: &mut Core) {
         if self.unannounced > 0 {
             let count = std::mem::take(&mut self.unannounced);
             core.notice(None, Notice::Account(AccountNotice::Mailbox { count }));
@@ -297,9 +280,21 @@ impl MailboxReader {
             && let Some((_, numbers)) = self.removable.pop_front()
         {
             let numbers = numbers.into_iter().collect();
-            core.tracker.ask(now, TrackerQuestion::TakeMail { numbers });
+            core.ask(now, Asker::Inbox, TrackerQuestion::TakeMail { numbers });
         }
         self.read(core, now);
+    }
+}
+
+impl Part for Inbox {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        self.again_at.map(|at| Wakeup { at, reason: "session: read the mailbox again" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.again_at.take_if(|at| *at <= now).is_some() && core.is_signed_in() {
+            self.handle_waiting(core, now, 0);
+        }
     }
 }
 
@@ -307,7 +302,7 @@ impl MailboxReader {
 fn drop_letters(core: &mut Core, now: Instant, letters: &[WholeLetter]) {
     let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
     for part in numbers.chunks(MAIL_PAGE_MAX) {
-        core.tracker.ask(now, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
+        core.ask(now, Asker::Inbox, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
     }
     let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
     for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {

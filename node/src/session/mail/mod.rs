@@ -1,5 +1,8 @@
-//! Letters: sealed messages that wait at the tracker for a user who is away.
+//! Letters: sealed messages that wait at the tracker for a user who is away. `docs/offline.md` describes them.
 
-pub(super) mod inbox;
+mod inbox;
 pub(super) mod outbox;
 mod pass;
+
+pub(crate) use inbox::{GroupLetter, Inbox};
+pub(crate) use outbox::Outbox;

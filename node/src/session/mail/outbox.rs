@@ -1,68 +1,80 @@
-//! The letters on their way to the tracker, part by part.
+//! Seals letters, cuts them into parts, and gives the tracker one part after the other.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-use decury::identity::UserKey;
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
-use crate::session::context::Core;
-use crate::tracker_client::TrackerQuestion;
+use crate::session::context::{Answer, Asker, Core, Effect, Label};
+use crate::tracker_client::{QuestionFailure, TrackerQuestion};
 
-/// The letters on their way to the tracker, at most one for each receiver.
+/// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PostedLetters(pub(crate) BTreeMap<UserName, PostedLetter>);
+pub(crate) struct Outbox(BTreeMap<(UserName, Option<GroupName>), Posting>);
 
 #[derive(Clone, Debug)]
-pub(crate) struct PostedLetter {
-    /// The receiver's key.
-    pub(crate) key: UserKey,
-    pub(crate) id: MessageId,
-    /// The parts that the tracker has not confirmed.
-    pub(crate) parts: VecDeque<LetterPart>,
+struct Posting {
+    label: Label,
+    /// The number of the question with the part that is under way.
+    question: u32,
+    rest: VecDeque<LetterPart>,
 }
 
-impl PostedLetter {
-    /// Seals a letter from this node's user. The `envelope` precedes the seal.
-    pub(crate) fn seal(
-        core: &Core,
-        to: UserName,
-        key: UserKey,
-        id: MessageId,
+impl Outbox {
+    /// Posts a letter whose `envelope` precedes the seal. [`Effect::Posted`] follows, unless another letter to the same
+    /// user and conversation replaces it first.
+    pub(crate) fn post(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        label: Label,
         envelope: &[u8],
         payload: &[u8],
-    ) -> Option<PostedLetter> {
-        let letter = [envelope, &core.letters.seal(core.config.name, to, key, payload)?].concat();
-        let parts = letter.chunks(LETTER_PART_MAX);
-        let count = u8::try_from(parts.len()).unwrap_or(u8::MAX);
-        let part = |(part, bytes): (u8, &[u8])| {
-            let sealed = bytes.iter().copied().collect();
-            LetterPart { id, part, parts: count, sealed }
-        };
-        Some(PostedLetter { key, id, parts: (0..).zip(parts).map(part).collect() })
-    }
-
-    /// Takes the count of the id from the end of the seal, which depends on all bytes of the letter.
-    ///
-    /// The tracker keeps the first part of each id and place. So it would mix two letters that share an id.
-    pub(crate) fn named_after_its_bytes(mut self) -> PostedLetter {
-        let end = self.parts.iter().flat_map(|part| part.sealed.iter()).rev().take(size_of::<u64>());
-        self.id.count = end.fold(0, |count, &byte| count << 8 | u64::from(byte));
-        self.parts.iter_mut().for_each(|part| part.id = self.id);
-        self
-    }
-
-    /// Removes a part that the tracker has answered. Returns false if this letter is not waiting for that answer.
-    pub(crate) fn take_answered(&mut self, part: &LetterPart) -> bool {
-        self.parts.front() == Some(part) && self.parts.pop_front().is_some()
-    }
-
-    /// Sends the first part that the tracker has not confirmed.
-    pub(crate) fn ask(&self, core: &mut Core, now: Instant, to: UserName) {
-        if let Some(part) = self.parts.front() {
-            core.tracker.ask(now, TrackerQuestion::Post { to, part: Box::new(part.clone()) });
+    ) {
+        match seal(core, label, envelope, payload) {
+            Some(parts) => self.post_next(core, now, label, parts),
+            None => core.push(Effect::Posted(label, Err(QuestionFailure::Unavailable))),
         }
     }
+
+    fn post_next(&mut self, core: &mut Core, now: Instant, label: Label, mut rest: VecDeque<LetterPart>) {
+        let Some(part) = rest.pop_front() else { return core.push(Effect::Posted(label, Ok(()))) };
+        let question =
+            core.ask(now, Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });
+        self.0.insert((label.to, label.group), Posting { label, question, rest });
+    }
+
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+        // The answer may be for a letter that has been replaced.
+        let place =
+            self.0.iter().find(|(_, posting)| posting.question == answer.number).map(|(place, _)| *place);
+        let Some(Posting { label, rest, .. }) = place.and_then(|place| self.0.remove(&place)) else { return };
+        match answer.result {
+            Ok(_) => self.post_next(core, now, label, rest),
+            Err(failure) => core.push(Effect::Posted(label, Err(failure))),
+        }
+    }
+}
+
+/// Returns the parts of a letter from this node's user, or `None` if the receiver's key is invalid.
+pub(crate) fn seal(
+    core: &Core,
+    label: Label,
+    envelope: &[u8],
+    payload: &[u8],
+) -> Option<VecDeque<LetterPart>> {
+    let Label { to, key, group, mut id } = label;
+    let letter = [envelope, &core.letters.seal(core.config.name, to, key, payload)?].concat();
+    if group.is_some() {
+        // After a restart, the same messages may be sealed into other bytes, and the tracker would mix two letters that
+        // share an id. The end of the seal depends on all bytes.
+        id.count = u64::from_le_bytes(*letter.last_chunk()?);
+    }
+    let chunks = letter.chunks(LETTER_PART_MAX);
+    let parts = u8::try_from(chunks.len()).ok()?;
+    let part =
+        |(part, bytes): (u8, &[u8])| LetterPart { id, part, parts, sealed: bytes.iter().copied().collect() };
+    Some((0..).zip(chunks).map(part).collect())
 }

@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 
 use crate::model::journal_record::{KNOWN_PEERS_MAX, PeerAddress};
 use crate::model::{JournalRecord, Restored};
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// Period in which at most [`KNOWN_PEERS_MAX`] records are written.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -59,14 +59,16 @@ impl AddressBook {
             core.append(JournalRecord::PeerSeen(PeerAddress { user, address }));
         }
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+impl Part for AddressBook {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         self.is_behind.then_some(Wakeup { at: self.next, reason: "session: store the addresses of peers" })
     }
 
     /// Stores the remaining peers, if it is time.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout().is_some_and(|wakeup| wakeup.at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {
             self.update(core, now);
         }
     }

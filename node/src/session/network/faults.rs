@@ -16,7 +16,7 @@ use decury::fault::Fate;
 use decury::machine::Wakeup;
 
 use crate::model::{ErrorCode, FaultChange, FaultRule, FaultSource, SessionEvent};
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// Largest number of rules in force at the same time.
 pub(crate) const RULES_MAX: usize = 32;
@@ -73,13 +73,6 @@ impl FaultInjector {
             Some(FaultChange::Add(_)) | None => {}
         }
         core.emit(SessionEvent::Faults { re, rules: self.rules().to_vec() });
-    }
-
-    /// Lists the rules that the session starts with, if there are any.
-    pub(crate) fn announce(&self, core: &mut Core) {
-        if !self.rules.is_empty() {
-            core.emit(SessionEvent::Faults { re: None, rules: self.rules.clone() });
-        }
     }
 
     /// Adds a rule. Returns false if there are too many.
@@ -160,7 +153,7 @@ impl FaultInjector {
     }
 
     /// Returns when the next delayed datagram arrives.
-    pub(crate) fn poll_timeout(&self) -> Option<Wakeup> {
+    fn poll_timeout(&self) -> Option<Wakeup> {
         let ((at, _), _) = self.waiting.first_key_value()?;
         Some(Wakeup { at: *at, reason: "faults: deliver a delayed datagram" })
     }
@@ -189,6 +182,19 @@ impl FaultInjector {
         self.waiting_bytes += needed;
         self.numbered += 1;
         self.waiting.insert((until, self.numbered), (from, bytes.to_vec()));
+    }
+}
+
+impl Part for FaultInjector {
+    /// Lists the rules that the session starts with, if there are any.
+    fn announce(&mut self, core: &mut Core) {
+        if !self.rules.is_empty() {
+            core.emit(SessionEvent::Faults { re: None, rules: self.rules.clone() });
+        }
+    }
+
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        self.poll_timeout()
     }
 }
 

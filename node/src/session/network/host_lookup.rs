@@ -9,8 +9,8 @@ use decury::gossip::{HostLookups, LookupNews};
 use decury::machine::Wakeup;
 
 use crate::model::{HostName, Notice};
-use crate::session::context::Core;
-use crate::session::context::config::SessionConfig;
+use crate::session::context::SessionConfig;
+use crate::session::context::{Core, Part};
 
 /// All host names, and what they stand for.
 #[derive(Clone, Debug, Default)]
@@ -96,13 +96,15 @@ impl Lookups {
             .flat_map(|host| found(host).into_iter().zip(iter::repeat(host.clone())))
             .collect()
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+impl Part for Lookups {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         self.hosts.poll_timeout()
     }
 
     /// Requests the lookups that are due, except for names where a tracker or a peer answers.
-    pub(crate) fn handle_timeout(&mut self, core: &Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         let has_answer = |address: &SocketAddr| core.endpoint.user_at(*address).is_some();
         self.hosts.handle_timeout(now, |name, found| {
             (self.trackers.contains(name) && !core.is_signed_in())

@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
 use crate::model::Notice;
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// Extra time after the suspicion time. After that, neither node can be a former incarnation of the other.
 const REPORT_AFTER: Duration = Duration::from_secs(1);
@@ -27,15 +27,17 @@ impl NameConflicts {
             self.0.entry(conflict).or_insert(Some(report_at));
         }
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+impl Part for NameConflicts {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         let at = self.0.values().flatten().min()?;
         Some(Wakeup { at: *at, reason: "session: report a name conflict" })
     }
 
     /// Reports the users that are due.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout().is_none_or(|wakeup| wakeup.at > now) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
             return;
         }
         self.update(core, now);

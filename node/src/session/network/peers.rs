@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
 use crate::model::{ErrorCode, HostName, Notice};
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// Time after which the user learns that a named peer, or the local network, has not answered.
 const SILENT_AFTER: Duration = Duration::from_secs(3);
@@ -82,8 +82,10 @@ impl Peers {
             core.notice(None, Notice::PeerMet { user, address });
         }
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+impl Part for Peers {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         let silent = self.tried.values().flatten().map(|&at| (at, "session: a peer has not answered"));
         let called = self.called_until.map(|at| (at, "session: no answer in the local network"));
         let next = silent.chain(called).min()?;
@@ -91,7 +93,7 @@ impl Peers {
     }
 
     /// Reports the searches that have had no result in time. They continue.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         for (address, at) in &mut self.tried {
             if at.take_if(|at| *at <= now).is_some() {
                 let same_family = |own: &&SocketAddr| own.is_ipv4() == address.is_ipv4();

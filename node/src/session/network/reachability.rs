@@ -6,7 +6,7 @@
 //! second request shows whether the other node has contacted the tracker since. If it is signed in at another tracker
 //! of a cluster, neither can relay. So one of the two signs in at its next tracker, until they meet (`moves`).
 //! Only then is the user informed, because a crashed node says nothing about the network. The receiver of a private
-//! message is located in the same way: `sought` are the users whom private messages wait for.
+//! message is located in the same way.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -16,13 +16,14 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::limits::PEERS_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::Reached;
+use decury::endpoint::{Correspondent, Reached};
 use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
 
+use crate::model::obstacle::AbsenceCause;
 use crate::model::{MemberSummary, Notice, Obstacle};
-use crate::session::context::Core;
-use crate::tracker_client::{LIVENESS_EVERY, QuestionFailure, Reply, TrackerQuestion};
+use crate::session::context::{Answer, Asker, Core, Effect, Part, Whereabouts};
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 
 /// Additional time after the suspicion time until the user is informed.
 const GRACE: Duration = Duration::from_millis(250);
@@ -33,21 +34,12 @@ const MOVES_MAX: u32 = 4;
 /// Time between requests about a node that was reported as unreachable.
 const CHECK_EVERY: Duration = Duration::from_secs(15);
 
-/// The reason why a node is out of reach.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum AbsenceCause {
-    /// The node is running, but the network prevents contact.
-    Unreachable(Obstacle),
-    /// The same, but the nodes share a group, so they may meet again in a moment.
-    CutOff(Obstacle),
-    /// The node does not contact the tracker either: its machine is asleep or gone.
-    Silent,
-}
-
 /// The nodes that are out of reach.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reachability {
     absent: BTreeMap<Incarnation, AbsentNode>,
+    /// The users that are being located.
+    sought: BTreeSet<UserName>,
 }
 
 /// A node that is out of reach.
@@ -105,15 +97,16 @@ impl Reachability {
         }
     }
 
-    /// Returns why a user is out of reach, once known.
-    pub(crate) fn why(&self, user: UserName) -> Option<AbsenceCause> {
-        self.absent.values().find(|absent| absent.name == user)?.why
+    /// Starts to locate a user. [`Effect::Located`] follows.
+    pub(crate) fn locate(&mut self, core: &mut Core, now: Instant, user: UserName) {
+        self.sought.insert(user);
+        core.ask(now, Asker::Reachability, TrackerQuestion::Find { user });
     }
 
-    /// Watches a node. If there are too many, drops another one whose user is not among the `sought`.
-    fn watch(&mut self, node: Incarnation, new: AbsentNode, sought: &BTreeSet<UserName>) -> &mut AbsentNode {
+    /// Watches a node. If there are too many, drops another one whose user is not sought.
+    fn watch(&mut self, node: Incarnation, new: AbsentNode) -> &mut AbsentNode {
         if self.absent.len() >= PEERS_MAX && !self.absent.contains_key(&node) {
-            let idle = self.absent.iter().find(|(_, absent)| !sought.contains(&absent.name));
+            let idle = self.absent.iter().find(|(_, absent)| !self.sought.contains(&absent.name));
             idle.map(|(&node, _)| node).map(|node| self.absent.remove(&node));
         }
         self.absent.entry(node).or_insert(new)
@@ -126,13 +119,12 @@ impl Reachability {
         now: Instant,
         group: GroupName,
         contact: &TrackerContact,
-        sought: &BTreeSet<UserName>,
     ) {
         let node = contact.incarnation;
         if !core.endpoint.reaches(now, node) {
             let new = AbsentNode::new(now, contact.name, Some(now + core.config.suspect_after / 2));
             let soon = new.ask_at;
-            let absent = self.watch(node, new, sought);
+            let absent = self.watch(node, new);
             let is_known = absent.groups.contains_key(&group);
             absent.groups.entry(group).or_insert(false);
             if !is_known && absent.why.is_some() {
@@ -141,53 +133,26 @@ impl Reachability {
         }
     }
 
-    /// Forgets nodes that have come into reach. Returns those of the `sought` users whose nodes were found.
+    /// Forgets nodes that have come into reach, and reports those whose users are sought.
     ///
-    /// A node may be in reach before its name is known. Its user's messages need the entry until then.
-    #[must_use]
-    pub(crate) fn update(&mut self, core: &Core, now: Instant, sought: &BTreeSet<UserName>) -> Vec<UserName> {
-        let mut found = Vec::new();
+    /// A node may be in reach before its name is known. The search for its user needs the entry until then.
+    pub(crate) fn update(&mut self, core: &mut Core, now: Instant) {
         self.absent.retain(|&node, absent| {
-            let is_sought = sought.contains(&absent.name);
-            let is_found = is_sought && core.endpoint.find(absent.name).is_some();
-            if is_found {
-                found.push(absent.name);
+            if self.sought.contains(&absent.name)
+                && let Some(found) = core.endpoint.find(absent.name)
+            {
+                self.sought.remove(&absent.name);
+                core.push(Effect::Located(absent.name, Whereabouts::InReach(Box::new(found))));
             }
-            is_sought && !is_found || !core.endpoint.reaches(now, node)
+            self.sought.contains(&absent.name) || !core.endpoint.reaches(now, node)
         });
-        found
     }
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
-        let at = self.absent.values().filter_map(|absent| absent.ask_at).min()?;
-        Some(Wakeup { at, reason: "session: check an unreachable node" })
-    }
-
-    /// Asks the tracker for the nodes that are due.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant, sought: &BTreeSet<UserName>) {
-        self.absent.retain(|_, absent| {
-            let is_due = absent.ask_at.is_some_and(|at| at <= now);
-            !is_due || !absent.groups.is_empty() || sought.contains(&absent.name)
-        });
-        for absent in self.absent.values_mut() {
-            if absent.ask_at.take_if(|at| *at <= now).is_some() {
-                absent.asked_at = now;
-                core.tracker.ask(now, TrackerQuestion::Find { user: absent.name });
-            }
-        }
-    }
-
-    /// Handles the tracker's answer about a user's node.
-    pub(crate) fn handle_found(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        user: UserName,
-        result: &Result<Reply, QuestionFailure>,
-        sought: &BTreeSet<UserName>,
-    ) {
-        match result {
-            Ok(Reply::Found(found)) if found.contact.name == user => self.judge(core, now, found, sought),
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+        let TrackerQuestion::Find { user } = answer.question else { return };
+        self.update(core, now);
+        match &answer.result {
+            Ok(Reply::Found(found)) if found.contact.name == user => self.judge(core, now, found),
             Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
                 self.absent.retain(|_, absent| absent.name != user)
             }
@@ -196,20 +161,61 @@ impl Reachability {
                 absent.for_each(|absent| _ = absent.ask_at.get_or_insert(now + ASK_AGAIN));
             }
         }
+        if self.sought.contains(&user)
+            && let Some(whereabouts) = self.whereabouts(core, now, user, answer.result)
+        {
+            self.sought.remove(&user);
+            core.push(Effect::Located(user, whereabouts));
+        }
+    }
+
+    /// Decides where a user is. Returns `None` while the user's node may still come into reach.
+    fn whereabouts(
+        &self,
+        core: &mut Core,
+        now: Instant,
+        name: UserName,
+        result: Result<Reply, QuestionFailure>,
+    ) -> Option<Whereabouts> {
+        let (other, listed) = match &result {
+            Ok(Reply::Found(found)) => (core.other_at(found.contact.incarnation), Some(&found.contact)),
+            _ => (core.other_with_name(name), None),
+        };
+        // The tracker's answer may be older than what this node knows, or have the name of a node that is in reach.
+        let listed = listed
+            .filter(|it| it.name == name && other.is_none() && core.endpoint.reaches(now, it.incarnation));
+        let listed = listed.map(|it| Correspondent {
+            name,
+            incarnation: it.incarnation,
+            addresses: it.addresses.clone(),
+        });
+        Some(match (core.endpoint.find(name).or(listed), other, result) {
+            (Some(node), ..) => {
+                core.note_seen(name);
+                Whereabouts::InReach(Box::new(node))
+            }
+            (_, Some(other), _) => Whereabouts::Namesake(other),
+            (.., Ok(Reply::Away { key })) => Whereabouts::Away(key),
+            (.., Ok(Reply::Found(found))) => Whereabouts::OutOfReach(
+                found.key,
+                self.absent.values().find(|absent| absent.name == name)?.why?,
+            ),
+            (.., result) => Whereabouts::Unknown(result.err().unwrap_or(QuestionFailure::Unavailable)),
+        })
     }
 
     /// Determines why a node is out of reach although it is signed in at the tracker.
-    fn judge(&mut self, core: &mut Core, now: Instant, found: &FoundUser, sought: &BTreeSet<UserName>) {
-        let FoundUser { contact, silent_ms, is_elsewhere, .. } = found;
+    fn judge(&mut self, core: &mut Core, now: Instant, found: &FoundUser) {
+        let FoundUser { contact, is_elsewhere, .. } = found;
         let TrackerContact { incarnation: node, name, ref addresses } = *contact;
         let is_reached = core.endpoint.reaches(now, node);
         self.absent.retain(|&other, absent| absent.name != name || other == node && !is_reached);
         if is_reached {
             return;
         }
-        if sought.contains(&name) && core.endpoint.find(name).is_none() {
+        if self.sought.contains(&name) && core.endpoint.find(name).is_none() {
             core.endpoint.look_for(now, node, addresses);
-            self.watch(node, AbsentNode::new(now, name, None), sought);
+            self.watch(node, AbsentNode::new(now, name, None));
         }
         let Some(absent) = self.absent.get_mut(&node).filter(|absent| absent.ask_at.is_none()) else {
             return;
@@ -222,9 +228,7 @@ impl Reachability {
             absent.ask_at = Some(now.max(absent.since + core.config.suspect_after + GRACE));
             return;
         };
-        // A running node has contacted the tracker since the first request.
-        let silent = Duration::from_millis(u64::from(*silent_ms));
-        let is_running = silent < absent.asked_at.since(answered_at) + LIVENESS_EVERY;
+        let is_running = has_answered(found, absent.asked_at.since(answered_at));
         if is_running && *is_elsewhere && !absent.groups.is_empty() && absent.meetings < 2 * MOVES_MAX {
             let relayed = core.endpoint.reached_over_outside_relay(now);
             if moves(absent.meetings, core.endpoint.incarnation(), node, relayed) {
@@ -256,6 +260,31 @@ impl Reachability {
             }
             Some(AbsenceCause::Silent) | None => None,
         })
+    }
+}
+
+impl Part for Reachability {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        let at = self.absent.values().filter_map(|absent| absent.ask_at).min()?;
+        Some(Wakeup { at, reason: "session: check an unreachable node" })
+    }
+
+    /// Asks the tracker for the nodes that are due.
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
+            return;
+        }
+        self.update(core, now);
+        self.absent.retain(|_, absent| {
+            let is_due = absent.ask_at.is_some_and(|at| at <= now);
+            !is_due || !absent.groups.is_empty() || self.sought.contains(&absent.name)
+        });
+        for absent in self.absent.values_mut() {
+            if absent.ask_at.take_if(|at| *at <= now).is_some() {
+                absent.asked_at = now;
+                core.ask(now, Asker::Reachability, TrackerQuestion::Find { user: absent.name });
+            }
+        }
     }
 }
 

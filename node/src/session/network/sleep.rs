@@ -13,7 +13,7 @@ use decury::endpoint::Cause;
 use decury::machine::Wakeup;
 
 use crate::model::Notice;
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// The shortest pause that counts. A busy machine can cause shorter ones.
 const SHORTEST: Duration = Duration::from_millis(500);
@@ -82,8 +82,10 @@ impl SleepDetector {
         }
         self.handle_timeout(core, now);
     }
+}
 
-    pub(crate) fn timeout(&self, core: &Core) -> Option<Wakeup> {
+impl Part for SleepDetector {
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
         let settling = self.settling.as_ref()?;
         let together = settling.missed.iter().all(|(group, missed)| missed.is_subset(&others(core, *group)));
         let at = if together && settling.has_tracker_back(core) { settling.quiet_at } else { settling.until };
@@ -91,7 +93,7 @@ impl SleepDetector {
     }
 
     /// Ends the recovery when all members are back or its time is over.
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         let Some(settling) = &self.settling else { return };
         let is_whole = settling.missed.is_empty() && settling.has_tracker_back(core);
         if is_whole || self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {

@@ -7,16 +7,15 @@
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
-use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::PrivateMessages;
 use super::queue::QueueStage;
 use crate::model::payload::private_codec;
 use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent, Text};
-use crate::session::context::Core;
-use crate::session::mail::outbox::PostedLetter;
-use crate::tracker_client::{QuestionFailure, Reply};
+use crate::session::context::{Core, Effect, Label};
+use crate::session::mail::Outbox;
+use crate::tracker_client::QuestionFailure;
 
 impl PrivateMessages {
     /// Accepts all messages to a known user who is away. They wait on this node's disk.
@@ -25,53 +24,49 @@ impl PrivateMessages {
             core.record_sent(message.re, to, message.id, message.text);
         }
         self.queues.pause(now, to);
+        core.push(Effect::RetryLines);
     }
 
     /// Gives the tracker the messages to a user who is away, one after the other.
-    pub(crate) fn write_letters(&mut self, core: &mut Core, now: Instant, to: UserName, key: UserKey) {
+    pub(crate) fn write_letters(
+        &mut self,
+        core: &mut Core,
+        outbox: &mut Outbox,
+        now: Instant,
+        to: UserName,
+        key: UserKey,
+    ) {
         core.note_key(to, key);
         if core.known_users.key(to).is_some_and(|known| known != key) {
             let text = format!(
                 "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
                  !verify {to}"
             );
-            return self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &text);
+            return self.refuse_unsent(core, now, to, (ErrorCode::KeyMismatch, text));
         }
         self.hold(core, now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
-        let Some(letter) = PostedLetter::seal(core, to, key, id, &envelope, &payload) else { return };
-        letter.ask(core, now, to);
-        self.posted.0.insert(to, letter);
+        outbox.post(core, now, Label { to, key, group: None, id }, &envelope, &payload);
         self.queues.set_stage(to, QueueStage::Posting);
     }
 
-    /// Handles the tracker's answer to a part of a letter.
+    /// Handles the fate of a letter, and writes the next one.
     pub(crate) fn handle_posted(
         &mut self,
         core: &mut Core,
+        outbox: &mut Outbox,
         now: Instant,
-        to: UserName,
-        part: &LetterPart,
-        result: &Result<Reply, QuestionFailure>,
+        Label { to, key, id, .. }: Label,
+        result: Result<(), QuestionFailure>,
     ) {
-        let Some(letter) = self.posted.0.get_mut(&to) else { return };
-        // The answer may be for a group's letter that this node has given up.
-        if !letter.take_answered(part) {
-            return;
-        }
-        if result.is_ok() && !letter.parts.is_empty() {
-            return letter.ask(core, now, to);
-        }
-        let PostedLetter { key, id, .. } = *letter;
-        self.posted.0.remove(&to);
         match result {
-            Ok(_) => {
+            Ok(()) => {
                 if let Some(text) = self.queues.note_stored(to, id) {
                     core.emit(SessionEvent::Stored { id, to, text: Text::new(text) });
                 }
-                return self.write_letters(core, now, to, key);
+                return self.write_letters(core, outbox, now, to, key);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                 if let Some(re) = self.queues.note_unconfirmed(to, id) {

@@ -1,7 +1,7 @@
 //! Private messages: locates the receiver's node and sends the messages in order.
 //!
-//! If the receiver shares a group or an open conversation with this node, no tracker is needed. Otherwise this node
-//! asks the tracker for the receiver's node. Meanwhile the messages wait in the receiver's queue, as do those that
+//! If the receiver shares a group or an open conversation with this node, no tracker is needed. Otherwise
+//! `network/reachability.rs` locates the receiver. Meanwhile the messages wait in the receiver's queue, as do those that
 //! the endpoint has no room for.
 //!
 //! If the receiver is away, the tracker gets a letter (`letters.rs`). Without a tracker, messages to known users wait
@@ -14,7 +14,6 @@
 mod letters;
 mod queue;
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -23,15 +22,15 @@ use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{self, Correspondent, SendError};
 use decury::machine::Wakeup;
-use decury_tracker::protocol::messages::{FoundUser, TrackerRefusal};
+use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::journal_record::UnconfirmedMessage;
+use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
 use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent, Text};
-use crate::session::context::Core;
-use crate::session::mail::outbox::PostedLetters;
-use crate::session::network::reachability::AbsenceCause;
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use crate::session::context::{Core, Effect, Part, Whereabouts};
+use crate::session::mail::Outbox;
+use crate::tracker_client::QuestionFailure;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.
@@ -42,19 +41,7 @@ const SOUGHT_FOR: Duration = Duration::from_secs(1);
 /// The private messages from this node, and where their receivers are.
 #[derive(Clone, Debug)]
 pub(crate) struct PrivateMessages {
-    pub(crate) queues: PrivateQueues,
-    pub(crate) posted: PostedLetters,
-}
-
-/// The result of writing a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum WriteOutcome {
-    /// The message is refused, or waits behind others.
-    Done,
-    /// The message is the next one for its receiver, so [`PrivateMessages::look_for`] follows.
-    LookForReceiver,
-    /// There is no room for this text yet, and its line can wait.
-    NoRoom(Bytes),
+    queues: PrivateQueues,
 }
 
 impl PrivateMessages {
@@ -62,19 +49,7 @@ impl PrivateMessages {
     pub(crate) fn new(outbox: Vec<UnconfirmedMessage>) -> PrivateMessages {
         let mut queues = PrivateQueues::default();
         queues.restore(outbox);
-        PrivateMessages { queues, posted: PostedLetters::default() }
-    }
-
-    /// Tells the user about the messages of a former run that are not confirmed yet.
-    pub(crate) fn announce_outbox(&self, core: &mut Core) {
-        for (user, count) in self.queues.waiting() {
-            core.notice(None, Notice::Outbox { user, count });
-        }
-    }
-
-    /// Whether all messages have been sent.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.queues.is_idle()
+        PrivateMessages { queues }
     }
 
     /// Whether a message to this user has not been sent yet.
@@ -87,20 +62,16 @@ impl PrivateMessages {
         self.queues.rename(from, to);
     }
 
-    /// Returns the users whose nodes the tracker is being asked for.
-    pub(crate) fn asked(&self) -> BTreeSet<UserName> {
-        self.queues.asked().collect()
-    }
-
-    /// Accepts a message to a user, or refuses it.
+    /// Accepts a message to a user, or refuses it. Returns the text if there is no room yet and the line can wait.
     #[must_use]
     pub(crate) fn write(
         &mut self,
         core: &mut Core,
+        now: Instant,
         re: Option<u64>,
         to: UserName,
         text: Bytes,
-    ) -> WriteOutcome {
+    ) -> Option<Bytes> {
         if text.is_empty() || text.len() > MESSAGE_MAX {
             core.error(re, ErrorCode::TooLong, SendError::Size.to_string());
         } else if to == core.config.name {
@@ -112,42 +83,45 @@ impl PrivateMessages {
         } else if self.queues.has_room(to, text.len()) {
             let id = self.queues.next_id(to, || core.endpoint.reserve_id());
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
-                return WriteOutcome::LookForReceiver;
+                self.look_for(core, now, to);
             }
         } else if core.config.input_can_wait {
-            return WriteOutcome::NoRoom(text);
+            return Some(text);
         } else {
             core.error(re, ErrorCode::Busy, SendError::Busy.to_string());
         }
-        WriteOutcome::Done
+        None
     }
 
-    /// Sends the queued messages if the user can be reached, and asks the tracker otherwise.
-    ///
-    /// Returns whether messages were sent or refused, so that there may be room for lines that wait.
-    #[must_use]
-    pub(crate) fn look_for(&mut self, core: &mut Core, now: Instant, to: UserName) -> bool {
+    /// Looks again for the users whose messages wait, if `is_due` returns true for them and the time of their retry.
+    pub(crate) fn look_again(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        is_due: impl Fn(UserName, Instant) -> bool,
+    ) {
+        if core.phase.is_writing() {
+            self.queues.paused(is_due).into_iter().for_each(|to| self.look_for(core, now, to));
+        }
+    }
+
+    /// Sends the queued messages if the user can be reached, and has the user located otherwise.
+    fn look_for(&mut self, core: &mut Core, now: Instant, to: UserName) {
         if let Some(node) = core.endpoint.find(to) {
-            self.post(core, now, &node);
-            return true;
-        }
-        // Trackers know names without marks only.
-        if core.config.trackers.is_empty() || to.is_marked() {
-            return self.await_receiver(core, now, to);
-        }
-        if self.queues.must_yield(to) {
+            self.send(core, now, &node);
+        } else if core.config.trackers.is_empty() || to.is_marked() {
+            // Trackers know names without marks only.
+            self.await_receiver(core, now, to);
+        } else if self.queues.must_yield(to) {
             self.queues.pause(now, to);
-            return false;
+        } else {
+            self.queues.set_stage(to, QueueStage::Asking);
+            core.push(Effect::Locate(to));
         }
-        self.queues.set_stage(to, QueueStage::Asking);
-        core.tracker.ask(now, TrackerQuestion::Find { user: to });
-        false
     }
 
     /// Waits for a user who is out of reach while there is no tracker. The search for peers may still find the user.
-    ///
-    /// Returns whether the time is over and the messages are refused.
-    fn await_receiver(&mut self, core: &mut Core, now: Instant, to: UserName) -> bool {
+    fn await_receiver(&mut self, core: &mut Core, now: Instant, to: UserName) {
         let sought = match self.queues.stage(to) {
             Some(QueueStage::Seeking { until }) => Some(until),
             Some(QueueStage::Away { .. }) => None,
@@ -155,150 +129,81 @@ impl PrivateMessages {
         };
         if let Some(until) = sought.filter(|&until| until > now) {
             self.queues.set_stage(to, QueueStage::Seeking { until });
-            return false;
-        }
-        if let Some(other) = core.other_with_name(to) {
-            self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &other_key(to, other));
-            return true;
-        }
-        if core.known_users.key(to).is_some() {
+        } else if let Some(other) = core.other_with_name(to) {
+            self.refuse_unsent(core, now, to, other_key(to, other));
+        } else if core.known_users.key(to).is_some() {
             self.hold(core, now, to);
-            return true;
+        } else {
+            self.refuse_unsent(core, now, to, not_found(core, to));
         }
-        match core.seen().contains(&to) {
-            true => self.refuse_unsent(core, now, to, ErrorCode::NotHere, &not_here(to)),
-            false => self.refuse_unsent(core, now, to, ErrorCode::NoSuchUser, &unknown(to)),
-        }
-        true
     }
 
     /// Passes a user's queued messages to the endpoint, as far as it has room.
-    fn post(&mut self, core: &mut Core, now: Instant, node: &Correspondent) {
+    fn send(&mut self, core: &mut Core, now: Instant, node: &Correspondent) {
+        core.push(Effect::RetryLines);
         let to = node.name;
         while let Some(message) = self.queues.next(to) {
             let payload = private_codec::encode(message.id, &message.text);
             match core.endpoint.send_private(now, node, payload) {
                 Ok(id) => {
                     core.note_key_of(node.incarnation);
-                    self.note_sent(core, to, id);
+                    if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
+                        core.record_sent(re, to, id, text);
+                    }
                 }
                 Err(SendError::Busy) => {
                     self.queues.set_stage(to, QueueStage::Full { again: now + AGAIN_AFTER });
                     return;
                 }
                 Err(SendError::Size | SendError::NotAMember) => {
-                    return self.refuse_unsent(core, now, to, ErrorCode::NotHere, &not_here(to));
+                    return self.refuse_unsent(core, now, to, not_here(to));
                 }
             }
         }
     }
 
-    /// Records that the endpoint has accepted the next message to a user.
-    fn note_sent(&mut self, core: &mut Core, to: UserName, id: MessageId) {
-        if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
-            core.record_sent(re, to, id, text);
-        }
-    }
-
-    /// Handles the tracker's answer about a user's node. `why` is the reason if the node is out of reach.
-    ///
-    /// If the user has come into reach meanwhile, the messages go there, since the tracker's information may be
-    /// older. Returns whether messages were sent or refused, so that there may be room for lines that wait.
-    #[must_use]
-    pub(crate) fn handle_found(
+    /// Sends, posts, holds or refuses the messages to a user who has been located.
+    pub(crate) fn handle_located(
         &mut self,
         core: &mut Core,
+        outbox: &mut Outbox,
         now: Instant,
         to: UserName,
-        result: Result<Reply, QuestionFailure>,
-        why: Option<AbsenceCause>,
-    ) -> bool {
+        whereabouts: Whereabouts,
+    ) {
+        use AbsenceCause::{CutOff, Silent, Unreachable};
         if self.queues.stage(to) != Some(QueueStage::Asking) {
-            return false;
+            return;
         }
-        let found = || reached(core, now, to, result.as_ref().ok()?);
-        if let Some(node) = core.endpoint.find(to).or_else(found) {
-            core.note_seen(to);
-            self.post(core, now, &node);
-            return true;
-        }
-        let other = match &result {
-            Ok(Reply::Found(found)) => core.other_at(found.contact.incarnation),
-            _ => core.other_with_name(to),
-        };
-        if let Some(other) = other {
-            self.refuse_unsent(core, now, to, ErrorCode::KeyMismatch, &other_key(to, other));
-            return true;
-        }
-        let (code, text) = match result {
-            Ok(Reply::Away { key }) => {
-                self.write_letters(core, now, to, key);
-                return true;
+        let refusal = match whereabouts {
+            Whereabouts::InReach(node) => return self.send(core, now, &node),
+            Whereabouts::Away(key) | Whereabouts::OutOfReach(Some(key), Silent | CutOff(_)) => {
+                return self.write_letters(core, outbox, now, to, key);
             }
-            Ok(Reply::Found(FoundUser { key: Some(key), .. })) if self.needs_letters(to, why) => {
-                self.write_letters(core, now, to, key);
-                return true;
-            }
-            Err(_) if core.known_users.key(to).is_some() => {
-                self.hold(core, now, to);
-                return true;
-            }
-            Ok(Reply::Found(_)) => match why {
-                Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
-                    (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))
-                }
-                Some(AbsenceCause::Silent) => (ErrorCode::NotHere, not_here(to)),
-                // The user may come into reach in a moment.
-                None => return false,
-            },
-            Err(QuestionFailure::Refused(TrackerRefusal::NoSuchUser)) if !core.seen().contains(&to) => {
-                (ErrorCode::NoSuchUser, unknown(to))
-            }
-            Err(QuestionFailure::Refused(TrackerRefusal::NoSuchUser | TrackerRefusal::Away)) => {
-                (ErrorCode::NotHere, not_here(to))
-            }
-            _ => {
-                let text =
-                    format!("{to} is in none of your groups, and no tracker answers; message not sent");
-                (ErrorCode::TrackerUnavailable, text)
-            }
-        };
-        self.refuse_unsent(core, now, to, code, &text);
-        true
-    }
-
-    /// Whether messages to a user who is signed in, but out of reach, go through the mailbox.
-    fn needs_letters(&self, to: UserName, why: Option<AbsenceCause>) -> bool {
-        match why {
-            // The tracker counts a machine that has gone to sleep as connected until its lease ends.
-            Some(AbsenceCause::Silent | AbsenceCause::CutOff(_)) => true,
             // Messages that were answered with `sent` must arrive.
-            Some(AbsenceCause::Unreachable(_)) => self.queues.has_sent(to),
-            None => false,
-        }
+            Whereabouts::OutOfReach(Some(key), Unreachable(_)) if self.queues.has_sent(to) => {
+                return self.write_letters(core, outbox, now, to, key);
+            }
+            Whereabouts::Unknown(_) if core.known_users.key(to).is_some() => return self.hold(core, now, to),
+            Whereabouts::Namesake(other) => other_key(to, other),
+            Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
+                (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))
+            }
+            Whereabouts::OutOfReach(None, Silent)
+            | Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::Away)) => not_here(to),
+            Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::NoSuchUser)) => not_found(core, to),
+            Whereabouts::Unknown(_) => (
+                ErrorCode::TrackerUnavailable,
+                format!("{to} is in none of your groups, and no tracker answers; message not sent"),
+            ),
+        };
+        self.refuse_unsent(core, now, to, refusal);
     }
 
     /// Refuses unsent messages, because their receiver cannot be reached. Sent messages continue to wait.
-    pub(crate) fn refuse_unsent(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        to: UserName,
-        code: ErrorCode,
-        text: &str,
-    ) {
-        for message in self.queues.refuse(now, to) {
-            core.error(message.re, code, text.to_owned());
-        }
-    }
-
-    pub(crate) fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        self.queues.timeout().filter(|_| core.phase.is_writing())
-    }
-
-    /// Returns the users to look for again: those with a scheduled retry for which `is_due` returns true.
-    pub(crate) fn due(&self, core: &Core, is_due: impl Fn(UserName, Instant) -> bool) -> Vec<UserName> {
-        if core.phase.is_writing() { self.queues.paused(is_due) } else { Vec::new() }
+    fn refuse_unsent(&mut self, core: &mut Core, now: Instant, to: UserName, (code, text): Refusal) {
+        self.queues.refuse(now, to).iter().for_each(|message| core.error(message.re, code, text.clone()));
+        core.push(Effect::RetryLines);
     }
 
     /// Handles the endpoint's events about messages in both directions.
@@ -337,20 +242,6 @@ impl PrivateMessages {
         }
     }
 
-    /// Refuses all unsent messages at the end of the session, so that each line gets its answer.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
-        for (message, stage) in self.queues.give_up() {
-            match stage {
-                QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
-                    core.unanswered(message.re);
-                }
-                QueueStage::Full { .. } | QueueStage::InFlight | QueueStage::Posting => {
-                    core.abandoned(message.re);
-                }
-            }
-        }
-    }
-
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
         for &PrivateMessage { re, to, id, .. } in self.queues.unconfirmed() {
@@ -370,6 +261,42 @@ impl PrivateMessages {
     }
 }
 
+impl Part for PrivateMessages {
+    /// Tells the user about the messages of a former run that are not confirmed yet.
+    fn announce(&mut self, core: &mut Core) {
+        for (user, count) in self.queues.waiting() {
+            core.notice(None, Notice::Outbox { user, count });
+        }
+    }
+
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        self.queues.timeout().filter(|_| core.phase.is_writing())
+    }
+
+    /// Whether all messages have been sent.
+    fn is_idle(&self, _: &Core) -> bool {
+        self.queues.is_idle()
+    }
+
+    /// Refuses all unsent messages at the end of the session, so that each line gets its answer.
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
+        for (message, stage) in self.queues.give_up() {
+            match stage {
+                QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
+                    core.unanswered(message.re);
+                }
+                QueueStage::Full { .. } | QueueStage::InFlight | QueueStage::Posting => {
+                    core.abandoned(message.re);
+                }
+            }
+        }
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        self.look_again(core, now, |_, again| again <= now);
+    }
+}
+
 /// Handles a private message from another user. It is confirmed to the sender once it is durable here.
 ///
 /// `id_here` is its id in this conversation. Its own id stays the same if it is sent again.
@@ -381,7 +308,7 @@ fn receive(
     sent_at: Option<Instant>,
     payload: Bytes,
 ) {
-    if let Some((id, text)) = private_codec::decode(id_here, payload)
+    if let Some((id, text)) = private_codec::decode(payload)
         && core.journal.note_private(from, id, id_here.sender)
     {
         core.note_received(now, None, id_here, sent_at);
@@ -394,27 +321,24 @@ fn receive(
     core.accept_when_stored(now, id_here);
 }
 
-/// The node that the tracker has found, if it is in reach. Its name may not be known otherwise yet.
-fn reached(core: &Core, now: Instant, name: UserName, reply: &Reply) -> Option<Correspondent> {
-    let Reply::Found(found) = reply else { return None };
-    let contact = &found.contact;
-    let (incarnation, addresses) = (contact.incarnation, contact.addresses.clone());
-    let is_reached = contact.name == name && core.endpoint.reaches(now, incarnation);
-    let is_reached = is_reached && core.other_at(incarnation).is_none();
-    is_reached.then_some(Correspondent { name, incarnation, addresses })
-}
+/// The error for messages that are not sent.
+type Refusal = (ErrorCode, String);
 
-fn other_key(to: UserName, other: UserName) -> String {
-    format!(
+fn other_key(to: UserName, other: UserName) -> Refusal {
+    let text = format!(
         "{other} has a different key from the {to} you know; message not sent. Write to {other} if you mean that user, or \
          compare codes with !verify {other}"
-    )
+    );
+    (ErrorCode::KeyMismatch, text)
 }
 
-fn unknown(to: UserName) -> String {
-    format!("unknown user {to}; message not sent")
+fn not_found(core: &Core, to: UserName) -> Refusal {
+    match core.seen().contains(&to) {
+        true => not_here(to),
+        false => (ErrorCode::NoSuchUser, format!("unknown user {to}; message not sent")),
+    }
 }
 
-fn not_here(to: UserName) -> String {
-    format!("{to} is away; message not sent")
+fn not_here(to: UserName) -> Refusal {
+    (ErrorCode::NotHere, format!("{to} is away; message not sent"))
 }

@@ -389,12 +389,6 @@ impl PrivateQueues {
         self.queues.get(&to).map(|queue| queue.stage)
     }
 
-    /// Returns the users whose nodes the tracker is being asked for.
-    pub(crate) fn asked(&self) -> impl Iterator<Item = UserName> {
-        let asked = self.queues.iter().filter(|(_, queue)| queue.stage == QueueStage::Asking);
-        asked.map(|(to, _)| *to)
-    }
-
     pub(crate) fn set_stage(&mut self, to: UserName, stage: QueueStage) {
         if let Some(queue) = self.queues.get_mut(&to) {
             queue.stage = stage;

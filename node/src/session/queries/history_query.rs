@@ -3,13 +3,14 @@
 use std::collections::VecDeque;
 
 use decury::base::id::GroupName;
+use decury::base::time::Instant;
 
 use crate::model::journal_record::{
     ExportRequest, FoundMessage, HISTORY_QUERY_MAX, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery,
     StoreTrouble,
 };
 use crate::model::{Chat, ErrorCode, HistoryPart, JournalRecord, Notice, SessionEvent, StoreTask};
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// The number of history requests under way. At this limit, the session accepts no input.
 const QUERIES_MAX: usize = 2;
@@ -40,22 +41,9 @@ impl HistoryQueries {
         HistoryQueries { queries: VecDeque::new(), is_exporting: false, excess }
     }
 
-    /// Warns if more is stored than the limit allows.
-    pub(crate) fn announce_excess(&self, core: &mut Core) {
-        if let Some(excess) = self.excess {
-            core.notice(None, Notice::HistoryExcess(excess));
-            core.append(JournalRecord::LimitAnnounced { limit: excess.limit });
-        }
-    }
-
     /// Whether there is room for another history request.
     pub(crate) fn has_room(&self) -> bool {
         self.queries.len() < QUERIES_MAX && !self.is_exporting
-    }
-
-    /// Whether no request is unanswered.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.queries.is_empty()
     }
 
     /// Requests earlier messages from the store. Call this only if there is room.
@@ -130,9 +118,24 @@ impl HistoryQueries {
             Err(trouble) => unreadable(core, re, trouble),
         }
     }
+}
+
+impl Part for HistoryQueries {
+    /// Warns if more is stored than the limit allows.
+    fn announce(&mut self, core: &mut Core) {
+        if let Some(excess) = self.excess {
+            core.notice(None, Notice::HistoryExcess(excess));
+            core.append(JournalRecord::LimitAnnounced { limit: excess.limit });
+        }
+    }
+
+    /// Whether no request is unanswered.
+    fn is_idle(&self, _: &Core) -> bool {
+        self.queries.is_empty()
+    }
 
     /// Answers all pending history requests with an error, because the session ends.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
         while let Some(query) = self.queries.pop_front() {
             core.abandoned(query.re);
         }

@@ -10,7 +10,7 @@ use decury::order::Order;
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
 use crate::model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
-use crate::session::context::Core;
+use crate::session::context::{Answer, Asker, Core, Part};
 use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The questions that a tracker is being asked, by the number of the request.
@@ -35,19 +35,6 @@ pub(crate) struct UserSearch {
 const USERS_LISTED: usize = 200;
 
 impl ListRequests {
-    /// Whether no question is pending.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.groups.is_empty() && self.searches.is_empty()
-    }
-
-    /// Answers all pending questions with an error, because the session ends.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
-        let searches = std::mem::take(&mut self.searches).into_values().map(|search| search.re);
-        for re in std::mem::take(&mut self.groups).into_values().chain(searches) {
-            core.unanswered(re);
-        }
-    }
-
     /// Lists all groups.
     pub(crate) fn list_groups(&mut self, core: &mut Core, now: Instant, re: Option<u64>) {
         if let Some(groups) = groups_by_peers(core) {
@@ -56,13 +43,13 @@ impl ListRequests {
         if core.lacks_tracker() {
             core.notice(None, Notice::TrackerAwaited { group: None });
         }
-        self.groups.insert(core.tracker.ask(now, TrackerQuestion::Groups), re);
+        self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Groups), re);
     }
 
     /// Lists the members of a group that this node is not in.
     pub(crate) fn list_members(&mut self, core: &mut Core, now: Instant, re: Option<u64>, group: GroupName) {
         if core.is_signed_in() {
-            self.groups.insert(core.tracker.ask(now, TrackerQuestion::Members { group }), re);
+            self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Members { group }), re);
         } else if core.config.trackers.is_empty() {
             emit_members(core, re, group, Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)));
         } else {
@@ -81,7 +68,7 @@ impl ListRequests {
     ) {
         let is_known = core.endpoint.find_group(group, None).is_some();
         if !is_known && core.is_signed_in() {
-            self.groups.insert(core.tracker.ask(now, TrackerQuestion::Exists { group, leaves }), re);
+            self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Exists { group, leaves }), re);
         } else {
             core.not_inside(re, group, is_known || !core.config.trackers.is_empty(), leaves);
         }
@@ -91,7 +78,7 @@ impl ListRequests {
     pub(crate) fn list_users(&mut self, core: &mut Core, now: Instant, search: UserSearch) {
         if core.is_signed_in() {
             let question = TrackerQuestion::Users { after: search.after };
-            self.searches.insert(core.tracker.ask(now, question), search);
+            self.searches.insert(core.ask(now, Asker::Lists, question), search);
         } else {
             emit_users(core, &search, &[], false);
         }
@@ -103,13 +90,7 @@ impl ListRequests {
     }
 
     /// Handles the tracker's answer to a question, or its failure.
-    pub(crate) fn handle_answer(
-        &mut self,
-        core: &mut Core,
-        number: u32,
-        question: &TrackerQuestion,
-        result: Result<Reply, QuestionFailure>,
-    ) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, Answer { number, question, result }: Answer) {
         if let Some(search) = self.searches.remove(&number) {
             return match result {
                 Ok(Reply::Users { users, more }) => emit_users(core, &search, &users, more),
@@ -117,22 +98,29 @@ impl ListRequests {
             };
         }
         let Some(re) = self.take(number) else { return };
-        match *question {
+        match question {
             TrackerQuestion::Groups => emit_groups(core, re, result),
             TrackerQuestion::Members { group } => emit_members(core, re, group, result),
             TrackerQuestion::Exists { group, leaves } => {
                 let exists = !matches!(result, Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)));
                 core.not_inside(re, group, exists, leaves);
             }
-            TrackerQuestion::Join { .. }
-            | TrackerQuestion::Leave { .. }
-            | TrackerQuestion::Users { .. }
-            | TrackerQuestion::DeleteAccount
-            | TrackerQuestion::Post { .. }
-            | TrackerQuestion::Mail { .. }
-            | TrackerQuestion::TakeMail { .. }
-            | TrackerQuestion::DropMail { .. }
-            | TrackerQuestion::Find { .. } => {}
+            _ => {}
+        }
+    }
+}
+
+impl Part for ListRequests {
+    /// Whether no question is pending.
+    fn is_idle(&self, _: &Core) -> bool {
+        self.groups.is_empty() && self.searches.is_empty()
+    }
+
+    /// Answers all pending questions with an error, because the session ends.
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
+        let searches = std::mem::take(&mut self.searches).into_values().map(|search| search.re);
+        for re in std::mem::take(&mut self.groups).into_values().chain(searches) {
+            core.unanswered(re);
         }
     }
 }

@@ -9,7 +9,7 @@ use decury::endpoint::{Message, Spread};
 use decury::machine::Wakeup;
 
 use crate::model::{Notice, SessionEvent};
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 
 /// The number of messages to watch. A newer one takes the place of the oldest.
@@ -55,14 +55,21 @@ impl Progress {
         }
     }
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
+    /// Reports what has changed since the last look.
+    pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
+        self.watched.retain_mut(|message| message.look(core, keeper));
+        self.look_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
+    }
+}
+
+impl Part for Progress {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
         self.look_at.map(|at| Wakeup { at, reason: "session: see how far messages have come" })
     }
 
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         if self.look_at.is_some_and(|at| at <= now) {
-            self.watched.retain_mut(|message| message.look(core, keeper));
-            self.look_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
+            core.push(Effect::ProgressDue);
         }
     }
 }

@@ -18,7 +18,7 @@ use decury::machine::Wakeup;
 use crate::model::journal_record::{UNSHOWN_MAX, UnshownMessages};
 use crate::model::payload::group_codec;
 use crate::model::{Chat, JournalRecord, Notice, SessionEvent, Text};
-use crate::session::context::Core;
+use crate::session::context::{Core, Part};
 
 /// Time after which the store learns what is shown: one record for each conversation, however many messages came.
 const RECORD_AFTER: Duration = Duration::from_millis(100);
@@ -81,24 +81,11 @@ impl ShownEvents {
             self.recorded = core.journal.records();
         }
     }
+}
 
-    pub(crate) fn timeout(&self) -> Option<Wakeup> {
-        self.record_at.map(|at| Wakeup { at, reason: "session: record what was shown" })
-    }
-
-    pub(crate) fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.record_at.is_some_and(|at| at <= now) {
-            // A slow disk gets no further records about this before it has saved the last ones.
-            if core.journal.is_stored(self.recorded) {
-                self.record(core);
-            }
-            let is_done = self.pending.is_empty() && self.last.is_empty();
-            self.record_at = (!is_done).then_some(now + RECORD_AFTER);
-        }
-    }
-
+impl Part for ShownEvents {
     /// Shows the messages that the former run may not have shown.
-    pub(crate) fn show_again(&mut self, core: &mut Core) {
+    fn announce(&mut self, core: &mut Core) {
         for UnshownMessages { chat, order, mut messages } in std::mem::take(&mut self.former) {
             let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
             messages.drain(..surplus);
@@ -129,6 +116,21 @@ impl ShownEvents {
                     }
                 });
             }
+        }
+    }
+
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        self.record_at.map(|at| Wakeup { at, reason: "session: record what was shown" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.record_at.is_some_and(|at| at <= now) {
+            // A slow disk gets no further records about this before it has saved the last ones.
+            if core.journal.is_stored(self.recorded) {
+                self.record(core);
+            }
+            let is_done = self.pending.is_empty() && self.last.is_empty();
+            self.record_at = (!is_done).then_some(now + RECORD_AFTER);
         }
     }
 }

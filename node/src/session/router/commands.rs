@@ -4,16 +4,15 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 
-use super::waiting_lines::WaitingLine;
+use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::ExportRequest;
 use crate::model::payload::group_codec;
 use crate::model::{
     Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, SessionEvent,
 };
-use crate::session::groups::commands::{GroupAction, GroupCommand, GroupFollowUp};
-use crate::session::private::WriteOutcome;
+use crate::session::context::Part;
 use crate::session::queries::history_query::chats_or_current;
-use crate::session::queries::list_requests::{UserSearch, emit_own_members};
+use crate::session::queries::list_requests::UserSearch;
 use crate::session::queries::progress;
 use crate::session::{Session, groups};
 
@@ -39,12 +38,14 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
-        if !request.command.changes_group() {
-            return self.execute(now, request);
+        if request.command.changes_group() {
+            self.groups.begin_choice(request.re);
+            self.execute(now, request);
+            self.groups.end_choice(&mut self.core);
+        } else {
+            self.execute(now, request);
         }
-        self.groups.begin_choice(request.re);
-        self.execute(now, request);
-        self.groups.end_choice(&mut self.core);
+        self.settle(now);
     }
 
     fn execute(&mut self, now: Instant, request: InputLine) {
@@ -61,7 +62,6 @@ impl Session {
             }
             self.groups.explain_wait(&mut self.core, group);
         }
-        self.drain_tracker(now);
     }
 
     fn route(&mut self, now: Instant, InputLine { re, command }: InputLine) {
@@ -102,31 +102,25 @@ impl Session {
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
             Command::Find { words } => self.search(re, words),
-            Command::Keep { group, is_on } => {
-                self.act(now, GroupCommand { re, group, action: GroupAction::Keep { is_on } });
-            }
+            Command::Keep { group, is_on } => self.act_on(now, re, Some(group), GroupAction::Keep { is_on }),
             Command::Leave { group } => self.act_on(now, re, group, GroupAction::Leave),
             Command::Groups => self.lists.list_groups(core, now, re),
             Command::Users { pattern, after } => {
                 self.lists.list_users(core, now, UserSearch { re, pattern, after });
             }
             Command::DeleteAccount { name, is_confirmed } => {
-                self.deletion.request(core, re, name, is_confirmed);
-                self.deletion_due(now);
+                self.deletion.request(core, re, name, is_confirmed)
             }
             Command::Peer { host: HostName::Address(address) } => {
                 self.peers.try_address(core, now, re, address);
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
             Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
-            Command::Figures => {
-                let figures = Box::new(core.figures.figures(now, &core.endpoint));
-                core.emit(SessionEvent::Figures { re, figures });
-            }
+            Command::Figures => core.emit(SessionEvent::Figures { re, figures: core.figures(now) }),
             Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
             Command::Refuse { code, text } | Command::RefuseJoin { code, text } => core.error(re, code, text),
-            Command::Quit => self.finish(now),
+            Command::Quit => core.phase.finish(now),
         }
     }
 
@@ -135,6 +129,7 @@ impl Session {
     /// Its number must be above those of all such lines. Call this only while [`Session::wants_aside`] returns true.
     pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
         self.execute(now, request);
+        self.settle(now);
     }
 
     /// Whether [`Session::submit_aside`] may be called now.
@@ -144,35 +139,26 @@ impl Session {
         self.has_room() && !self.waiting.awaits_room(|group| self.groups.is_member(group))
     }
 
-    /// Executes the waiting lines whose commands are possible now.
-    pub(crate) fn retry_waiting(&mut self, now: Instant) {
-        for line in self.waiting.take() {
-            match line {
-                WaitingLine::Task(task) => self.act(now, task),
-                WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
-                WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
-                WaitingLine::Search { re, words } => self.search(re, words),
-                WaitingLine::Export { re, request } => self.export(re, request),
-                WaitingLine::AfterLeave(line) => self.execute(now, line),
+    /// Executes a line that has waited. It may have to wait again.
+    pub(super) fn retry(&mut self, now: Instant, line: WaitingLine) {
+        match line {
+            WaitingLine::Task(GroupCommand { re, group, action }) => {
+                self.act_on(now, re, Some(group), action)
             }
+            WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
+            WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
+            WaitingLine::Search { re, words } => self.search(re, words),
+            WaitingLine::Export { re, request } => self.export(re, request),
+            WaitingLine::AfterLeave(line) => self.execute(now, line),
         }
     }
 
     /// Writes a private message. It is sent, queued or refused.
     pub(crate) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
         let to = self.core.known_users.current_name(to);
-        match self.private.write(&mut self.core, re, to, text) {
-            WriteOutcome::Done => {}
-            WriteOutcome::LookForReceiver => self.look_for(now, to),
-            WriteOutcome::NoRoom(text) => {
-                self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text })
-            }
+        if let Some(text) = self.private.write(&mut self.core, now, re, to, text) {
+            self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
         }
-    }
-
-    /// Sends a payload to a group, when that is possible.
-    pub(crate) fn send_to(&mut self, now: Instant, re: Option<u64>, group: GroupName, payload: Bytes) {
-        self.act(now, GroupCommand { re, group, action: GroupAction::Send(payload) });
     }
 
     /// Answers a message in a group.
@@ -190,52 +176,6 @@ impl Session {
         }
     }
 
-    /// Executes an action on a group, by default the current one.
-    fn act_on(&mut self, now: Instant, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
-        if let Some(group) = self.groups.target(&mut self.core, re, group) {
-            self.act(now, GroupCommand { re, group, action });
-        }
-    }
-
-    /// Passes a command to the groups, and its rest to the other parts.
-    fn act(&mut self, now: Instant, task: GroupCommand) {
-        let GroupCommand { re, group, .. } = task;
-        let core = &mut self.core;
-        match self.groups.execute(core, now, task) {
-            GroupFollowUp::Done => {}
-            GroupFollowUp::Wait(action) => {
-                self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
-            }
-            GroupFollowUp::Retry => self.retry_waiting(now),
-            GroupFollowUp::Joining(outcome) => {
-                self.apply_outcome(now, group, outcome);
-                self.groups.explain_join(&mut self.core, re, group);
-            }
-            GroupFollowUp::Subscribe(order) => match self.keep_checks.poll(core, now, group) {
-                None => {
-                    let action = GroupAction::Keep { is_on: true };
-                    self.waiting.defer(core, WaitingLine::Task(GroupCommand { re, group, action }));
-                }
-                Some(Ok(())) => {
-                    let subscription = core.letters.subscription(core.secrets.id(group, order));
-                    self.send_to(now, re, group, group_codec::encode_subscription(Some(subscription)));
-                }
-                Some(Err(obstacle)) => {
-                    let (code, text) = obstacle.error(group);
-                    core.error(re, code, text);
-                }
-            },
-            GroupFollowUp::Leave => {
-                self.keeper.withdraw_subscription(core, now, group);
-                let outcome = self.groups.leave_on_request(core, now, re, group);
-                self.apply_outcome(now, group, outcome);
-            }
-            GroupFollowUp::ListOwnMembers => self.list_members(re, group),
-            GroupFollowUp::ListOtherMembers => self.lists.list_members(core, now, re, group),
-            GroupFollowUp::Reject { leaves } => self.lists.reject(core, now, re, group, leaves),
-        }
-    }
-
     /// Joins the group of an invitation through the node that wrote it.
     fn accept(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
         let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
@@ -247,19 +187,12 @@ impl Session {
             self.peers.look_for_inviter(&mut self.core, now, addresses);
             if self.groups.is_empty() {
                 self.adoption.begin(&mut self.core, now, invitation);
-                self.drain_tracker(now);
             }
         }
         if is_mine || self.groups.get(group).is_some() {
-            return self.act(now, GroupCommand { re, group, action: GroupAction::Join(Some(order)) });
+            return self.act_on(now, re, Some(group), GroupAction::Join(Some(order)));
         }
-        let outcome = self.groups.join_invited(&mut self.core, now, re, invitation);
-        self.apply_outcome(now, group, outcome);
-    }
-
-    /// Lists the members of a group that this node is in.
-    pub(crate) fn list_members(&mut self, re: Option<u64>, group: GroupName) {
-        emit_own_members(&mut self.core, re, group, self.reachability.absent_from(group));
+        self.groups.join_invited(&mut self.core, now, re, invitation);
     }
 
     /// Requests earlier messages, by default those of the current group.
@@ -288,7 +221,7 @@ impl Session {
     fn export(&mut self, re: Option<u64>, request: ExportRequest) {
         let is_behind = !self.groups.is_member(request.group) && self.groups.get(request.group).is_some()
             || self.is_history_behind(Chat::Group(request.group))
-            || !self.files.is_idle();
+            || !self.files.is_idle(&self.core);
         if is_behind || !self.history.has_room() {
             return self.waiting.defer(&mut self.core, WaitingLine::Export { re, request });
         }
@@ -299,7 +232,7 @@ impl Session {
     fn is_history_behind(&self, chat: Chat) -> bool {
         let is_sending = match chat {
             Chat::Group(group) if !self.groups.is_member(group) => return false,
-            Chat::Group(group) => self.groups.awaits_delivery(group),
+            Chat::Group(group) => self.core.awaits_delivery(group),
             Chat::User(user) => self.private.has_unsent(user),
         };
         is_sending || self.waiting.has_message(chat)
@@ -310,7 +243,7 @@ impl Session {
         if let Some(renamed) = self.core.verify(re, user, code) {
             self.private.rename(renamed.from, renamed.to);
             self.groups.show_renamed(&mut self.core, renamed.to);
-            self.mailbox.rewind(&mut self.core, now);
+            self.inbox.rewind(&mut self.core, now);
         }
     }
 }

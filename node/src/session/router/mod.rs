@@ -1,7 +1,15 @@
-//! Passes input to the parts of a session.
+//! Passes input to the parts of a session, and the effects of each part to the others.
+//!
+//! Input comes from the user (`commands`, `group_lines`), the endpoint (`events`), the tracker (`tracker_events`) and the
+//! `driver`. No handler calls another one's follow-up work: `effects` does that, in one loop.
 
 mod commands;
 mod driver;
 mod effects;
 mod events;
-pub(super) mod waiting_lines;
+mod group_lines;
+mod phases;
+mod tracker_events;
+mod waiting_lines;
+
+pub(super) use waiting_lines::WaitingLines;

@@ -4,12 +4,13 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
 use decury::endpoint::SendError;
+use decury::order::Order;
 
 use crate::model::journal_record::ExportRequest;
 use crate::model::{Chat, ErrorCode, HistoryPart, InputLine};
-use crate::session::context::Core;
-use crate::session::groups::commands::{GroupAction, GroupCommand};
+use crate::session::context::{Core, Part};
 
 /// The number of lines that can wait. Further lines fail with `busy`.
 const WAITING_MAX: usize = 64;
@@ -23,10 +24,6 @@ pub(crate) struct WaitingLines {
 impl WaitingLines {
     pub(crate) fn len(&self) -> usize {
         self.lines.len()
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.lines.is_empty()
     }
 
     /// Returns the group that the line at this position waits for.
@@ -83,11 +80,37 @@ impl WaitingLines {
     pub(crate) fn take(&mut self) -> VecDeque<WaitingLine> {
         std::mem::take(&mut self.lines)
     }
+}
 
-    /// Answers all lines with an error, because the session ends.
-    pub(crate) fn give_up(&mut self, core: &mut Core) {
+impl Part for WaitingLines {
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
         self.lines.drain(..).for_each(|line| core.abandoned(line.re()));
     }
+
+    fn is_idle(&self, _: &Core) -> bool {
+        self.lines.is_empty()
+    }
+}
+
+/// A command for a known group. It may not be possible yet.
+#[derive(Clone, Debug)]
+pub(crate) struct GroupCommand {
+    pub(crate) re: Option<u64>,
+    pub(crate) group: GroupName,
+    pub(crate) action: GroupAction,
+}
+
+/// The operation on the group.
+#[derive(Clone, Debug)]
+pub(crate) enum GroupAction {
+    Join(Option<Order>),
+    Switch,
+    Invite,
+    Send(Bytes),
+    Members,
+    Why,
+    Keep { is_on: bool },
+    Leave,
 }
 
 /// A line that waits until its command is possible.

@@ -9,6 +9,7 @@ use super::world::{SessionWorld, group};
 use super::{SECOND, code, is_stored, quit};
 use crate::model::{ErrorCode, SessionEvent};
 use crate::session::Session;
+use crate::session::context::Answer;
 use crate::tracker_client::{Reply, TrackerQuestion};
 
 /// Asks so many questions that the next ones fail at once.
@@ -66,11 +67,12 @@ fn the_answer_to_another_letter_does_not_store_a_message() {
     quit(&mut world, 1);
     let (to, key, now) = ("bob".parse().unwrap(), world.nodes[1].session.core.me, world.now);
     world.type_line(0, "!p bob one");
-    let Session { private, core, .. } = &mut world.nodes[0].session;
-    private.write_letters(core, now, to, key);
+    let Session { private, outbox, core, .. } = &mut world.nodes[0].session;
+    private.write_letters(core, outbox, now, to, key);
     let id = MessageId { sender: MemberId { incarnation: Incarnation(9), join: 0 }, count: 1 };
-    let other = LetterPart { id, part: 0, parts: 1, sealed: Default::default() };
-    private.handle_posted(core, now, to, &other, &Ok(Reply::Done));
+    let part = Box::new(LetterPart { id, part: 0, parts: 1, sealed: Default::default() });
+    let question = TrackerQuestion::Post { to, part };
+    outbox.handle_answer(core, now, Answer { number: u32::MAX, question, result: Ok(Reply::Done) });
     world.stop_tracker();
     world.pass(SECOND);
     assert!(!world.nodes[0].events.iter().any(is_stored));

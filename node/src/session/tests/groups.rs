@@ -7,7 +7,7 @@ use super::world::{SessionWorld, answered, group};
 use super::{SECOND, code, is_notice};
 use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use crate::session::Session;
-use crate::session::groups::state::GroupState;
+use crate::session::groups::GroupState;
 
 #[test]
 fn members_of_a_group_exchange_messages() {
@@ -278,7 +278,7 @@ fn a_joining_node_asks_again_if_another_group_has_got_the_name() {
     let (now, lobby) = (world.now, group("lobby"));
     let Session { groups, core, .. } = &mut world.nodes[1].session;
     assert!(matches!(groups.get(lobby), Some(GroupState::Joining { .. })));
-    _ = groups.handle_replaced(core, now, lobby);
+    groups.handle_replaced(core, now, lobby);
     assert!(!matches!(groups.get(lobby), Some(GroupState::Joining { .. })));
 }
 

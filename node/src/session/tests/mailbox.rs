@@ -6,9 +6,8 @@ use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk, answered};
-use super::{SECOND, code, is_notice, is_stored, quit};
+use super::{SECOND, code, is_notice, is_stored, post_parts, quit};
 use crate::model::{Command, ErrorCode, SessionEvent};
-use crate::session::mail::outbox::PostedLetter;
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
 ///
@@ -219,14 +218,8 @@ fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
 
 /// Posts junk to the second node's user: the first parts of a letter with two.
 fn post_junk(world: &mut SessionWorld, from: usize, count: u64, parts: usize) {
-    let (to, key) = (world.nodes[1].session.core.config.name, world.nodes[1].session.core.me);
     let id = MessageId { sender: MemberId { incarnation: Incarnation(99), join: 0 }, count };
-    let core = &mut world.nodes[from].session.core;
-    let mut letter = PostedLetter::seal(core, to, key, id, &[0; LETTER_PART_MAX], b"").unwrap();
-    for _ in 0..parts {
-        letter.ask(core, world.now, to);
-        letter.parts.pop_front();
-    }
+    post_parts(world, from, id, [&[0; LETTER_PART_MAX], b""], parts);
     world.pass(SECOND / 100);
 }
 
@@ -339,11 +332,9 @@ fn a_damaged_letter_gets_no_receipt() {
     let mut world = with_accounts(&["ann", "bob"]);
     quit(&mut world, 1);
     world.type_line(0, "!p bob one");
-    let SessionEvent::Stored { id, to, .. } = world.wait(0, is_stored) else { panic!() };
+    let SessionEvent::Stored { id, .. } = world.wait(0, is_stored) else { panic!() };
     // This takes the place of the next letter, which the tracker then takes for a repetition.
-    let (key, next) = (world.nodes[1].session.core.me, MessageId { count: id.count + 1, ..id });
-    let core = &mut world.nodes[0].session.core;
-    PostedLetter::seal(core, to, key, next, b"damage", b"").unwrap().ask(core, world.now, to);
+    post_parts(&mut world, 0, MessageId { count: id.count + 1, ..id }, [b"damage", b""], 1);
     world.type_line(0, "!p bob two");
     world.pass(SECOND);
     quit(&mut world, 0);

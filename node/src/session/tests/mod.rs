@@ -23,7 +23,11 @@ mod world;
 
 use std::time::Duration;
 
+use super::context::Label;
+use super::mail::outbox::seal;
 use crate::model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
+use crate::tracker_client::TrackerQuestion;
+use decury::base::id::MessageId;
 use world::{SessionWorld, tracker_address};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -48,6 +52,22 @@ fn is_stored(event: &SessionEvent) -> bool {
 /// Whether an event is a notice of this kind.
 fn is_notice(event: &SessionEvent, kind: &str) -> bool {
     matches!(event, SessionEvent::Notice { notice, .. } if notice.kind() == kind)
+}
+
+/// Gives the tracker the first parts of a letter to the second node's user, past the outbox of the sender.
+fn post_parts(
+    world: &mut SessionWorld,
+    from: usize,
+    id: MessageId,
+    [envelope, payload]: [&[u8]; 2],
+    parts: usize,
+) {
+    let (to, key) = (world.nodes[1].session.core.config.name, world.nodes[1].session.core.me);
+    let core = &mut world.nodes[from].session.core;
+    let letter = seal(core, Label { to, key, group: None, id }, envelope, payload).unwrap();
+    for part in letter.into_iter().take(parts) {
+        core.tracker.ask(world.now, TrackerQuestion::Post { to, part: Box::new(part) });
+    }
 }
 
 #[test]

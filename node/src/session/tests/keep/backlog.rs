@@ -36,11 +36,8 @@ fn a_long_message_is_not_mixed_with_the_parts_of_an_earlier_attempt() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
     say(&mut world, 0, &["one"]);
-    let (last, to, key) = (last_id(&world), "bob".parse().unwrap(), world.nodes[1].session.core.me);
-    let core = &mut world.nodes[0].session.core;
-    let earlier =
-        PostedLetter::seal(core, to, key, MessageId { count: last.count + 1, ..last }, &[], &[0; 20_000]);
-    earlier.unwrap().ask(core, world.now, to);
+    let last = last_id(&world);
+    post_parts(&mut world, 0, MessageId { count: last.count + 1, ..last }, [&[], &[0; 20_000]], 1);
     say(&mut world, 0, &[&long]);
     let bob = store_and_return(&mut world, 1);
     assert_eq!(world.nodes[bob].texts(), ["one", &long]);

@@ -13,11 +13,10 @@ use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, address, answered, group, tracker_address};
-use super::{SECOND, code, is_notice, quit};
+use super::{SECOND, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::report::KeeperReport;
-use crate::session::mail::outbox::PostedLetter;
 use crate::store::memory::Memory;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
@@ -156,13 +155,10 @@ fn a_member_also_stores_what_it_gets_as_history() {
 
 /// Puts a letter with these messages into the mailbox of bob, who is node 1.
 fn write_letter(world: &mut SessionWorld, from: usize, ticket: Ticket, messages: &[StoredMessage]) {
-    let bob = &world.nodes[1].session.core;
-    let (to, key) = (bob.config.name, bob.me);
-    let (now, core) = (world.now, &mut world.nodes[from].session.core);
-    let id = MessageId { sender: core.endpoint.reserve_id(), count: 1 };
+    let id = MessageId { sender: world.nodes[from].session.core.endpoint.reserve_id(), count: 1 };
     let bytes: Vec<u8> = messages.iter().flat_map(StoredMessage::encode).collect();
     let payload = private_codec::encode_group_letter(ticket, &[], &bytes);
-    PostedLetter::seal(core, to, key, id, &[], &payload).unwrap().ask(core, now, to);
+    post_parts(world, from, id, [&[], &payload], 1);
     world.pass(SECOND);
 }
 

@@ -1,0 +1,106 @@
+//! The interface between a session and its parts.
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::Correspondent;
+use decury::identity::UserKey;
+use decury::machine::Wakeup;
+
+use super::Core;
+use crate::model::obstacle::AbsenceCause;
+use crate::model::{Chat, FileOffer};
+use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+
+/// A part with deadlines or pending work. The session calls each method on all such parts.
+pub(crate) trait Part {
+    /// Reports what the user must know at the start, right after `ready`.
+    fn announce(&mut self, _: &mut Core) {}
+
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        None
+    }
+
+    /// Does what is due. The deadline may be another part's.
+    fn handle_timeout(&mut self, _: &mut Core, _: Instant) {}
+
+    /// Whether the session could end without cutting anything short.
+    fn is_idle(&self, _: &Core) -> bool {
+        true
+    }
+
+    /// Ends pending work because the session ends. Every input line gets its answer.
+    fn give_up(&mut self, _: &mut Core, _: Instant) {}
+}
+
+/// News from one part for others. `router/effects.rs` shows where each one goes.
+#[derive(Clone, Debug)]
+pub(crate) enum Effect {
+    /// Lines that wait may be possible now.
+    RetryLines,
+    /// A join has failed.
+    JoinFailed(GroupName),
+    /// This node is no longer in a group, nor on its way there.
+    GroupOver(GroupName),
+    /// Private messages wait for a user who is out of reach. [`Effect::Located`] follows.
+    Locate(UserName),
+    Located(UserName, Whereabouts),
+    /// The tracker has stored a whole letter, or has not.
+    Posted(Label, Result<(), QuestionFailure>),
+    /// The mailbox has a receipt: this user's node has stored a private message.
+    Receipt(UserName, MessageId),
+    /// The inbox has letters with messages of groups.
+    GroupLetters,
+    /// The disk has read a file, so its offer can be sent.
+    Offer {
+        re: Option<u64>,
+        chat: Chat,
+        offer: FileOffer,
+    },
+    /// It is time to report how far the latest messages have come.
+    ProgressDue,
+}
+
+/// The result of a search for a user.
+#[derive(Clone, Debug)]
+pub(crate) enum Whereabouts {
+    InReach(Box<Correspondent>),
+    /// Another user has taken the name, and is known here by this one.
+    Namesake(UserName),
+    /// The user is signed out, and has a mailbox under this key.
+    Away(UserKey),
+    /// The user is signed in, and has a mailbox if there is a key.
+    OutOfReach(Option<UserKey>, AbsenceCause),
+    Unknown(QuestionFailure),
+}
+
+/// The receiver and the subject of a letter.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Label {
+    pub(crate) to: UserName,
+    pub(crate) key: UserKey,
+    /// The group whose messages the letter has, or `None` for a private message.
+    pub(crate) group: Option<GroupName>,
+    /// The last message in the letter.
+    pub(crate) id: MessageId,
+}
+
+/// The part that has asked the tracker, and the only one to get the answer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Asker {
+    Groups,
+    Lists,
+    Reachability,
+    Keeper,
+    KeepChecks,
+    Outbox,
+    Inbox,
+    Deletion,
+}
+
+/// The tracker's answer to the question for which [`Core::ask`] has returned this number.
+#[derive(Clone, Debug)]
+pub(crate) struct Answer {
+    pub(crate) number: u32,
+    pub(crate) question: TrackerQuestion,
+    pub(crate) result: Result<Reply, QuestionFailure>,
+}

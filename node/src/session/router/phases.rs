@@ -1,0 +1,68 @@
+//! Leads all parts from one phase of the session to the next.
+
+use std::net::SocketAddr;
+
+use decury::base::time::Instant;
+use decury::endpoint::Event;
+
+use crate::session::Session;
+use crate::session::context::{Ending, Part, SessionPhase};
+
+impl Session {
+    /// Takes the next step that waits for a time, or for other work to end. Returns false if there is none.
+    pub(super) fn advance(&mut self, now: Instant) -> bool {
+        match self.core.phase {
+            SessionPhase::Starting { until } if until <= now => self.start(None),
+            _ if self.is_deletion_due() => self.deletion.send(&mut self.core, now),
+            SessionPhase::Finishing { until, end } if until <= now || self.is_idle() => {
+                self.leave_all(now, end)
+            }
+            SessionPhase::Leaving { end } if end <= now || self.has_left() => self.end(now, Ending::Asked),
+            _ => return false,
+        }
+        true
+    }
+
+    /// The deletion of the account signs this node out, so all private messages and offers must be sent before.
+    fn is_deletion_due(&self) -> bool {
+        let is_wanted = self.deletion.is_deferred() && self.core.phase.is_writing();
+        is_wanted && self.private.is_idle(&self.core) && self.files.is_idle(&self.core)
+    }
+
+    fn is_idle(&self) -> bool {
+        self.parts().all(|part| part.is_idle(&self.core)) && !self.core.endpoint.has_unconfirmed()
+    }
+
+    /// Whether all groups are left, and all private messages are confirmed in both directions.
+    ///
+    /// A group accepts the messages sent to it before this node leaves it.
+    fn has_left(&self) -> bool {
+        self.groups.is_empty() && !self.core.endpoint.has_unconfirmed() && self.core.journal.is_accepted()
+    }
+
+    /// Starts to accept input.
+    pub(crate) fn start(&mut self, tracker: Option<SocketAddr>) {
+        let earlier = self.core.start(tracker);
+        self.for_each_part(|part, core| part.announce(core));
+        self.core.requeue(earlier);
+    }
+
+    /// Starts to leave all groups. Every unanswered line gets its answer.
+    pub(crate) fn leave_all(&mut self, now: Instant, end: Instant) {
+        self.core.phase = SessionPhase::Leaving { end };
+        self.for_each_part(|part, core| part.give_up(core, now));
+    }
+
+    /// Ends all conversations, and then the session. Messages that have arrived but were not accepted stay unconfirmed.
+    pub(super) fn end(&mut self, now: Instant, ending: Ending) {
+        while let Some(event) = self.core.endpoint.poll_event() {
+            // The front end was too slow to take these before.
+            if matches!(event, Event::Message(_) | Event::Confirmed { .. } | Event::Unconfirmed { .. }) {
+                self.handle_endpoint(now, event);
+            }
+        }
+        self.core.endpoint.close_conversations();
+        self.private.end(&mut self.core);
+        self.core.end(now, ending);
+    }
+}

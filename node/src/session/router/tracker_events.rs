@@ -1,0 +1,146 @@
+//! Passes the events of the tracker client to the parts of the session that handle them.
+
+use std::net::{IpAddr, SocketAddr};
+
+use decury::base::id::GroupName;
+use decury::base::time::Instant;
+use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
+
+use crate::model::{AccountNotice, JournalRecord, Notice};
+use crate::session::Session;
+use crate::session::account::sign_in;
+use crate::session::context::{Answer, Asker, Part, SessionPhase};
+use crate::session::groups::node_contact;
+use crate::session::queries::list_requests::emit_own_members;
+use crate::tracker_client::{ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion};
+
+impl Session {
+    pub(super) fn handle_tracker(&mut self, now: Instant, event: TrackerClientEvent) {
+        let core = &mut self.core;
+        match event {
+            TrackerClientEvent::SignedIn { tracker, observed } => {
+                self.handle_signed_in(now, tracker, observed, true)
+            }
+            TrackerClientEvent::Back { tracker, observed } => {
+                self.handle_signed_in(now, tracker, observed, false)
+            }
+            TrackerClientEvent::Unreachable { tracker, why } => {
+                log::info!("no tracker at {tracker}: {why}");
+                match why {
+                    ConnectionTrouble::Stream(error) => {
+                        self.foreign_traffic.report(core, now, tracker, error.other_version())
+                    }
+                    ConnectionTrouble::Closing(Closing::TooManyConnections) => {
+                        core.notice(None, Notice::TrackerFull { tracker });
+                    }
+                    _ => {}
+                }
+            }
+            TrackerClientEvent::WrongKey { tracker, expected, found } => {
+                sign_in::report_wrong_key(core, tracker, expected, found);
+            }
+            TrackerClientEvent::NewTracker { tracker, key } => {
+                core.append(JournalRecord::TrackerMet { tracker, key })
+            }
+            TrackerClientEvent::NoAccount => {
+                core.notice(None, Notice::Account(AccountNotice::NotStored { user: core.config.name }));
+            }
+            TrackerClientEvent::Lost { .. } => core.notice(None, Notice::TrackerLost),
+            TrackerClientEvent::Refused(refusal) => {
+                let is_adopted = self.adoption.handle_refused(core);
+                if let Some(ending) = self.sign_in.handle_refused(core, refusal, is_adopted) {
+                    self.end(now, ending);
+                }
+            }
+            TrackerClientEvent::Answer { number, question, result } => {
+                self.handle_answer(now, Answer { number, question, result });
+            }
+            TrackerClientEvent::Notice(notice) => self.handle_tracker_notice(now, notice),
+        }
+    }
+
+    fn handle_signed_in(&mut self, now: Instant, tracker: SocketAddr, observed: IpAddr, first: bool) {
+        self.sign_in.handle_signed_in();
+        self.addresses.observe(&mut self.core, observed);
+        self.adoption.handle_signed_in(&mut self.core);
+        match self.core.phase {
+            SessionPhase::Starting { .. } => self.start(Some(tracker)),
+            _ => self.core.notice(None, Notice::TrackerBack { tracker, first }),
+        }
+        self.sleep.handle_timeout(&mut self.core, now);
+        self.groups.handle_signed_in(&mut self.core, now);
+    }
+
+    fn handle_answer(&mut self, now: Instant, answer: Answer) {
+        let core = &mut self.core;
+        let Some(asker) = core.take_asker(answer.number) else { return };
+        match asker {
+            Asker::Groups => self.handle_join_answer(now, answer),
+            Asker::Lists => match answer.question {
+                // This node has joined the group meanwhile, and knows better.
+                TrackerQuestion::Members { group } if self.groups.is_member(group) => {
+                    if let Some(re) = self.lists.take(answer.number) {
+                        emit_own_members(core, re, group, self.reachability.absent_from(group));
+                    }
+                }
+                _ => self.lists.handle_answer(core, answer),
+            },
+            Asker::Reachability => self.reachability.handle_answer(core, now, answer),
+            Asker::Keeper => self.keeper.handle_answer(core, &mut self.outbox, now, answer),
+            Asker::KeepChecks => self.keep_checks.handle_answer(core, now, answer),
+            Asker::Outbox => self.outbox.handle_answer(core, now, answer),
+            Asker::Inbox => self.inbox.handle_answer(core, now, answer),
+            Asker::Deletion => self.deletion.handle_answer(core, now, answer.result),
+        }
+    }
+
+    fn handle_join_answer(&mut self, now: Instant, answer: Answer) {
+        let TrackerQuestion::Join { group, .. } = answer.question else { return };
+        let joined = answer.result.and_then(|reply| match reply {
+            Reply::Joined(joined) if joined.group == group => Ok(joined),
+            _ => Err(QuestionFailure::Unavailable),
+        });
+        let group = self.core.secrets.named(group);
+        for contact in joined.iter().flat_map(|joined| &joined.contacts) {
+            self.expect_node(now, group, contact);
+        }
+        self.groups.handle_join_answer(&mut self.core, now, group, joined);
+    }
+
+    /// Watches a node that the tracker lists in one of this node's groups.
+    fn expect_node(&mut self, now: Instant, group: GroupName, contact: &TrackerContact) {
+        self.faults.note_user(contact.incarnation, contact.name);
+        if self.groups.get(group).is_some() {
+            self.reachability.expect_node(&self.core, now, group, contact);
+        }
+    }
+
+    fn handle_tracker_notice(&mut self, now: Instant, notice: TrackerNotice) {
+        let core = &mut self.core;
+        match notice {
+            TrackerNotice::Contact { group, contact } => {
+                let group = core.secrets.named(group);
+                self.private.look_again(core, now, |to, _| to == contact.name);
+                self.expect_node(now, group, &contact);
+                if self.groups.get(group).is_some() {
+                    self.core.endpoint.add_contacts(now, group, &[node_contact(&contact)]);
+                }
+            }
+            TrackerNotice::MemberGone { group, incarnation } => {
+                self.reachability.forget(core.secrets.named(group), incarnation);
+                core.endpoint.probe(now, incarnation);
+            }
+            TrackerNotice::Sought { contact } => {
+                core.endpoint.look_for(now, contact.incarnation, &contact.addresses);
+            }
+            TrackerNotice::MailWaiting { messages } => self.inbox.handle_waiting(core, now, messages),
+            TrackerNotice::Outdated => core.notice(None, Notice::TrackerOutdated),
+            // The tracker client keeps these apart.
+            TrackerNotice::Relayed { .. } => {}
+            TrackerNotice::GroupReplaced { group, .. } => {
+                let group = core.secrets.named(group);
+                self.groups.handle_replaced(core, now, group);
+            }
+        }
+    }
+}
