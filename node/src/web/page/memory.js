@@ -1,6 +1,13 @@
 // What the browser remembers for a user, and shares between tabs. Each fact is an item of its own, so that no tab
 // overwrites the news of another one.
 
+/**
+ * @typedef {{
+ *   watched: { tab: number, key: string }, notifies: boolean, showsOrder: boolean, last: string,
+ *   [seen: `seen ${string}`]: string, [draft: `draft ${string}`]: string,
+ * }} Facts
+ */
+
 /** Facts that the browser has refused to store. They last until the page closes. */
 const unsaved = new Map();
 let prefix = '';
@@ -28,15 +35,16 @@ export function rememberFor(user, { changed, refused }) {
 /** @param {string} item */
 function read(item) {
   try {
-    return JSON.parse(localStorage.getItem(item)) ?? undefined;
+    return JSON.parse(localStorage.getItem(item) ?? 'null') ?? undefined;
   } catch {
     return undefined;
   }
 }
 
 /**
- * @param {string} name
- * @returns {any} The fact, or `undefined`.
+ * @template {keyof Facts} Name
+ * @param {Name} name
+ * @returns {Facts[Name] | undefined}
  */
 export const recall = (name) => (unsaved.has(name) ? unsaved.get(name) : read(`${prefix} ${name}`));
 

@@ -5,20 +5,43 @@ import { recall, remember } from './memory.js';
 import { PART, UNREAD_MAX } from './model.js';
 import { notice } from './notices.js';
 
-/** @typedef {import('./model.js').Chat} Chat */
+/** @typedef {{ id: string, from: string, arrival?: number }} Message */
+/** @typedef {{ code?: string, text: string }} Failure What `ask` throws. */
+
+/**
+ * What a conversation has beside the fields that its class declares.
+ * @typedef {object} ChatState
+ * @property {string} key
+ * @property {string} name
+ * @property {boolean} isGroup
+ * @property {Message[]} messages
+ * @property {string | null} [firstNew] The id of the first unread message.
+ * @property {string} [noted] The id that was last remembered as seen.
+ * @property {boolean} [isCounted]
+ * @property {boolean} [isReading]
+ */
+
+/** @typedef {Omit<import('./model.js').Chat, 'messages'> & ChatState} Chat */
+
+/**
+ * The part of the model that is used, with conversations of the type `C`.
+ * @template C
+ * @typedef {{ me: string, current: C | null, chats: Map<string, C>, chat: (key: string) => C }} Model
+ */
 
 /**
  * Returns a part of a conversation, or `null` if the node could not read it.
  * @param {string} key
  * @param {string} part Empty for the latest one, or `before ID` or `after ID`.
- * @returns {Promise<object[] | null>}
+ * @returns {Promise<Message[] | null>}
  */
 export async function history(key, part) {
   try {
     return (await ask(`!h ${key} ${PART} ${part}`)).messages;
   } catch (error) {
-    if (error.code === 'store_unavailable') notice(error);
-    return error.code === 'no_such_group' ? [] : null;
+    const { code } = /** @type {Failure} */ (error);
+    if (code === 'store_unavailable') notice(/** @type {Parameters<typeof notice>[0]} */ (error));
+    return code === 'no_such_group' ? [] : null;
   }
 }
 
@@ -28,11 +51,13 @@ export class Reader {
   #isSeen;
 
   /**
-   * @param {import('./model.js').Model} model
+   * @param {Model<Chat>} model
    * @param {{ changed: () => void, isSeen: (chat: Chat) => boolean }} screen
    */
   constructor(model, { changed, isSeen }) {
-    [this.#model, this.#changed, this.#isSeen] = [model, changed, isSeen];
+    this.#model = model;
+    this.#changed = changed;
+    this.#isSeen = isSeen;
   }
 
   /**
@@ -61,23 +86,26 @@ export class Reader {
 
   /**
    * @param {Chat} chat
-   * @param {object[]} past The latest part.
+   * @param {Message[]} past The latest part.
    * @param {number} since The number of messages that had come when the page asked for it.
    */
   async #count(chat, past, since) {
     const { me } = this.#model;
     const seen = recall(`seen ${chat.key}`);
     // If this browser has never shown the conversation, the user has at least read up to the last own message.
+    /** @param {Message} message */
     const isRead = ({ id, from }) => (seen ? id === seen : from === me);
-    let [all, part] = [past, past];
+    let all = past;
+    /** @type {Message[] | null} */
+    let part = past;
     while (part?.length === PART && !part.some(isRead) && all.length <= UNREAD_MAX && !this.#isSeen(chat)) {
       part = await history(chat.key, `before ${all[0].id}`);
       all = [...(part ?? []), ...all];
     }
     if (seen !== recall(`seen ${chat.key}`)) return;
-    const known = [...all, ...chat.messages.filter(({ id, arrival }) => arrival > since && !past.some((other) => other.id === id))];
+    const known = [...all, ...chat.messages.filter(({ id, arrival = 0 }) => arrival > since && !past.some((other) => other.id === id))];
     const unseen = known.slice(known.findLastIndex(isRead) + 1).filter(({ from }) => from !== me);
-    const hasFirst = known.some(isRead) || part?.length < PART;
+    const hasFirst = known.some(isRead) || (part && part.length < PART);
     chat.unread = unseen.length;
     // The line above new messages stays while the user reads them.
     if (unseen.length || chat !== this.#model.current) chat.firstNew = hasFirst ? unseen[0]?.id : null;
@@ -104,7 +132,7 @@ export class Reader {
   /**
    * Counts a message that has just come. Returns whether it is unread.
    * @param {Chat} chat
-   * @param {{ id: string, from: string }} message
+   * @param {Message} message
    */
   arrived(chat, { id, from }) {
     if (from === this.#model.me || this.#isSeen(chat)) return false;

@@ -25,7 +25,7 @@ export function direction(text) {
  */
 export function excerpt(text, length) {
   if (text.length <= length) return text;
-  const end = Intl.Segmenter ? new Intl.Segmenter().segment(text).containing(length).index : length;
+  const end = Intl.Segmenter ? /** @type {Intl.SegmentData} */ (new Intl.Segmenter().segment(text).containing(length)).index : length;
   return `${text.slice(0, end).replace(/[\ud800-\udbff]$/, '')}…`;
 }
 

@@ -5,9 +5,11 @@ import { $ } from './dom.js';
 import { offer } from './files.js';
 import { ask, isConnected } from './link.js';
 import { recall, remember } from './memory.js';
-import { Chat } from './model.js';
-import { close, notice } from './notices.js';
+import { Chat as BareChat } from './model.js';
+import { close, notice as showNotice } from './notices.js';
 import { direction } from './words.js';
+
+/** @import { Chat as ReadChat, Failure, Message, Model } from './reading.js' */
 
 /**
  * A line or a file on its way. The log shows it like a message.
@@ -17,11 +19,31 @@ import { direction } from './words.js';
  * @property {string} [draft] The line as it was typed, until the node has it.
  * @property {boolean} [isHidden] Whether it may be a command.
  * @property {string} [reply_to]
+ * @property {string} [progress] How much of a file the node has.
  */
 
 /** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string }} How */
 
+/**
+ * What a conversation has for writing.
+ * @typedef {object} Writing
+ * @property {Pending[]} pending
+ * @property {string} [draft]
+ * @property {string} [returned] The start of the draft that has come back unsent.
+ * @property {boolean} [isPasted]
+ * @property {Message | null} [answers] The message that the draft replies to.
+ * @property {Promise<Chat> | null} [turn] Where the next line goes, once that is known.
+ */
+
+/** @typedef {Omit<ReadChat, 'pending'> & Writing} Chat */
+/** @typedef {[words: string, act: () => void]} Choice */
+/** @typedef {{ kind?: string, user?: string, title?: string, text: string, choices?: (Choice | '')[] }} Notice */
+
+/** The inferred type would demand every field. */
+const notice = /** @type {(notice: Notice) => void} */ (showNotice);
+/** @type {HTMLTextAreaElement} */
 const line = $('#line');
+/** @param {(string | undefined)[]} texts */
 const inLines = (...texts) => texts.filter(Boolean).join('\n');
 
 export class Writer {
@@ -29,21 +51,22 @@ export class Writer {
   #screen;
   #typed = 0;
   /** Stands for the conversation while none is open. */
-  #nowhere = new Chat('');
+  #nowhere = /** @type {Chat} */ (new BareChat(''));
 
   /**
-   * @param {import('./model.js').Model} model
+   * @param {Model<Chat>} model
    * @param {{ changed: () => void, toEnd: () => void, open: (key: string) => void, shut: (title: string, text: string) => void }} screen
    */
   constructor(model, screen) {
-    [this.#model, this.#screen] = [model, screen];
-    $('#write').onsubmit = (event) => {
+    this.#model = model;
+    this.#screen = screen;
+    $('#write').onsubmit = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       const [chat, text] = [this.#here, line.value];
       const how = { pasted: chat.isPasted, reply_to: chat.answers?.id };
       if (text.trim()) {
         [chat.firstNew, chat.answers] = [null, null];
-        close(({ kind }) => kind === 'question');
+        close((/** @type {Notice} */ { kind }) => kind === 'question');
         this.#submit(chat, text, how);
       }
       this.setDraft(chat, '');
@@ -51,12 +74,12 @@ export class Writer {
     };
     line.addEventListener('beforeinput', ({ inputType, data }) => {
       // Some keyboards insert their clipboard like typed text.
-      const isPaste = /^insertFrom(Paste|Drop)/.test(inputType) || (data?.length > 1 && data.includes('\n'));
+      const isPaste = /^insertFrom(Paste|Drop)/.test(inputType) || (!!data && data.length > 1 && data.includes('\n'));
       if (line.selectionStart === 0) this.#here.isPasted = isPaste;
     });
     line.oninput = () => this.setDraft(this.#here, line.value);
     // A copied table is a text and an image.
-    line.onpaste = ({ clipboardData: copied }) => { if (!copied.getData('text')) this.sendTransferred(copied); };
+    line.onpaste = ({ clipboardData: copied }) => { if (copied && !copied.getData('text')) this.sendTransferred(copied); };
   }
 
   get #here() {
@@ -102,7 +125,7 @@ export class Writer {
 
   /**
    * @param {Chat} chat
-   * @param {Partial<Pending>} message
+   * @param {Omit<Pending, 'id'>} message
    * @returns {Pending}
    */
   #begin(chat, message) {
@@ -134,6 +157,7 @@ export class Writer {
    */
   #submit(typedIn, text, how) {
     const pending = this.#begin(typedIn, { text, draft: text, reply_to: how.reply_to, isHidden: isConnected() });
+    /** @type {Promise<Chat>} */
     const turn = (typedIn.turn ?? Promise.resolve(typedIn)).then((chat) => new Promise((next) => {
       this.#enter(pending, { typedIn, chat, how: chat === typedIn ? how : { ...how, reply_to: undefined }, next });
     }));
@@ -148,7 +172,9 @@ export class Writer {
    */
   async #enter(pending, { typedIn, chat, how, next }) {
     const typed = pending.text;
+    /** @type {string | undefined} */
     let meaning;
+    /** @param {{ as?: string, text?: string, parts?: unknown }} event */
     const understood = ({ as, text = typed, parts }) => {
       meaning = as;
       Object.assign(pending, { text, parts, isHidden: as !== 'text' || chat !== typedIn });
@@ -166,7 +192,7 @@ export class Writer {
       const isShut = !this.#model.current;
       if (meaning === 'change' && isShut) this.#screen.shut('No conversation is open', 'So your next line cannot reach the wrong people. Correct the line, or choose a conversation.');
       const back = meaning === 'change' || chat === this.#nowhere ? (isShut ? this.#nowhere : typedIn) : chat;
-      this.#refuse(error, typed, { chat, back, how });
+      this.#refuse(/** @type {Failure} */ (error), typed, { chat, back, how });
       next(this.#nowhere);
     }
   }
@@ -179,7 +205,7 @@ export class Writer {
     const isOpen = chat === this.#here;
     if (chat !== this.#nowhere) [this.#nowhere.turn, chat.turn] = [chat.turn, null];
     if (!isOpen) return;
-    const rest = chat.draft;
+    const rest = chat.draft ?? '';
     this.setDraft(chat, '');
     this.#screen.shut('Joining …', 'Lines that you type now wait, and go to that group.');
     this.setDraft(this.#nowhere, rest);
@@ -200,10 +226,10 @@ export class Writer {
     return chat;
   }
 
-  /** @param {{ event: string, to?: string, group?: string }} answer The answer to a command. */
+  /** @param {{ event: string, to?: string, group?: string, text?: string, qr?: string[] }} answer The answer to a command. */
   #show(answer) {
-    const { event, to, group } = answer;
-    if (event === 'invite') invite(answer);
+    const { event, to, group, text, qr } = answer;
+    if (event === 'invite') invite({ text, qr });
     else if (event === 'sent' && to) this.#screen.open(`@${to}`);
     // Opening the group would send it the next line, which may be meant for one person.
     else if (event === 'sent') notice({ text: `Sent to #${group}.` });
@@ -212,7 +238,7 @@ export class Writer {
 
   /**
    * Says why a line was not sent, returns it to the draft of `back`, and asks what to do if it may be meant as text.
-   * @param {{ code?: string, text: string }} error
+   * @param {Failure} error
    * @param {string} typed
    * @param {{ chat: Chat, back: Chat, how: How }} line
    */
@@ -227,12 +253,14 @@ export class Writer {
       back.isPasted = how.pasted;
       back.answers ??= back.find(how.reply_to);
     } else notice({ kind: 'unsent', user: typed, title: 'Not sent:', text: typed });
+    /** @type {(text: string, again: How) => () => void} */
     const instead = (text, again) => () => {
       this.setDraft(back, (back.draft ?? '').replace(typed, '').replace(/^\n+$/, ''));
       back.answers = null;
       if (chat.key) this.#screen.open(chat.key);
       this.#submit(chat, text, again);
     };
+    /** @type {Choice | ''} */
     const send = chat.key && [`Send to ${chat.isGroup ? chat.key : chat.name} as text`, instead(typed, { ...how, as_text: true })];
     if (error.code === 'looks_like_invitation') {
       const text = 'This looks like an invitation, and was not sent. Everyone who reads it can join its group.';
@@ -247,7 +275,8 @@ export class Writer {
    * @param {DataTransfer} transfer
    */
   sendTransferred({ items }) {
-    const files = [...items].filter(({ kind }) => kind === 'file').map((item) => [item.getAsFile(), item.webkitGetAsEntry?.()?.isDirectory]);
+    const files = [...items].filter(({ kind }) => kind === 'file')
+      .map((item) => /** @type {[File, boolean | undefined]} */ ([item.getAsFile(), item.webkitGetAsEntry?.()?.isDirectory]));
     for (const [{ name }] of files.filter(([, isFolder]) => isFolder)) {
       notice({ kind: 'file', user: name, text: `${name} is a folder, and was not sent. Pack it into one file first, such as a zip file.` });
     }
@@ -262,6 +291,7 @@ export class Writer {
     for (const file of all) {
       const pending = this.#begin(chat, { text: file.name });
       if (chat === this.#model.current) this.#screen.toEnd();
+      /** @param {string} progress */
       const report = (progress) => {
         pending.progress = progress;
         this.#screen.changed();
