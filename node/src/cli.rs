@@ -51,7 +51,7 @@ environment, and the environment overrides the file. In the file, use the long n
   join = [\"lobby\", \"ops:total\"]
 
 Configuration file: ~/.config/decury/node.toml (or decury/node.toml in $XDG_CONFIG_HOME)
-Set RUST_LOG=info to see a log on stderr, and NO_COLOR=1 to turn colours off.";
+Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// Chat in groups of up to ten people, without a server.
 #[derive(Clone, Debug, Parser)]

@@ -516,6 +516,8 @@ impl Group {
 
     /// Ends one view and begins the next. Messages that the cut still allows come before the new view.
     fn install(&mut self, now: Instant, mesh: &Mesh, installed: Installed) {
+        let view = &installed.view;
+        log::debug!("#{}: installing view {} of {}", self.name, view.id, membership::listed(&view.members));
         let (mut former, mut ended) = (None, Vec::new());
         if let Some(mut live) = self.live.take() {
             if let Some(cut) = &installed.cut {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::attempt::{Attempt, participant};
 use super::roster::Applicant;
-use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View, cut};
+use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View, cut, listed};
 use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, ViewId};
 use crate::base::limits::MEMBERS_MAX;
@@ -181,6 +181,7 @@ impl Membership {
         }
         let refused = self.compose(cx, view).refused;
         for (member, reason) in refused {
+            log::debug!("view {} refuses {}: {reason:?}", view.id, member.incarnation);
             self.roster.remove_applicant(member.incarnation);
             self.post(member.incarnation, Frame::Refuse(JoinRefused { member, reason }));
         }
@@ -295,10 +296,26 @@ impl Membership {
         for member in prepare.participants.iter().filter(|member| member.id != self.me.id) {
             self.bulk.send(member.id.incarnation, &BulkMessage::Prepare(prepare.clone()));
         }
-        log::debug!("{}: attempt {attempt} with {} participants", self.me.name, prepare.participants.len());
+        log::debug!("attempt {attempt} to replace view {}: {}", view.id, self.explain(cx, &view, &prepare));
         self.attempt = Some(Attempt::new(cx.now, prepare.clone(), foreign));
         self.promise(cx, prepare);
         self.check_by(cx.now + self.suspect_after * 3 / 4, "membership: an attempt without progress");
+    }
+
+    /// Says what an attempt changes, and why.
+    fn explain(&self, cx: &Context<'_>, view: &View, prepare: &Prepare) -> String {
+        let why = |member: &Member| match member.id {
+            id if prepare.participants.iter().any(|other| other.id == id) => "leaves",
+            id if cx.mesh.suspects(id.incarnation) => "is suspected",
+            id if self.silent.contains(&id) => "has not answered",
+            _ => "has moved on",
+        };
+        let gone = view.members.iter().filter(|member| !prepare.members.contains(&member.id));
+        let new = prepare.participants.iter().filter(|member| !view.contains(member.id));
+        let changes = gone.map(|member| (member, why(member))).chain(new.map(|member| (member, "joins")));
+        let changes: Vec<String> =
+            changes.map(|(member, why)| format!("{} {why}", listed([member]))).collect();
+        if changes.is_empty() { "the members stay the same".to_owned() } else { changes.join(", ") }
     }
 
     /// Leaves a view that has no other member, without waiting for the change that this node has promised.
@@ -371,6 +388,7 @@ impl Membership {
         if !self.attempt.as_ref().is_some_and(asked) {
             return;
         }
+        log::debug!("attempt {} is refused by {from}, which has promised {}", nack.attempt, nack.promised);
         self.learn(nack.promised);
         self.give_up();
         self.refusals = (self.refusals + 1).min(6);
@@ -410,6 +428,12 @@ impl Membership {
             self.check_by(until, "membership: an attempt without progress");
             return;
         }
+        let why = if is_gone { "a participant is gone" } else { "there is no progress" };
+        log::debug!(
+            "attempt {} ends, as {why}; it waited for {}",
+            attempt.prepare.attempt,
+            listed(attempt.lacking())
+        );
         let foreign = attempt.foreign.clone();
         let mut lacking: Vec<MemberId> = attempt.lacking().map(|m| m.id).collect();
         let has_failed_fetch = !is_gone && lacking.contains(&self.me.id);

@@ -40,7 +40,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use known_messages::{Known, digest, note, note_delivered, note_received};
-pub use view::View;
+pub use view::{View, listed};
 
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, Incarnation, MemberId, MessageId, UserName, ViewId};

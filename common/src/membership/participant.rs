@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::attempt::{Readied, ViewChange, is_sane, is_whole, part, participant};
-use super::{Context, Installed, Membership, MembershipOutcome, READY_REPEAT, View};
+use super::{Context, Installed, Membership, MembershipOutcome, READY_REPEAT, View, listed};
 use crate::base::id::{Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::member::NamedNode;
@@ -105,6 +105,7 @@ impl Membership {
         if self.attempt.as_ref().is_some_and(|mine| mine.prepare.attempt < attempt) {
             self.give_up();
         }
+        log::debug!("promising attempt {attempt} of {}; the view is frozen", listed(&prepare.participants));
         let (prior, known) = self.report(cx);
         self.promised = Some(attempt);
         let ready = self.change.take().and_then(|change| change.ready);
@@ -159,6 +160,11 @@ impl Membership {
                     && let Some(part) = part(&cut, view)
                 {
                     prior.fetch(cx.now, part);
+                    log::debug!(
+                        "cut of attempt {attempt}: view {view} ends at fragments {:?}; {} to fetch",
+                        &part.upto[..],
+                        prior.lacks(part)
+                    );
                 }
                 change.cut = Some(cut);
                 change.deadline = deadline;

@@ -28,3 +28,9 @@ impl View {
         self.members.iter().position(|m| m.id.incarnation == node)
     }
 }
+
+/// Lists members for a log, each with the id by which the mesh knows its node.
+pub fn listed<'a>(members: impl IntoIterator<Item = &'a Member>) -> String {
+    let each = members.into_iter().map(|member| format!("{} ({})", member.name, member.id.incarnation));
+    each.collect::<Vec<_>>().join(", ")
+}

@@ -237,6 +237,7 @@ impl Mesh {
         let met = peer.met;
         peer.handle_hello(now, self.pace, hello, self.suspect_after);
         if !met && peer.met {
+            log::debug!("met {node}: {arrival:?}");
             self.events.push(MeshEvent::Met(node));
         }
         let is_sure = peer.doubted && peer.is_mutual(now, self.doubt_after);
@@ -248,6 +249,7 @@ impl Mesh {
         if is_back {
             peer.suspected = false;
             self.events.push(MeshEvent::Back(node));
+            log::debug!("no longer suspecting {node}: {arrival:?}");
         }
         if is_sure || is_back {
             self.reroute(now);
@@ -366,6 +368,7 @@ impl Mesh {
         if let Some(peer) = self.peers.get_mut(&node)
             && peer.outside.is_none()
         {
+            log::debug!("route to {node}: the outside relay may serve while no other way works");
             peer.allow_outside(outside_address(node));
             peer.probe_soon(now);
         }
@@ -525,6 +528,15 @@ impl Mesh {
             let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
             if relay != peer.relay && peer.wanted && !peer.is_in_touch() {
                 peer.probe_soon(now);
+            }
+            match relay {
+                _ if relay == peer.relay => {}
+                Some(relay) if is_lost => {
+                    log::debug!("route to {node}: via {relay}, as it no longer hears this node")
+                }
+                Some(relay) => log::debug!("route to {node}: via {relay}, as the direct link is not steady"),
+                None if is_direct => log::debug!("route to {node}: direct again"),
+                None => log::debug!("route to {node}: no peer can relay any more"),
             }
             peer.relay = relay;
         }

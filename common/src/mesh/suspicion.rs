@@ -28,6 +28,14 @@ impl Mesh {
                 has_changed = true;
             }
             if peer.suspect_at(self.suspect_after).is_some_and(|at| at <= now) {
+                log::debug!(
+                    "suspecting {node}: no proof of contact for {:?}; {}",
+                    self.suspect_after,
+                    match peer.heard_at {
+                        Some(at) => format!("its last datagram came {:?} ago", now.since(at)),
+                        None => "none of its datagrams has arrived".to_owned(),
+                    }
+                );
                 peer.suspected = true;
                 peer.prefers_outside = true;
                 peer.probe_soon(now);

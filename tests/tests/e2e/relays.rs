@@ -71,3 +71,36 @@ fn a_newcomer_cut_off_from_one_member_joins_through_another() {
     cid.hears("lobby", "ann", "me too");
     ann.reaches("cid", "via bob");
 }
+
+#[test]
+fn the_debug_log_explains_a_route_a_suspicion_and_a_view_change_without_the_text() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let arguments =
+        ["--ui", "json", "--tracker", &tracker.address, "--join", "lobby", "--suspect-after", "3s"];
+    let mut verbose = crate::process::program("node");
+    verbose.env("RUST_LOG", "debug");
+    let mut ann = world.start_as(verbose, "ann", "ann", &arguments);
+    ann.sees("lobby", &["ann"]);
+    let [mut bob, mut cid] = ["bob", "cid"].map(|name| world.start(name, &arguments));
+    ann.sees("lobby", &["ann", "bob", "cid"]);
+    ann.reaches("bob", "direct");
+    bob.types("!fault from=ann,cut");
+    ann.reaches("bob", "via cid");
+    ann.types("a secret");
+    bob.hears("lobby", "ann", "a secret");
+    bob.kill();
+    cid.kill();
+    for words in [
+        ": via ",
+        "suspecting ",
+        " is suspected",
+        "promising attempt",
+        "cut of attempt",
+        "#lobby: installing",
+    ] {
+        ann.until(words, |said| said.errors.iter().any(|line| line.contains(words)).then_some(()));
+    }
+    ann.types("!q");
+    assert!(!ann.ended().said.errors.iter().any(|line| line.contains("a secret")));
+}

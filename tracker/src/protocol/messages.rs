@@ -425,8 +425,8 @@ pub enum TrackerNotice {
     },
     /// Another group has this name now, so the node must leave its own and ask to join again.
     ///
-    /// The tracker has restarted and forgotten the node's group. Meanwhile a group with more members has got the
-    /// name.
+    /// The tracker has restarted and forgotten the node's group. Meanwhile another group has got the name,
+    /// and the one with the smaller id keeps it.
     GroupReplaced {
         /// The group.
         group: GroupName,
