@@ -44,13 +44,13 @@ mod queue;
 pub mod report;
 pub mod run;
 #[cfg(test)]
+mod saboteur;
+#[cfg(test)]
 mod scripted_history;
 pub mod scripted_world;
 pub mod session;
 pub mod shrink;
 mod tcp;
-#[cfg(test)]
-mod toy_protocol;
 pub mod trace;
 pub mod tracker;
 mod transport;
