@@ -1,4 +1,4 @@
-//! Faults seen in systems of this kind; see `docs/known-faults.md`.
+//! Faults seen in systems of this kind.
 
 use bytes::Bytes;
 use decury::endpoint::Event;

@@ -32,13 +32,85 @@ const LAYERS: [Layers; 3] = [
         ],
         complete: true,
     },
-    Layers { krate: "node", rows: &[&["session"], &["ui"]], complete: false },
+    Layers {
+        krate: "node",
+        rows: &[&["model"], &["tracker_client"], &["session", "store", "ui"], &["web"]],
+        complete: false,
+    },
     Layers {
         krate: "tracker",
         rows: &[&["protocol", "store"], &["directory"], &["server"]],
         complete: false,
     },
 ];
+
+/// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
+const SESSION: [(&str, &[&str]); 9] = [
+    ("context", &[]),
+    ("account", &["context"]),
+    ("files", &["context"]),
+    ("groups", &["context"]),
+    ("mail", &["context"]),
+    ("network", &["context"]),
+    ("private", &["context", "mail"]),
+    ("keeper", &["context", "mail", "groups"]),
+    ("queries", &["context", "groups", "keeper"]),
+];
+
+#[test]
+fn parts_of_the_session_import_only_what_their_rule_allows() {
+    verdict(
+        tree::rust_files().iter().flat_map(forbidden).collect(),
+        "each part can be read and changed alone. Push an effect for the other part, or let the router pass what this \
+         one needs.",
+    );
+}
+
+fn forbidden(file: &SourceFile) -> Vec<String> {
+    let Some(path) = file.path.strip_prefix("node/src/") else { return Vec::new() };
+    let (code, parts) = (file.code(), path.split('/').collect::<Vec<_>>());
+    let of_root = imports(&code, depth(path));
+    let of_session =
+        of_root.iter().filter_map(|(line, target)| Some((*line, target.strip_prefix("session::")?)));
+    let mut used: Vec<(usize, String)> = of_session.map(|(line, target)| (line, target.to_owned())).collect();
+    let (own, allowed): (&str, &[&str]) = match parts[..] {
+        ["session", "mod.rs" | "router" | "tests", ..] => return Vec::new(),
+        ["session", folder, ..] => match SESSION.iter().find(|(name, _)| *name == folder) {
+            Some(rule) => *rule,
+            None => return vec![format!("{}: `{folder}` has no rule; add it to SESSION", file.path)],
+        },
+        ["web", ..] => ("web", &[]),
+        _ => return Vec::new(),
+    };
+    if own != "web" {
+        // A path of `super`s can end at the session too.
+        let relative = imports(&code.replace("crate::", ""), depth(path) - 1).into_iter();
+        used.extend(relative.map(|(line, target)| (line, word(&target).to_owned())));
+    }
+    let changed = [("groups", "Groups"), ("keeper", "Keeper")]
+        .into_iter()
+        .filter(|(folder, state)| own != *folder && code.contains(&format!("&mut {state}")));
+    let imported = used.iter().filter(|(_, target)| target != own && !allowed.contains(&target.as_str()));
+    let imported =
+        imported.map(|(line, target)| format!("{}:{line}: `{own}` uses session::{target}", file.path));
+    imported
+        .chain(changed.map(|(_, state)| format!("{}: `{own}` may only read {state}", file.path)))
+        .collect()
+}
+
+#[test]
+fn a_forbidden_import_of_a_part_is_found() {
+    let of = |path: &str, text: &str| {
+        forbidden(&SourceFile { path: format!("node/src/{path}"), text: text.to_owned() }).len()
+    };
+    assert_eq!(of("session/private/mod.rs", "use crate::session::{context::Core, mail::Outbox};"), 0);
+    assert_eq!(of("session/mail/inbox.rs", "use crate::session::private::Queue; use super::pass::Pass;"), 1);
+    assert_eq!(of("session/mail/inbox.rs", "use super::super::keeper::Keeper;"), 1);
+    assert_eq!(of("session/groups/mod.rs", "use crate::session::Session; use super::router;"), 2);
+    assert_eq!(of("session/keeper/mod.rs", "fn f(groups: &mut Groups) {}"), 1);
+    assert_eq!(of("session/novelty.rs", ""), 1);
+    assert_eq!(of("web/mod.rs", "use crate::session::Session;"), 1);
+}
 
 #[test]
 fn imports_between_layers_go_downward() {
