@@ -118,7 +118,7 @@ impl Journal {
     }
 
     /// Returns the next private message that can be accepted.
-    pub(crate) fn poll_accepted(&mut self) -> Option<MessageId> {
+    pub(super) fn poll_accepted(&mut self) -> Option<MessageId> {
         let &(records, id) = self.unaccepted.front()?;
         if !self.is_stored(records) {
             return None;

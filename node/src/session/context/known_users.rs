@@ -57,7 +57,7 @@ impl KnownUsers {
     }
 
     /// Notes the key of a user with a marked name. Returns whether it is new.
-    pub(crate) fn insert_other(&mut self, other: UserName, key: UserKey) -> bool {
+    pub(super) fn insert_other(&mut self, other: UserName, key: UserKey) -> bool {
         self.others.len() < KNOWN_USERS_MAX && self.others.insert(other, key).is_none()
     }
 }

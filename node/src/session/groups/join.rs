@@ -68,7 +68,7 @@ impl Groups {
     /// Joins a group through a node that is said to be in it. Other contacts may follow, from a tracker and from peers.
     ///
     /// The endpoint founds the group if that node does not answer within about a second.
-    pub(crate) fn join_through(
+    pub(super) fn join_through(
         &mut self,
         core: &mut Core,
         now: Instant,
@@ -100,7 +100,7 @@ impl Groups {
     }
 
     /// Repeats a request that no tracker has answered, if there is one for this group.
-    pub(crate) fn ask_again(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(super) fn ask_again(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         if let Some(&GroupState::Waiting(intent)) = self.get(group) {
             self.states.insert(group, GroupState::Asking(intent));
             core.ask_to_join(now, group, intent.order);
@@ -108,7 +108,7 @@ impl Groups {
     }
 
     /// Joins a group that peers know, or founds it if it is time.
-    pub(crate) fn join_through_peers(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    fn join_through_peers(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = self.get(group) else {
             self.founded_at.remove(&group);
             return;

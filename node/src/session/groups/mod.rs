@@ -134,7 +134,7 @@ impl Groups {
     }
 
     /// Makes no group current, and reports that if one was.
-    pub(crate) fn clear_current(&mut self, core: &mut Core) {
+    fn clear_current(&mut self, core: &mut Core) {
         if self.current.is_some() {
             self.set_current(core, None);
             core.emit(SessionEvent::Current { re: None, group: None });
@@ -366,7 +366,7 @@ impl Groups {
     }
 
     /// Leaves a group because the session ends. This node returns to it with the next session.
-    pub(crate) fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         match self.get(group) {
             Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
                 self.states.remove(&group);

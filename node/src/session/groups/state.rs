@@ -22,7 +22,7 @@ impl JoinIntent {
     }
 
     /// Returns the order that the group had when this node was in it, if the node returns by itself.
-    pub(crate) fn former_order(&self) -> Option<Order> {
+    pub(super) fn former_order(&self) -> Option<Order> {
         self.order.filter(|_| self.re.is_none())
     }
 }

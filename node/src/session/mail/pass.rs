@@ -50,7 +50,7 @@ impl MailPass {
     }
 
     /// Whether the pass has read so much that it must begin again.
-    pub(crate) fn is_exhausted(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         self.bytes > PASS_BYTES_MAX
     }
 

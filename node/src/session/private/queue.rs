@@ -144,7 +144,7 @@ impl PrivateQueues {
     }
 
     /// Returns the id of the next message. `sender` provides a unique sender.
-    pub(crate) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
+    pub(super) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
         // A user with a marked name may later get the messages that wait for the plain name. After a higher number of
         // the same sender, they would count as duplicates.
         let plain = self.queues.get(&to.unmarked()).filter(|_| to.is_marked());
@@ -182,13 +182,13 @@ impl PrivateQueues {
     }
 
     /// Whether a message to this user has been sent, and is not confirmed.
-    pub(crate) fn has_sent(&self, to: UserName) -> bool {
+    pub(super) fn has_sent(&self, to: UserName) -> bool {
         let first = self.queues.get(&to).and_then(|queue| queue.messages.front());
         first.is_some_and(|message| message.status != KnownStatus::Nothing)
     }
 
     /// Whether a search for this user must wait, so that the user's commands still have room at the tracker.
-    pub(crate) fn must_yield(&self, to: UserName) -> bool {
+    pub(super) fn must_yield(&self, to: UserName) -> bool {
         let is_busy = |queue: &&Queue| matches!(queue.stage, QueueStage::Asking | QueueStage::Posting);
         self.queues.values().filter(is_busy).count() >= SEARCHES_MAX && !self.has_unsent(to)
     }
@@ -203,7 +203,7 @@ impl PrivateQueues {
     }
 
     /// Whether as many messages wait for an absent user as a mailbox would take.
-    pub(crate) fn is_full(&self, to: UserName, len: usize) -> bool {
+    pub(super) fn is_full(&self, to: UserName, len: usize) -> bool {
         let queue =
             self.queues.get(&to).filter(|queue| queue.is_away() || queue.stage == QueueStage::Posting);
         let Some(queue) = queue else { return false };
@@ -237,7 +237,7 @@ impl PrivateQueues {
     }
 
     /// Returns the first message to a user that the tracker does not have.
-    pub(crate) fn unposted(&self, to: UserName) -> Option<&PrivateMessage> {
+    pub(super) fn unposted(&self, to: UserName) -> Option<&PrivateMessage> {
         self.queues.get(&to)?.messages.iter().find(|message| message.status != KnownStatus::Stored)
     }
 
@@ -264,7 +264,7 @@ impl PrivateQueues {
     }
 
     /// Records that a message stays here for now. Returns its input line if the author does not know that yet.
-    pub(crate) fn note_unconfirmed(&mut self, to: UserName, id: MessageId) -> Option<Option<u64>> {
+    pub(super) fn note_unconfirmed(&mut self, to: UserName, id: MessageId) -> Option<Option<u64>> {
         let message = self.find(to, id).filter(|message| message.status == KnownStatus::Sent)?;
         message.status = KnownStatus::Unconfirmed;
         Some(message.re)
@@ -304,7 +304,7 @@ impl PrivateQueues {
     }
 
     /// Removes the message that is in flight under this id, because the receiver's node has it.
-    pub(crate) fn confirm(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
+    pub(super) fn confirm(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
         let queue = self.queues.get_mut(&to)?;
         queue.in_flight.front().filter(|first| **first == id)?;
         queue.in_flight.pop_front();
@@ -319,7 +319,7 @@ impl PrivateQueues {
     /// Ends the conversation with a user: the messages in flight wait again.
     ///
     /// Returns those messages whose author does not know yet that they are unconfirmed.
-    pub(crate) fn interrupt(&mut self, now: Instant, to: UserName) -> Vec<PrivateMessage> {
+    pub(super) fn interrupt(&mut self, now: Instant, to: UserName) -> Vec<PrivateMessage> {
         let Some(queue) = self.queues.get_mut(&to) else { return Vec::new() };
         let count = std::mem::take(&mut queue.in_flight).len();
         queue.wait(now);
@@ -333,7 +333,7 @@ impl PrivateQueues {
     }
 
     /// Removes the oldest queue of an absent user if there are too many. Queues that a mailbox has do not count.
-    pub(crate) fn overflow(&mut self) -> VecDeque<PrivateMessage> {
+    pub(super) fn overflow(&mut self) -> VecDeque<PrivateMessage> {
         let is_stored = |queue: &Queue| queue.messages.iter().all(|it| it.status == KnownStatus::Stored);
         let away = || self.queues.iter().filter(|(_, queue)| queue.is_away() && !is_stored(queue));
         let first = away().min_by_key(|(_, queue)| queue.number).map(|(to, _)| *to);
@@ -389,7 +389,7 @@ impl PrivateQueues {
         self.queues.get(&to).map(|queue| queue.stage)
     }
 
-    pub(crate) fn set_stage(&mut self, to: UserName, stage: QueueStage) {
+    pub(super) fn set_stage(&mut self, to: UserName, stage: QueueStage) {
         if let Some(queue) = self.queues.get_mut(&to) {
             queue.stage = stage;
         }
@@ -401,7 +401,7 @@ impl PrivateQueues {
     }
 
     /// Returns the users with a scheduled retry for which `is_due` returns true.
-    pub(crate) fn paused(&self, is_due: impl Fn(UserName, Instant) -> bool) -> Vec<UserName> {
+    pub(super) fn paused(&self, is_due: impl Fn(UserName, Instant) -> bool) -> Vec<UserName> {
         let due = |&(&to, queue): &(&UserName, &Queue)| queue.stage.again().is_some_and(|at| is_due(to, at));
         self.queues.iter().filter(due).map(|(to, _)| *to).collect()
     }

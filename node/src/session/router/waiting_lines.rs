@@ -27,7 +27,7 @@ impl WaitingLines {
     }
 
     /// Returns the group that the line at this position waits for.
-    pub(crate) fn group_at(&self, index: usize) -> Option<GroupName> {
+    pub(super) fn group_at(&self, index: usize) -> Option<GroupName> {
         match self.lines.get(index)? {
             WaitingLine::Task(task) => Some(task.group),
             _ => None,
@@ -35,7 +35,7 @@ impl WaitingLines {
     }
 
     /// Whether a line waits for room, rather than for a join or the history.
-    pub(crate) fn awaits_room(&self, is_member: impl Fn(GroupName) -> bool) -> bool {
+    pub(super) fn awaits_room(&self, is_member: impl Fn(GroupName) -> bool) -> bool {
         let waits_for_room = |line: &WaitingLine| match line {
             WaitingLine::Task(task) => is_member(task.group),
             WaitingLine::Private { .. } => true,
@@ -48,7 +48,7 @@ impl WaitingLines {
     }
 
     /// Whether a message for this conversation waits.
-    pub(crate) fn has_message(&self, chat: Chat) -> bool {
+    pub(super) fn has_message(&self, chat: Chat) -> bool {
         let waits = |line: &WaitingLine| match (line, chat) {
             (
                 WaitingLine::Task(GroupCommand { group, action: GroupAction::Send(_), .. }),
@@ -61,7 +61,7 @@ impl WaitingLines {
     }
 
     /// Queues a line until its command is possible, if there is room.
-    pub(crate) fn defer(&mut self, core: &mut Core, line: WaitingLine) {
+    pub(super) fn defer(&mut self, core: &mut Core, line: WaitingLine) {
         match self.lines.len() {
             0..WAITING_MAX => self.lines.push_back(line),
             _ => core.error(line.re(), ErrorCode::Busy, SendError::Busy.to_string()),
