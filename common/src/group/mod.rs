@@ -14,6 +14,7 @@ mod leaving;
 mod message;
 mod notices;
 mod outbox;
+mod outside_history;
 mod received;
 mod signer;
 mod stuck_view;

@@ -9,7 +9,7 @@ use crate::membership::View;
 
 /// Checks the signatures in one list of messages, while it grows.
 #[derive(Clone, Debug)]
-pub(super) struct HistoryCheck {
+pub(in crate::group) struct HistoryCheck {
     group: GroupId,
     /// The keys of the members of the requester's view, which have proven them.
     keys: BTreeMap<MemberId, UserKey>,
@@ -20,7 +20,7 @@ pub(super) struct HistoryCheck {
 }
 
 impl HistoryCheck {
-    pub(super) fn new(group: GroupId, view: &View) -> HistoryCheck {
+    pub(in crate::group) fn new(group: GroupId, view: &View) -> HistoryCheck {
         let key = |member: &Member| Some(member.proof.as_ref()?.certificate.user);
         let keys = view.members.iter().filter_map(|member| Some((member.id, key(member)?)));
         HistoryCheck { group, keys: keys.collect(), unsigned: BTreeMap::new(), checked: 0 }
@@ -33,7 +33,7 @@ impl HistoryCheck {
     }
 
     /// Marks the messages that their authors' signatures prove. Hashes each message once at most.
-    pub(super) fn check(&mut self, list: &mut [StoredMessage]) {
+    pub(in crate::group) fn check(&mut self, list: &mut [StoredMessage]) {
         for position in self.checked..list.len() {
             let id = list[position].id;
             let run = self.unsigned.entry(id.sender).or_default();

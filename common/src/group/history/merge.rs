@@ -13,7 +13,7 @@ use super::store::StoredMessage;
 use crate::base::id::{MemberId, MessageId};
 
 /// Merges the lists into one.
-pub(super) fn merge_lists(lists: Vec<Vec<StoredMessage>>) -> Vec<StoredMessage> {
+pub(in crate::group) fn merge_lists(lists: Vec<Vec<StoredMessage>>) -> Vec<StoredMessage> {
     let mut lists: Vec<VecDeque<StoredMessage>> = lists.into_iter().map(VecDeque::from).collect();
     let ids = |list: &VecDeque<StoredMessage>| list.iter().map(|entry| entry.id).collect();
     let contents: Vec<BTreeSet<MessageId>> = lists.iter().map(ids).collect();

@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
-use super::catch_up::RecoveredHistory;
-use super::check::HistoryCheck;
-use super::merge::merge_lists;
+use super::deliveries::Deliveries;
+use super::history::catch_up::RecoveredHistory;
+use super::history::check::HistoryCheck;
+use super::history::merge::merge_lists;
+use super::{Group, StoredMessage};
 use crate::base::id::{MessageId, ViewId};
 use crate::base::limits::PAST_MESSAGES_MAX;
 use crate::base::time::Instant;
-use crate::group::deliveries::Deliveries;
-use crate::group::{Group, StoredMessage};
 use crate::membership::Known;
 use crate::wire::membership::HistoryMessage;
 
@@ -75,7 +75,7 @@ impl Group {
     /// Asks for a new view if this member has history that the others may lack.
     ///
     /// A change that has begun does not count, because this member has already said what it knows.
-    pub(in crate::group) fn share_history(&mut self) {
+    pub(super) fn share_history(&mut self) {
         if !self.membership.is_frozen()
             && std::mem::take(&mut self.deliveries.has_unshared)
             && self.membership.view().is_some_and(|view| view.members.len() > 1)
