@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use etcetera::BaseStrategy as _;
 use thiserror::Error;
 
 use crate::private_file;
@@ -23,7 +22,7 @@ pub enum DataError {
     #[error("another running program uses the data directory {0}; choose another one with --data")]
     Taken(PathBuf),
     /// The system denies access to the directory.
-    #[error("cannot use the data directory {0}: {1}")]
+    #[error("cannot use the data directory {0}: {1}; choose another one with --data")]
     Unusable(PathBuf, io::Error),
     /// There is no home directory to put the data directory in.
     #[error("cannot find a place for the data directory ({0}); choose one with --data")]
@@ -74,12 +73,6 @@ impl DataDir {
 pub fn is_memory(path: &Path) -> bool {
     // Release 0.1 took another spelling for the name of a directory.
     path.as_os_str() == ":memory:" || (path.as_os_str().eq_ignore_ascii_case(":memory:") && !path.exists())
-}
-
-/// Returns the directory below which programs keep their data unless told otherwise, as XDG says.
-pub fn state_dir() -> Result<PathBuf, etcetera::HomeDirError> {
-    let strategy = etcetera::base_strategy::Xdg::new()?;
-    Ok(strategy.state_dir().unwrap_or_else(|| strategy.data_dir()))
 }
 
 #[cfg(test)]

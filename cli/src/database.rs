@@ -76,6 +76,8 @@ impl FileFormat {
         merge_log_on_close(&connection, false).map_err(explain)?;
         // The index of the log then stays in memory, so that a full disk causes an error and never a signal.
         connection.query_row("PRAGMA locking_mode = EXCLUSIVE", [], |_| Ok(())).map_err(explain)?;
+        // Without this, macOS leaves a commit in the disk's cache.
+        connection.pragma_update(None, "fullfsync", true).map_err(explain)?;
         let format = self.check(path, &connection)?;
         let started = self.convert(&mut connection, format, start).map_err(|error| match explain(error) {
             DatabaseError::Unusable(path, why) if format < self.number() => {
@@ -121,8 +123,7 @@ impl FileFormat {
         private_file::create_new(&aside).map_err(unusable)?;
         self.fill(&aside).map_err(|error| explain(path, &error))?;
         fs::rename(&aside, path).map_err(unusable)?;
-        let directory = path.parent().unwrap_or(Path::new("."));
-        fs::File::open(directory).and_then(|directory| directory.sync_all()).map_err(unusable)
+        crate::platform::files::sync_name(path).map_err(unusable)
     }
 
     fn fill(&self, path: &Path) -> Result<(), Error> {

@@ -1,4 +1,4 @@
-//! The things that both programs need to start: options, small files, paths, data directories, databases and signals.
+//! The things that both programs need to start: options, small files, paths, data directories, databases and the [`platform`].
 //!
 //! Each option is defined once, for clap. Its variable and its setting in the [`file`](mod@file) become further arguments,
 //! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
@@ -11,9 +11,9 @@ pub mod data_dir;
 pub mod database;
 pub mod file;
 mod hint;
+pub mod platform;
 pub mod private_file;
 mod setting;
-pub mod signals;
 pub mod small_text;
 #[cfg(test)]
 mod temp_dir;
@@ -31,7 +31,6 @@ use clap::builder::{OsStringValueParser, Resettable, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, Id, Parser};
-use etcetera::BaseStrategy as _;
 
 use setting::{OptionSource, Setting, Value};
 
@@ -179,8 +178,7 @@ fn harmless(text: &str) -> String {
 
 /// Returns the default path of a program's configuration file; `None` if there is no home directory.
 pub fn default_file(name: &str) -> Option<PathBuf> {
-    let strategy = etcetera::base_strategy::Xdg::new().ok()?;
-    Some(strategy.config_dir().join("decury").join(name))
+    Some(platform::files::config_dir().ok()?.join("decury").join(name))
 }
 
 /// Returns a usage error with this reason.

@@ -1,22 +1,20 @@
 //! Files with keys or messages, which only their owner may read.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-/// The permissions of the group and of all others.
-const OTHERS: u32 = 0o077;
+use crate::platform::files::{create_private_dirs, make_private, private, sync_name};
 
 /// Opens a file with these options. A new file is private, and an existing one becomes so.
 pub fn open(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
     repair(path);
-    options.mode(0o600).open(path)
+    private(options).open(path)
 }
 
 /// Creates a private file to write. It is an error if the file exists.
 pub fn create_new(path: &Path) -> io::Result<File> {
-    File::options().write(true).create_new(true).mode(0o600).open(path)
+    private(File::options().write(true).create_new(true)).open(path)
 }
 
 /// Writes a new private file durably. After an error, there is no such file. It is an error if the file exists.
@@ -36,13 +34,12 @@ pub fn replace(path: &Path, fill: impl FnOnce(&mut File, &Path) -> io::Result<()
         fill(&mut file, &aside).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&aside, path));
     // A part of the file would keep the disk full.
     renamed.inspect_err(|_| _ = fs::remove_file(&aside))?;
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
+    sync_name(path)
 }
 
 /// Creates a directory and its missing parents, all private. One that exists stays as it is.
 pub fn create_dir_all(path: &Path) -> io::Result<()> {
-    DirBuilder::new().recursive(true).mode(0o700).create(path)
+    create_private_dirs(path)
 }
 
 /// Makes a file or a directory private, if it exists.
@@ -50,10 +47,8 @@ pub fn create_dir_all(path: &Path) -> io::Result<()> {
 /// A failure is only logged: some file systems have no permissions, and data on them must open.
 pub fn repair(path: &Path) {
     let Ok(found) = fs::metadata(path) else { return };
-    let mode = found.permissions().mode();
-    if mode & OTHERS != 0
-        && (found.is_file() || found.is_dir())
-        && let Err(error) = fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS))
+    if (found.is_file() || found.is_dir())
+        && let Err(error) = make_private(path, &found)
     {
         log::error!("others may read {}, and its permissions cannot be changed: {error}", path.display());
     }
@@ -75,6 +70,9 @@ pub(crate) fn remove_if_there(path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs::Permissions;
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
     use crate::temp_dir::TempDir;
 

@@ -5,12 +5,12 @@
 
 use std::ffi::{OsStr, OsString};
 use std::io;
-use std::os::unix::ffi::OsStringExt as _;
 use std::path::{Path, PathBuf};
 
 use percent_encoding::percent_decode_str;
 use thiserror::Error;
 
+use crate::platform::files::path_of_url;
 use crate::small_text::{in_quotes, trim};
 
 /// The reason why a text names no path.
@@ -108,7 +108,7 @@ impl Surroundings<'_> {
         if let Some(path) = of_url(text) {
             return path;
         }
-        let (first, rest) = text.split_once('/').unwrap_or((text, ""));
+        let (first, rest) = text.split_once(std::path::is_separator).unwrap_or((text, ""));
         let is_name = |name: &&str| {
             name.starts_with(|c: char| c.is_ascii_alphabetic())
                 && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
@@ -125,7 +125,7 @@ impl Surroundings<'_> {
         };
         match (self.variable)(name) {
             Some(directory) if rest.is_empty() => Ok(directory),
-            Some(directory) => Ok(directory.join(rest.trim_start_matches('/'))),
+            Some(directory) => Ok(directory.join(rest.trim_start_matches(std::path::is_separator))),
             None => self.literal(first, text).ok_or_else(|| BadPath::Unset(name.to_owned())),
         }
     }
@@ -159,7 +159,7 @@ fn of_url(text: &str) -> Option<Result<PathBuf, BadPath>> {
         },
         None => Some(rest).filter(|path| path.starts_with('/'))?,
     };
-    Some(Ok(OsString::from_vec(percent_decode_str(path).collect()).into()))
+    Some(Ok(path_of_url(percent_decode_str(path).collect())))
 }
 
 /// `ls --hyperlink` and some terminals put the computer's name into a URL.

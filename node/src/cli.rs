@@ -1,7 +1,9 @@
 //! The command line and the environment, parsed and checked.
 
+mod decury_args;
 mod values;
 
+use std::ffi::OsString;
 use std::io::{self, BufRead, Read as _, Write};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,9 +18,10 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
 use crate::limit_args::PeerLimitArgs;
-use crate::model::{Alerts, FaultRule, HostName, Invitation};
+use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
+pub use decury_args::DecuryArgs;
 use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker, user_name};
 
 /// A history below this size cannot hold one long message.
@@ -53,7 +56,7 @@ environment, and the environment overrides the file. In the file, use the long n
 Configuration file: ~/.config/decury/node.toml (or decury/node.toml in $XDG_CONFIG_HOME)
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
-/// Chat in groups of up to ten people, without a server.
+/// Chat in groups of up to ten people, from computer to computer.
 #[derive(Clone, Debug, Parser)]
 #[command(
     name = "node",
@@ -62,6 +65,14 @@ Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colour
     after_help = AFTER_HELP
 )]
 pub struct NodeArgs {
+    /// The name under which the program runs.
+    #[arg(skip)]
+    pub program: Program,
+
+    /// Whether the page gets a new secret in place of the remembered one.
+    #[arg(skip)]
+    pub web_renew: bool,
+
     /// Invitation to a group, as !invite shows it. Nothing else is needed to join: no --join, --tracker or --peer
     #[arg(value_name = "INVITATION", value_parser = InvitationParser)]
     pub invitation: Option<Invitation>,
@@ -97,6 +108,10 @@ pub struct NodeArgs {
     /// Find peers in the local network, and let them find this node (IP multicast, port 7468)
     #[arg(long, env = "DECURY_DISCOVER")]
     pub discover: bool,
+
+    /// Do not look for others in the local network, and stay invisible there
+    #[arg(long, env = "DECURY_NO_DISCOVER", conflicts_with = "discover")]
+    pub no_discover: bool,
 
     /// Local UDP address. `[::]` means all addresses, IPv4 included. Port 0 means the port of the last run, or any free
     /// one
@@ -181,6 +196,7 @@ pub struct NodeArgs {
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum NodeCommand {
     /// Show your key, or take it to another computer
+    #[command(arg_required_else_help = false)]
     Identity {
         /// The task.
         #[command(subcommand)]
@@ -234,12 +250,15 @@ impl FromStr for JoinArg {
 }
 
 impl NodeArgs {
-    /// Reads this process's arguments, environment and configuration file.
+    /// Reads these arguments, and this process's environment and configuration file.
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
-    pub fn read() -> NodeArgs {
-        let arguments = values::with_whole_invitation(std::env::args_os().collect());
-        let mut args: NodeArgs = decury_cli::parse(arguments, CONFIG_FILE);
+    pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
+        let arguments = values::with_whole_invitation(arguments);
+        let mut args: NodeArgs = match program {
+            Program::Node => decury_cli::parse(arguments, CONFIG_FILE),
+            Program::Decury => decury_cli::parse::<DecuryArgs>(arguments, CONFIG_FILE).into(),
+        };
         if args.data.as_deref().is_some_and(data_dir::is_memory) {
             args.data = Some(":memory:".into());
         }
@@ -275,6 +294,7 @@ impl NodeArgs {
             _ if self.no_tracker => Vec::new(),
             _ if !self.tracker.is_empty() => self.tracker.clone(),
             Some(invitation) => invitation.tracker.into_iter().map(HostName::from).collect(),
+            None if self.program == Program::Decury => Vec::new(),
             None => tracker(HOSTED_AT).into_iter().collect(),
         }
     }
@@ -293,7 +313,8 @@ impl NodeArgs {
     /// Whether to run a tracker if this computer has none: with a page, unless an option says how to find others.
     pub(crate) fn hosts_if_needed(&self) -> bool {
         let names_peers = self.invitation.is_some() || !self.peer.is_empty() || self.discover;
-        self.web.is_some() && self.tracker_choice() == TrackerChoice::Open && !names_peers
+        let has_page = self.program == Program::Node && self.web.is_some();
+        has_page && self.tracker_choice() == TrackerChoice::Open && !names_peers
     }
 
     /// Returns the groups to join at the start. Typed text goes to the last one.
@@ -305,16 +326,22 @@ impl NodeArgs {
     }
 }
 
-/// Asks the user for a name until it is valid. Returns `None` at the end of the input.
-pub fn ask_name(input: &mut impl BufRead, screen: &mut impl Write) -> io::Result<Option<UserName>> {
+/// Asks the user for a name until it is valid. An empty answer takes the `proposal`. Returns `None` at the end of the input.
+pub fn ask_name(
+    input: &mut impl BufRead,
+    screen: &mut impl Write,
+    proposal: Option<UserName>,
+) -> io::Result<Option<UserName>> {
     loop {
-        write!(screen, "your name: ")?;
+        write!(screen, "your name{}: ", proposal.map_or(String::new(), |name| format!(" [{name}]")))?;
         screen.flush()?;
         let mut line = Vec::new();
         if input.take(ANSWER_MAX).read_until(b'\n', &mut line)? == 0 {
             return Ok(None);
         }
-        match user_name(small_text::trim(&String::from_utf8_lossy(&line))) {
+        let line = String::from_utf8_lossy(&line);
+        let answer = small_text::trim(&line);
+        match proposal.filter(|_| answer.is_empty()).map_or_else(|| user_name(answer), Ok) {
             Ok(name) => return Ok(Some(name)),
             Err(bad) => writeln!(screen, "{bad}")?,
         }
@@ -496,9 +523,12 @@ mod tests {
     #[test]
     fn the_program_asks_for_a_name_until_it_is_valid() {
         let mut screen = Vec::new();
-        let name = ask_name(&mut &b"a b\n\n ann \nrest"[..], &mut screen).unwrap();
+        let name = ask_name(&mut &b"a b\n\n ann \nrest"[..], &mut screen, None).unwrap();
         assert_eq!(name.unwrap().as_str(), "ann");
         assert_eq!(String::from_utf8(screen).unwrap().matches("your name: ").count(), 3);
-        assert_eq!(ask_name(&mut &b"a b\n"[..], &mut Vec::new()).unwrap(), None);
+        assert_eq!(ask_name(&mut &b"a b\n"[..], &mut Vec::new(), None).unwrap(), None);
+        let (root, mut screen) = (Some("root".parse().unwrap()), Vec::new());
+        assert_eq!(ask_name(&mut &b"\r\n"[..], &mut screen, root).unwrap(), root);
+        assert_eq!(screen, b"your name [root]: ");
     }
 }

@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::{DataError, state_dir};
+use decury_cli::data_dir::DataError;
+use decury_cli::platform::files::{ordinary_name, state_dir};
 use decury_cli::private_file;
 
 /// Returns a user's default data directory, below the XDG state directory.
@@ -44,7 +45,7 @@ fn find(parent: &Path, name: &str) -> PathBuf {
 fn directory_name(name: UserName) -> String {
     match name.as_str() {
         dots @ ("." | "..") => format!("%{dots}"),
-        name => name.to_owned(),
+        name => ordinary_name(name),
     }
 }
 

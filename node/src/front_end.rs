@@ -1,16 +1,12 @@
 //! Starts the front end: selects it, its output and its source of input lines.
 
-use std::fs::File;
 use std::io::{self, BufWriter, IsTerminal as _, Write};
-use std::os::fd::AsFd as _;
 use std::path::Path;
 use std::sync::Arc;
-use std::thread;
 
 use decury::base::id::GroupName;
 use decury::io::Driver;
-use signal_hook::consts::signal::SIGCONT;
-use signal_hook::iterator::Signals;
+use decury_cli::platform::terminal::{self, Stdout};
 
 use crate::cli::{NodeArgs, Ui};
 use crate::local_time;
@@ -21,7 +17,7 @@ use crate::ui::model::SharedModel;
 use crate::ui::terminal::editor::LineEditor;
 use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::terminal::screen::{Caller, Screen, ScreenWriter};
-use crate::ui::terminal::terminal_modes::{self, Modes, Terminal};
+use crate::ui::terminal::terminal_modes::Terminal;
 use crate::ui::threads::{InputThread, OutputThread};
 
 /// Bytes of output to buffer before writing. The rest is written as soon as no more output is waiting.
@@ -55,13 +51,21 @@ pub(crate) fn start(
     seeks_peers: bool,
     group: Option<GroupName>,
 ) -> io::Result<FrontEndHandles> {
-    let (interactive, colours) = (terminal_modes::is_interactive(), terminal_modes::has_colours());
+    let (interactive, colours) = (terminal::is_interactive(), terminal::has_colours());
     let time = local_time::shown;
     let dims = colours && io::stderr().is_terminal();
-    let settings =
-        LineSettings { interactive, colours, dims, alerts: args.notify, trackers, seeks_peers, time };
-    let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
-    if args.ui == Ui::Line && terminal_modes::can_edit() {
+    let settings = LineSettings {
+        program: args.program,
+        interactive,
+        colours,
+        dims,
+        alerts: args.notify,
+        trackers,
+        seeks_peers,
+        time,
+    };
+    let stdout = terminal::stdout()?;
+    if args.ui == Ui::Line && terminal::can_edit() {
         return edited(driver, settings, stdout, data, group);
     }
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, stdout);
@@ -79,7 +83,7 @@ pub(crate) fn start(
 fn edited(
     driver: &Driver,
     settings: LineSettings,
-    stdout: File,
+    stdout: Stdout,
     data: Option<&Path>,
     group: Option<GroupName>,
 ) -> io::Result<FrontEndHandles> {
@@ -90,7 +94,8 @@ fn edited(
     let past = data.map_or_else(LineHistory::nowhere, |data| LineHistory::open(data.join(RECALL)));
     let mut editor =
         LineEditor::new(screen.clone(), terminal.modes(), model.clone(), past, settings.colours)?;
-    resume_after_stops(screen.clone(), terminal.modes(), editor.caller()?)?;
+    let (stopped, modes, mut caller) = (screen.clone(), terminal.modes(), editor.caller()?);
+    terminal::after_stops(move || stopped.resume(&modes, &mut caller))?;
     let caller = Some(editor.caller()?);
     let messages = ScreenWriter::new(screen.clone(), editor.caller()?);
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, messages);
@@ -102,15 +107,6 @@ fn edited(
     let output = OutputThread::spawn(driver.waker(), LineMode::new(messages, status, settings, model))?;
     let input = InputThread::spawn_with(driver.waker(), move |requests| editor.run(requests))?;
     Ok(FrontEndHandles { output, input, edited_terminal: Some(edited_terminal) })
-}
-
-/// Sets the terminal up again whenever the process continues after a stop (Ctrl-Z or a signal).
-fn resume_after_stops(screen: Arc<Screen>, modes: Arc<Modes>, mut caller: Caller) -> io::Result<()> {
-    let mut signals = Signals::new([SIGCONT])?;
-    let resume = move || signals.forever().for_each(|_| screen.resume(&modes, &mut caller));
-    // This needs its own thread, since the editor may block its caller.
-    thread::Builder::new().name("resume".to_owned()).spawn(resume)?;
-    Ok(())
 }
 
 impl EditedTerminal {

@@ -61,7 +61,7 @@ pub enum IdentityError {
     Memory,
     /// There is no data of this user.
     #[error(
-        "{0} has no identity yet: {1} does not exist. It is created when {0} starts `node` for the first time"
+        "{0} has no identity yet: {1} does not exist. It is created when {0} starts to talk for the first time"
     )]
     Missing(UserName, PathBuf),
     /// The file cannot be written.

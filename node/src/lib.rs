@@ -2,7 +2,7 @@
 //!
 //! [`session`] is the engine, sans-IO, and [`tracker_client`] its connection to a tracker. [`model`] has the data that
 //! goes in and out. [`store`] persists the session's records. [`ui`] parses lines into commands
-//! and formats events as lines. The feature `io` adds the program's own parts: arguments (`cli`), the data
+//! and formats events as lines. The feature `io` adds the program's own parts: its start (`program`), arguments (`cli`), `remembered` settings, the data
 //! directory (`data_dir`), the user's key (`identity`), the network access (`network`), the choice of the front end
 //! (`front_end`), the page for browsers (`web`), the tracker in this process (`own_tracker`), and the main loop
 //! (`runtime`).
@@ -28,7 +28,11 @@ mod own_tracker;
 #[cfg(feature = "io")]
 pub mod pass_phrase;
 #[cfg(feature = "io")]
-pub mod runtime;
+pub mod program;
+#[cfg(feature = "io")]
+mod remembered;
+#[cfg(feature = "io")]
+mod runtime;
 pub mod session;
 pub mod store;
 pub mod tracker_client;

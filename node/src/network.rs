@@ -11,10 +11,13 @@ use decury::machine::Wakeup;
 use mio::Token;
 
 use crate::cli::NodeArgs;
+use crate::model::Program;
 use crate::session::Session;
 
 /// The poll token of the local discovery socket.
 const LOCAL_NETWORK: Token = Token(5);
+/// The UDP port that `decury` tries first, so that a firewall's rule can name it.
+const USUAL_PORT: u16 = 7467;
 /// Time between two checks of the machine's addresses.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
@@ -25,30 +28,49 @@ pub(crate) struct MachineNetwork {
     /// The addresses that this node has announced.
     addresses: Addresses,
     look_at: Instant,
-    /// Local discovery, if `--discover` is set and the network supports it.
+    /// Whether to try again to open local discovery, while the network does not support it.
+    awaits_local: bool,
+    /// Local discovery, if it is wanted and the network supports it.
     local: Option<LocalNetwork>,
     resolver: Resolver,
 }
 
 impl MachineNetwork {
-    /// Binds the UDP socket, if possible to the port of the `former` run, where known peers look for this node.
+    /// Binds the UDP socket, if possible to the usual port or that of the `former` run, where known peers look for this node.
     pub(crate) fn open(
         driver: &mut Driver,
         args: &NodeArgs,
         former: Option<u16>,
     ) -> io::Result<MachineNetwork> {
-        let former = former.filter(|_| args.bind.port() == 0);
-        let former = former.map(|port| SocketAddr::new(args.bind.ip(), port));
-        let bound = match former.and_then(|former| driver.bind_udp(former).ok()) {
+        let usual = (args.program == Program::Decury && args.bind.port() == 0).then_some(USUAL_PORT);
+        let mut ports = usual.into_iter().chain(former.filter(|_| args.bind.port() == 0));
+        let bound = match ports.find_map(|port| driver.bind_udp(SocketAddr::new(args.bind.ip(), port)).ok()) {
             Some(bound) => bound,
             None => driver.bind_udp(args.bind)?,
         };
+        if usual.is_some_and(|usual| usual != bound.port()) {
+            print_status(&format!(
+                "another program has the UDP port {USUAL_PORT}, so this one uses {}",
+                bound.port()
+            ));
+        }
+        let addresses = dialable(bound, &args.advertise);
+        let awaits_local = args.program == Program::Decury && args.discover;
+        let local = match args.discover {
+            true if awaits_local && bound.ip().is_unspecified() && is_unplugged() => {
+                print_status("this computer is in no network; others appear when it joins one");
+                LocalNetwork::open(bound.ip(), driver.registry(), LOCAL_NETWORK).ok()
+            }
+            true => open_local(driver, bound),
+            false => None,
+        };
         Ok(MachineNetwork {
+            awaits_local,
+            local,
             bound,
             advertised: args.advertise.clone(),
-            addresses: dialable(bound, &args.advertise),
+            addresses,
             look_at: driver.now() + LOOK_EVERY,
-            local: if args.discover { open_local(driver, bound) } else { None },
             resolver: Resolver::new(driver.waker()),
         })
     }
@@ -65,7 +87,7 @@ impl MachineNetwork {
 
     /// Whether this node announces itself in the local network.
     pub(crate) fn is_discovering(&self) -> bool {
-        self.local.is_some()
+        self.local.is_some() || self.awaits_local
     }
 
     /// Returns when to check the machine's addresses next.
@@ -95,9 +117,11 @@ impl MachineNetwork {
         while let Some(name) = session.poll_lookup() {
             self.resolver.look_up(name);
         }
-        let Some(local) = &mut self.local else { return };
         while let Some(bytes) = session.poll_announcement(now) {
-            if let Some(error) = local.send(&bytes) {
+            if let Some(error) = self.local.as_mut().and_then(|local| local.send(&bytes))
+                // A computer without a network has said so.
+                && !(self.awaits_local && is_unplugged())
+            {
                 print_status(&format!("--discover cannot search the local network at the moment: {error}"));
             }
         }
@@ -108,6 +132,9 @@ impl MachineNetwork {
         let lost = (!is_own(self.bound.ip())).then_some(self.bound);
         if lost.is_some() && !self.bind_anew(driver) {
             return;
+        }
+        if self.awaits_local && self.local.is_none() {
+            self.local = LocalNetwork::open(self.bound.ip(), driver.registry(), LOCAL_NETWORK).ok();
         }
         let addresses = dialable(self.bound, &self.advertised);
         // A machine without a network keeps its announced addresses: they are more useful to others than loopback.
@@ -137,6 +164,11 @@ impl MachineNetwork {
         }
         true
     }
+}
+
+/// Whether no link to another computer is up. One that is down may keep its address.
+fn is_unplugged() -> bool {
+    if_addrs::get_if_addrs().is_ok_and(|all| all.iter().all(|one| one.is_loopback() || !one.is_oper_up()))
 }
 
 /// Opens local discovery. If the network does not support it, the node logs one line and continues without it.

@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use decury_cli::platform::terminal::Settings;
 use decury_cli::small_text::{self, BOM, TextError, trim};
-use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -152,16 +152,13 @@ fn as_meant(phrase: &str) -> String {
 
 /// Asks at the terminal, if the input is one.
 pub fn ask(question: &str) -> io::Result<Option<String>> {
-    let input = io::stdin();
-    if !input.is_terminal() {
+    if !io::stdin().is_terminal() {
         return Ok(None);
     }
     // `rpassword` hides the input only after the question, but a quick user types before that.
-    let visible = tcgetattr(&input)?;
-    let mut hidden = visible.clone();
-    hidden.local_modes.remove(LocalModes::ECHO);
-    tcsetattr(&input, OptionalActions::Now, &hidden)?;
+    let visible = Settings::read()?;
+    visible.without_echo().apply()?;
     let answer = rpassword::prompt_password(question);
-    tcsetattr(&input, OptionalActions::Now, &visible)?;
+    visible.apply()?;
     answer.map(Some)
 }

@@ -18,6 +18,7 @@ async function start(name, ...options) {
 
 async function join(page, group) {
   await page.locator('#join').click();
+  await page.getByLabel('Anyone nearby').check();
   await page.locator('[name=group]').fill(group);
   await page.keyboard.press('Enter');
   await page.locator('#join-dialog').waitFor({ state: 'hidden' });

@@ -30,7 +30,7 @@ test('a changed key and a silent inviter are shown for as long as they last', as
   await sees(page, 'ann');
   await bob.kill();
   await write(page, `!j ${invitation}`);
-  await page.getByRole('heading', { name: 'No one else is in reach' }).waitFor();
+  await page.getByRole('heading', { name: 'Your invitation is pending' }).waitFor();
   await world.node('bob', '--join', 'lobby');
   await ann.says(/"view".*"bob~/);
   await page.reload();

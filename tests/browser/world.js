@@ -50,8 +50,17 @@ export class World {
   }
 
   /** Starts a node without a tracker or further settings. Its traffic stays on this computer. */
-  async bareNode(name, ...options) {
-    const node = this.#start(join(PROGRAMS, 'node'), ['--name', name, '--bind', '127.0.0.1:0', '--ui', 'json', ...options]);
+  bareNode(name, ...options) {
+    return this.#node('node', name, options);
+  }
+
+  /** Starts `decury` with its page, at an address where no other test takes its port. It opens no browser. */
+  decury(name, ...options) {
+    return this.#node('decury', name, ['--no-discover', '--stay', '--web=127.0.35.2:0', ...options]);
+  }
+
+  async #node(program, name, options) {
+    const node = this.#start(join(PROGRAMS, program), ['--name', name, '--bind', '127.0.0.1:0', '--ui', 'json', ...options]);
     [, node.url] = await node.says(/open (\S+) in your browser/);
     await node.says(/"event":"ready"/);
     return node;

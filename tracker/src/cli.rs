@@ -164,13 +164,12 @@ const CONFIG_FILE: &str = "tracker.toml";
 const PORT: u16 = 7400;
 
 impl Cli {
-    /// Reads this process's arguments, environment and configuration file.
+    /// Reads these arguments, and this process's environment and configuration file.
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a
     /// line on stderr.
-    pub fn read() -> TrackerTask {
-        Cli::task(decury_cli::parse(std::env::args_os().collect(), CONFIG_FILE))
-            .unwrap_or_else(|error| decury_cli::end(&error))
+    pub fn read(arguments: Vec<std::ffi::OsString>) -> TrackerTask {
+        Cli::task(decury_cli::parse(arguments, CONFIG_FILE)).unwrap_or_else(|error| decury_cli::end(&error))
     }
 
     fn task(mut self) -> Result<TrackerTask, clap::Error> {

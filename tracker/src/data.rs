@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use decury::identity::KeyPair;
 use decury::io::random_bytes;
-use decury_cli::data_dir::{DataDir, DataError, is_memory, state_dir};
+use decury_cli::data_dir::{DataDir, DataError, is_memory};
+use decury_cli::platform::files::state_dir;
 use decury_cli::private_file;
 use decury_cli::small_text::{self, TextError};
 use thiserror::Error;

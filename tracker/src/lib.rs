@@ -4,7 +4,7 @@
 //! deterministic state machine. [`server`] handles its clients without any I/O. [`query`] sends it a single request.
 //! `host` (feature `io`) runs a server over real sockets, on a thread of any program, and `data` keeps its key.
 //! [`store`] keeps the accounts. `ask` sends the requests of the subcommands, such as `reports`, `blocking_client`
-//! those of tests, and `cli` is the command line of the program `tracker`.
+//! those of tests, and `cli` is the command line of the `program`.
 
 #[cfg(feature = "io")]
 pub mod ask;
@@ -24,6 +24,8 @@ mod limit_args;
 pub mod limits;
 #[cfg(feature = "io")]
 mod metrics;
+#[cfg(feature = "io")]
+pub mod program;
 pub mod protocol;
 pub mod query;
 #[cfg(feature = "io")]

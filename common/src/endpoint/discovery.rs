@@ -91,6 +91,8 @@ impl Endpoint {
     }
 
     /// Starts announcing this node in its local network; see [`Endpoint::poll_announcement`].
+    ///
+    /// Call it again in a new network, so that the next announcement is not late.
     pub fn start_announcing(&mut self, now: Instant) {
         self.gossip.start_announcing(now);
     }

@@ -25,6 +25,7 @@ struct Next {
 impl LanAnnouncer {
     pub(super) fn start(&mut self, now: Instant) {
         self.0.get_or_insert(Next { at: now, announced_at: None, wait: EVERY_LEAST });
+        self.soon(now);
     }
 
     pub(super) fn is_on(&self) -> bool {

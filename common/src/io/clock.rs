@@ -3,7 +3,8 @@
 //! The clock continues while the machine is suspended, as the clocks of other members do. After a suspend every
 //! deadline is therefore overdue, just as after a stop of the process (SIGSTOP). Both cases behave the same, and this
 //! node measures a peer's silence as the peers measure its own. On Linux the clock is `CLOCK_BOOTTIME`, because
-//! `CLOCK_MONOTONIC`, the clock of [`std::time::Instant`], stops during a suspend.
+//! `CLOCK_MONOTONIC`, the clock of [`std::time::Instant`], stops during a suspend. On macOS that clock continues,
+//! and the standard library uses another one.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -54,15 +55,19 @@ impl SystemClock {
 }
 
 /// Returns the system's uptime, including the time in which it was suspended.
-#[cfg(target_os = "linux")]
+#[cfg(any(target_os = "linux", target_os = "macos"))]
 fn running_time() -> Duration {
     use rustix::time::{ClockId, clock_gettime};
 
-    Duration::try_from(clock_gettime(ClockId::Boottime)).unwrap_or_default()
+    #[cfg(target_os = "linux")]
+    let clock = ClockId::Boottime;
+    #[cfg(target_os = "macos")]
+    let clock = ClockId::Monotonic;
+    Duration::try_from(clock_gettime(clock)).unwrap_or_default()
 }
 
-/// Returns how long the program has been running. On systems other than Linux this may exclude suspends.
-#[cfg(not(target_os = "linux"))]
+/// Returns how long the program has been running. This may exclude suspends.
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
 fn running_time() -> Duration {
     static START: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
     START.get_or_init(std::time::Instant::now).elapsed()

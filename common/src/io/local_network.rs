@@ -10,9 +10,8 @@ use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 
 use super::interfaces::Reach;
+use crate::wire::gossip::ANNOUNCEMENT_PORT as PORT;
 
-/// The port of both groups.
-const PORT: u16 = 7468;
 /// The IPv4 group, of the administratively scoped block (RFC 2365).
 const GROUP_V4: Ipv4Addr = Ipv4Addr::new(239, 255, 68, 67);
 /// The IPv6 group, of link-local scope (RFC 4291).
@@ -211,18 +210,23 @@ impl MulticastSocket {
     }
 
     fn receive(&mut self, hand_over: &mut impl FnMut(SocketAddr, &[u8])) -> bool {
-        let mut buffer = [0; CALL_MAX];
+        let (mut buffer, mut has_read) = ([0; CALL_MAX], false);
         for _ in 0..PER_TURN {
             if !self.readable {
                 break;
             }
             match self.socket.recv_from(&mut buffer) {
-                Ok((length, from)) => hand_over(from, &buffer[..length]),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(_) => self.readable = false,
+                Ok((length, from)) => {
+                    hand_over(from, &buffer[..length]);
+                    has_read = true;
+                }
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.readable = false,
+                // On Windows a long datagram is an error, and no event comes before `WouldBlock`.
+                Err(_) => {}
             }
         }
-        self.readable
+        // A socket that always fails must not keep the loop awake.
+        self.readable && has_read
     }
 
     /// Joins the group on an interface, unless this socket is in it there.

@@ -8,5 +8,5 @@ pub const WAKER: Token = Token(0);
 pub const UDP: Token = Token(1);
 /// The timer for wakeups finer than a millisecond.
 pub const TIMER: Token = Token(2);
-/// Signals, which the program handles through `signal-hook-mio`. This token and all above it belong to the program.
+/// Signals, if the program handles them through `signal-hook-mio`. This token and all above it belong to the program.
 pub const SIGNALS: Token = Token(3);

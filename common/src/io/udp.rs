@@ -155,6 +155,11 @@ impl Udp {
                     self.readable = !(SHORT_BATCH_IS_LAST && count < UDP_BUFFERS);
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.readable = false,
+                // Windows reports each datagram to a closed port in this way, and raises no event before `WouldBlock`.
+                Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {
+                    self.stats.receive_errors += 1;
+                    budget -= 1;
+                }
                 Err(error) => {
                     // This is usually the late report of a datagram that could not be delivered, and reading it
                     // clears it. A socket that always fails must not keep the loop awake.
@@ -163,6 +168,9 @@ impl Udp {
                     failed += 1;
                     budget = budget.saturating_sub(UDP_BUFFERS);
                     self.readable = failed * UDP_BUFFERS < UDP_BUFFERS_PER_TURN;
+                    if cfg!(windows) && !self.readable && self.is_writable() {
+                        self.watch(Interest::READABLE);
+                    }
                 }
             }
         }

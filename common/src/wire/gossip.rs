@@ -55,6 +55,9 @@ pub struct PeerHint {
     pub addresses: Addresses,
 }
 
+/// The UDP port to which announcements are sent.
+pub const ANNOUNCEMENT_PORT: u16 = 7468;
+
 /// The announcement of a node on its local network. It is not a frame, but a datagram of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LanAnnouncement {

@@ -32,6 +32,11 @@ pub enum AccountNotice {
         /// The receiver.
         user: UserName,
     },
+    /// A private message waits on this computer, because neither its receiver nor a tracker can take it.
+    MessageWaits {
+        /// The receiver.
+        user: UserName,
+    },
     /// Letters with a group's messages stay in the mailbox until this computer joins the group.
     GroupLettersWait,
     /// The user gets a group's messages also while away, or no longer.
@@ -57,6 +62,7 @@ impl AccountNotice {
             AccountNotice::Mailbox { .. } => "mailbox",
             AccountNotice::LetterMissing { .. } => "letter_missing",
             AccountNotice::LetterDelayed { .. } => "letter_delayed",
+            AccountNotice::MessageWaits { .. } => "message_waits",
             AccountNotice::GroupLettersWait => "group_letters_wait",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
@@ -81,6 +87,7 @@ impl AccountNotice {
             | AccountNotice::DeletionAsked { user }
             | AccountNotice::LetterMissing { user }
             | AccountNotice::LetterDelayed { user }
+            | AccountNotice::MessageWaits { user }
             | AccountNotice::Deleted { user } => Some(user),
             AccountNotice::Mailbox { .. } | AccountNotice::GroupLettersWait | AccountNotice::Keep { .. } => {
                 None
@@ -101,8 +108,7 @@ impl fmt::Display for AccountNotice {
                 "this deletes your account at the tracker and ends the program; what is on this computer stays. To go \
                  ahead, type !delete {user} {user}"
             ),
-            AccountNotice::Mailbox { count: 1 } => write!(f, "1 letter came while you were away"),
-            AccountNotice::Mailbox { count } => write!(f, "{count} letters came while you were away"),
+            AccountNotice::Mailbox { .. } => f.write_str("messages came while you were away"),
             AccountNotice::LetterMissing { user } => write!(
                 f,
                 "the tracker has lost a message from {user}; it comes with the later ones when {user} is back"
@@ -111,6 +117,9 @@ impl fmt::Display for AccountNotice {
                 f,
                 "the tracker cannot save your message to {user} now; it waits on this computer and will be sent later"
             ),
+            AccountNotice::MessageWaits { user } => {
+                write!(f, "{user} is out of reach; your message waits on this computer until {user} is back")
+            }
             AccountNotice::GroupLettersWait => f.write_str(
                 "your mailbox has messages of a group that you joined on another computer; join it here to read them",
             ),

@@ -268,6 +268,15 @@ pub enum SessionEvent {
         view: ViewInfo,
         /// Whether the group is now the current one.
         current: bool,
+        /// Whether the group admits anyone, or only users with an invitation.
+        is_open: bool,
+    },
+    /// The users in reach or their open groups have changed. Only a session that lists them reports this.
+    Nearby {
+        /// The other users, sorted by name.
+        users: Vec<UserName>,
+        /// The open groups, including this node's own.
+        groups: Vec<GroupSummary>,
     },
     /// A group has a new view.
     View {
@@ -523,6 +532,15 @@ pub struct GroupSummary {
     pub members: usize,
     /// The largest number of members.
     pub limit: usize,
+    /// Whether the group admits anyone, or only users with an invitation.
+    pub is_open: bool,
+}
+
+impl GroupSummary {
+    /// Describes an open group.
+    pub fn open(name: GroupName, order: Order, members: usize) -> GroupSummary {
+        GroupSummary { name, order, members, limit: decury::base::limits::MEMBERS_MAX, is_open: true }
+    }
 }
 
 /// A user in a list of users.

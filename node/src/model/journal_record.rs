@@ -63,6 +63,13 @@ pub enum JournalRecord {
         /// The group's key, if the group is secret. Another key means another group.
         key: Option<GroupKey>,
     },
+    /// The user's invitation to a group is pending, or no longer.
+    Invited {
+        /// The group.
+        group: GroupName,
+        /// The inviter's addresses, while no member has answered.
+        addresses: Option<Vec<SocketAddr>>,
+    },
     /// This node no longer returns to a group.
     Left {
         /// The group.
@@ -355,6 +362,8 @@ pub struct Restored {
     pub known_users: Vec<KnownUser>,
     /// The groups that this node had not left, in the order of joining.
     pub groups: Vec<StoredGroup>,
+    /// The groups whose invitations no member has answered, with their inviters' addresses.
+    pub pending: BTreeMap<GroupName, Vec<SocketAddr>>,
     /// The last current group.
     pub current: Option<GroupName>,
     /// The users met last and their addresses, the latest first: at most [`KNOWN_PEERS_MAX`].
@@ -453,6 +462,7 @@ impl Restored {
             known_peers: Vec::new(),
             port: None,
             adopted: None,
+            pending: BTreeMap::new(),
             former: BTreeMap::new(),
             outbox: Vec::new(),
             last_private: Vec::new(),

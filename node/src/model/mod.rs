@@ -16,6 +16,7 @@ mod name_pattern;
 mod notice;
 pub(crate) mod obstacle;
 pub mod payload;
+mod program;
 #[cfg(test)]
 pub(crate) mod sample;
 mod sanitise;
@@ -39,6 +40,7 @@ pub use journal_record::{HistoryPart, JournalRecord, Restored, StoreReply, Store
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;
 pub use obstacle::Obstacle;
+pub use program::Program;
 pub use sanitise::{is_invisible, sanitise};
 pub use subscription::{Subscription, Ticket};
 pub use text::Text;

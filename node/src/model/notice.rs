@@ -2,7 +2,7 @@
 
 mod wording;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
@@ -138,6 +138,18 @@ pub enum Notice {
         /// The address to which an answer would go.
         from: Option<SocketAddr>,
     },
+    /// A node announces itself in the local network, but does not answer.
+    Firewall {
+        /// Its address.
+        address: IpAddr,
+        /// Its UDP port, and this node's.
+        ports: [u16; 2],
+    },
+    /// No member of a group has answered since the user accepted an invitation to it.
+    InvitationPending {
+        /// The group.
+        group: GroupName,
+    },
     /// The node dropped data that no node or tracker of this version sends.
     Stranger {
         /// The sender's address.
@@ -262,6 +274,8 @@ impl Notice {
             Notice::PeerMet { .. } => "peer_met",
             Notice::PeerSilent { .. } => "peer_silent",
             Notice::NoLocalPeers { .. } => "nobody_near",
+            Notice::Firewall { .. } => "firewall",
+            Notice::InvitationPending { .. } => "invitation_pending",
             Notice::Stranger { .. } => "stranger",
             Notice::NameTaken { .. } => "name_taken",
             Notice::SignedInElsewhere => "signed_in_elsewhere",
@@ -308,6 +322,7 @@ impl Notice {
             | Notice::NameConflict { group, .. }
             | Notice::HistoryGap { group }
             | Notice::NotInYet { group }
+            | Notice::InvitationPending { group }
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
             Notice::Account(account) => account.group(),
@@ -322,6 +337,7 @@ impl Notice {
             | Notice::PeerMet { .. }
             | Notice::PeerSilent { .. }
             | Notice::NoLocalPeers { .. }
+            | Notice::Firewall { .. }
             | Notice::Stranger { .. }
             | Notice::NameTaken { .. }
             | Notice::SignedInElsewhere

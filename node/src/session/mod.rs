@@ -54,6 +54,7 @@ use network::faults::FaultInjector;
 use network::foreign_traffic::ForeignTraffic;
 use network::host_lookup::Lookups;
 use network::name_conflicts::NameConflicts;
+use network::nearby::Nearby;
 use network::own_addresses::OwnAddresses;
 use network::peers::Peers;
 use network::reachability::Reachability;
@@ -82,6 +83,7 @@ pub struct Session {
     inbox: Inbox,
     outbox: Outbox,
     peers: Peers,
+    nearby: Nearby,
     lookups: Lookups,
     adoption: TrackerAdoption,
     reachability: Reachability,
@@ -125,6 +127,7 @@ impl Session {
         deletion,
         groups,
         peers,
+        nearby,
         reachability,
         address_book,
         name_conflicts,
@@ -144,9 +147,10 @@ impl Session {
         let core = Core::new(config, &mut restored, now);
         restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
         let mut session = Session {
+            nearby: Nearby::new(&core, now),
             core,
             faults,
-            groups: Groups::default(),
+            groups: Groups::new(restored.pending.keys().copied().collect()),
             files: Files::new(std::mem::take(&mut restored.files)),
             keeper: Keeper::new(&restored, now),
             keep_checks: KeepChecks::default(),
@@ -174,6 +178,9 @@ impl Session {
         session.lookups.start(&session.core.config, now);
         session.set_trackers(now);
         session.peers.start(&mut session.core, now);
+        for addresses in restored.pending.values() {
+            session.peers.look_for_inviter(&mut session.core, now, addresses);
+        }
         AddressBook::look_for_known(&mut session.core, now, &restored);
         TrackerAdoption::expire(&mut session.core, &restored);
         session.restore(now, restored);
@@ -241,6 +248,7 @@ impl Session {
     pub fn handle_announcement(&mut self, now: Instant, from: SocketAddr, bytes: &[u8]) {
         if !self.core.phase.has_ended() {
             self.core.endpoint.handle_announcement(now, from, bytes);
+            self.nearby.handle_announcement(&mut self.core, now, from, bytes);
             self.foreign_traffic.check(&mut self.core, now);
         }
         self.settle(now);

@@ -88,6 +88,10 @@ impl Memory {
                 restored.subscriptions.retain(|(its, _), _| *its != group);
                 restored.backlogs.retain(|(its, _), _| *its != group);
             }
+            JournalRecord::Invited { group, addresses: Some(addresses) } => {
+                _ = restored.pending.insert(group, addresses)
+            }
+            JournalRecord::Invited { group, addresses: None } => _ = restored.pending.remove(&group),
             JournalRecord::Current { group } => restored.current = group,
             JournalRecord::PeerSeen(peer) => {
                 restored.known_peers.retain(|known| known.user != peer.user);

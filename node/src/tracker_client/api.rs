@@ -180,7 +180,7 @@ pub enum Reply {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum QuestionFailure {
     /// No tracker answered in time.
-    #[error("no tracker answers at the moment (`node --host` runs one)")]
+    #[error("no tracker answers at the moment (the option --host runs one)")]
     Unavailable,
     /// The tracker refused the request.
     #[error("{0}")]

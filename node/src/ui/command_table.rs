@@ -337,7 +337,7 @@ static COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         names: &["q", "quit", "logout"],
-        brief: "leave all groups and quit",
+        brief: "quit; the next start brings you back",
         aliases: &["bye"],
         usage: "!q",
         about: "leave all groups, sign out and quit; the next start rejoins them",
@@ -455,12 +455,25 @@ fn help(topic: Option<&str>) -> Result<Command, CommandError> {
     Ok(Command::Help { topic: Some(spec.names[0]), text })
 }
 
+/// Lists the commands on one small screen: the everyday ones with their usage, and the others by name.
 fn overview() -> String {
+    const EVERYDAY: [&str; 14] =
+        ["j", "w", "invite", "p", "re", "g", "lm", "u", "send", "accept", "h", "find", "e", "q"];
     let mut text = String::from("type a line to send it to the current group, or use a command:\n");
-    let available = || COMMANDS.iter().filter(|spec| spec.parse.is_some());
-    let width = available().map(|spec| spec.usage.len()).max().unwrap_or_default();
-    for spec in available() {
+    let everyday = || EVERYDAY.into_iter().filter_map(find);
+    let width = everyday().map(|spec| spec.usage.len()).max().unwrap_or_default();
+    for spec in everyday() {
         _ = writeln!(text, "  {:<width$}  {}", spec.usage, spec.brief);
+    }
+    let others = COMMANDS.iter().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
+    for (label, some) in
+        ["more:"].into_iter().chain(std::iter::repeat("")).zip(Vec::from_iter(others).chunks(8))
+    {
+        _ = writeln!(
+            text,
+            "{label:5} {}",
+            Vec::from_iter(some.iter().map(|spec| format!("!{}", spec.names[0]))).join(" ")
+        );
     }
     text + "!help COMMAND explains one; !!x sends a text that begins with !, //x one with /"
 }
@@ -496,8 +509,10 @@ mod tests {
 
     #[test]
     fn the_list_of_commands_fits_a_terminal() {
-        for line in overview().lines() {
-            assert!(line.len() <= 80, "{line}");
+        let text = overview();
+        assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
+        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
+            assert!(text.split_whitespace().any(|word| word.strip_prefix('!') == Some(spec.names[0])));
         }
     }
 

@@ -101,15 +101,20 @@ mod tests {
             .to_vec();
         let view = ViewInfo { id: ViewId { number: 1, coordinator: id }, order: Order::Fifo, members };
         let mut model = Model::default();
-        let attic =
-            GroupSummary { name: "attic".parse().unwrap(), order: Order::Fifo, members: 1, limit: 10 };
+        let attic = GroupSummary::open("attic".parse().unwrap(), Order::Fifo, 1);
         model.apply(&SessionEvent::Ready {
             user: "ann".parse().unwrap(),
             udp: "127.0.0.1:1".parse().unwrap(),
             tracker: None,
             key: UserKey([1; 32]),
         });
-        model.apply(&SessionEvent::Joined { re: None, group: "lobby".parse().unwrap(), view, current: true });
+        model.apply(&SessionEvent::Joined {
+            re: None,
+            group: "lobby".parse().unwrap(),
+            view,
+            current: true,
+            is_open: true,
+        });
         model.apply(&SessionEvent::Groups { re: None, groups: vec![attic] });
         model
     }

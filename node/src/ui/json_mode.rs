@@ -72,6 +72,11 @@ enum Fields<'a> {
         order: &'static str,
         view: String,
         members: Vec<UserName>,
+        open: bool,
+    },
+    Nearby {
+        users: &'a [UserName],
+        groups: Vec<JsonGroup>,
     },
     View {
         group: GroupName,
@@ -244,6 +249,7 @@ struct JsonGroup {
     order: &'static str,
     members: usize,
     limit: usize,
+    open: bool,
 }
 
 #[derive(Serialize)]
@@ -333,7 +339,10 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         &SessionEvent::Ready { user, udp, tracker, key } => {
             ("ready", None, Fields::Ready { user, udp, tracker, fingerprint: key.to_string() })
         }
-        SessionEvent::Joined { re, group, view, .. } => ("joined", *re, joined(*group, view)),
+        SessionEvent::Joined { re, group, view, is_open, .. } => {
+            ("joined", *re, joined(*group, view, *is_open))
+        }
+        SessionEvent::Nearby { users, groups } => ("nearby", None, nearby(users, groups)),
         SessionEvent::View { group, view, joined, left, cause } => {
             ("view", None, changed(*group, view, joined, left, *cause))
         }
@@ -499,8 +508,18 @@ fn bye<'a>(figures: &'a Figures, why: Option<&'a str>) -> Fields<'a> {
     Fields::Bye { figures: figures.into(), why }
 }
 
-fn joined(group: GroupName, view: &ViewInfo) -> Fields<'_> {
-    Fields::Joined { group, order: view.order.as_str(), view: view.id.to_string(), members: names(view) }
+fn nearby<'a>(users: &'a [UserName], groups: &[GroupSummary]) -> Fields<'a> {
+    Fields::Nearby { users, groups: groups.iter().map(group).collect() }
+}
+
+fn joined(group: GroupName, view: &ViewInfo, open: bool) -> Fields<'_> {
+    Fields::Joined {
+        group,
+        order: view.order.as_str(),
+        view: view.id.to_string(),
+        members: names(view),
+        open,
+    }
 }
 
 fn changed<'a>(
@@ -555,8 +574,8 @@ fn remembered(past: &HistoryEntry) -> JsonPast<'_> {
 }
 
 fn group(group: &GroupSummary) -> JsonGroup {
-    let &GroupSummary { name, order, members, limit } = group;
-    JsonGroup { name, order: order.as_str(), members, limit }
+    let &GroupSummary { name, order, members, limit, is_open: open } = group;
+    JsonGroup { name, order: order.as_str(), members, limit, open }
 }
 
 fn member(member: &MemberSummary) -> JsonMember {

@@ -6,19 +6,21 @@ use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Cause, HeldMessage, Message, MissingNumber, Reached, Spread, WaitsFor};
+use decury_tracker::protocol::figures::Figures;
 use unicode_bidi::Direction;
 
 use super::file_lines::{self, FileLines};
 use super::mentions::mentions;
 use super::model::{Model, SharedModel};
+use super::nearby_lines::NearbyLines;
 use super::print_notice::{error_line, is_about_presence, notice_line, print_line};
 use super::quotes::Quotes;
 use super::sleep_summary::AbsenceSummary;
 use super::{FrontEnd, colour, figures, markup, qr_code};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{
-    Alerts, Chat, FaultRule, GroupSummary, HostName, Invitation, MemberSummary, Notice, SessionEvent, Text,
-    UserSummary,
+    Alerts, Chat, FaultRule, GroupSummary, HostName, Invitation, MemberSummary, Notice, Program,
+    SessionEvent, Text, UserSummary,
 };
 
 /// The front end for plain terminals and pipes.
@@ -32,6 +34,7 @@ pub struct LineMode<M, T> {
     typed_elsewhere: BTreeSet<MessageId>,
     quotes: Quotes,
     files: FileLines,
+    nearby: NearbyLines,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
 }
@@ -39,6 +42,8 @@ pub struct LineMode<M, T> {
 /// The settings of line mode.
 #[derive(Clone, Debug)]
 pub struct LineSettings {
+    /// The name of the program.
+    pub program: Program,
     /// Whether a user types at a terminal. The typed text is then already on the screen, and errors need no line
     /// number.
     pub interactive: bool,
@@ -61,8 +66,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
     ///
     /// It updates `model`, which other threads read.
     pub fn new(messages: M, status: T, settings: LineSettings, model: Arc<SharedModel>) -> LineMode<M, T> {
-        let (typed_elsewhere, quotes, files) = Default::default();
-        LineMode { messages, status, settings, model, typed_elsewhere, quotes, files, absence: None }
+        let (typed_elsewhere, quotes, files, nearby) = Default::default();
+        LineMode { messages, status, settings, model, typed_elsewhere, quotes, files, nearby, absence: None }
     }
 
     fn me(&self) -> Option<UserName> {
@@ -101,22 +106,44 @@ impl<M: Write, T: Write> LineMode<M, T> {
     }
 
     fn talking_to(&self, group: GroupName) -> String {
-        format!("you are talking to #{group} ({} here) - !help", self.here(group))
+        match self.model.read(|model| model.is_pending(group)) {
+            true => format!("what you type waits in #{group} until a member answers - !help"),
+            false => format!("you are talking to #{group} ({} here) - !help", self.here(group)),
+        }
+    }
+
+    /// Says where the user is, and who can come there.
+    fn joined(&self, group: GroupName, is_current: bool, is_open: bool) -> String {
+        let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
+        let access = format!("#{group} is {access}; new members see recent messages");
+        match is_current {
+            true => format!("{access}\n{}", self.talking_to(group)),
+            false if self.model.read(|model| model.is_pending(group)) => access,
+            false => format!("{access}\nyou are in #{group} ({} here)", self.here(group)),
+        }
+    }
+
+    fn farewell(&self, figures: &Figures, why: Option<&str>) -> String {
+        match self.settings.program {
+            Program::Node => figures::farewell(figures, why),
+            Program::Decury => why.map_or("bye".to_owned(), |why| format!("bye; {why}")),
+        }
     }
 
     /// Explains why the node has no tracker, and what to do.
     fn without_tracker(&self) -> String {
-        let LineSettings { trackers, seeks_peers, .. } = &self.settings;
+        let LineSettings { program, trackers, seeks_peers, .. } = &self.settings;
+        let advice = match program {
+            Program::Node => "start one with `tracker`, or run it in this program with `node --host`",
+            Program::Decury => "`decury --no-tracker` forgets it",
+        };
         if !trackers.is_empty() {
-            return format!(
-                "no tracker answers at {}; still trying\n\
-                 (start one with `tracker`, or run it in this program with `node --host`)",
-                listed(trackers)
-            );
+            return format!("no tracker answers at {}; still trying\n({advice})", listed(trackers));
         }
-        match seeks_peers {
-            true => "looking for peers without a tracker".to_owned(),
-            false => {
+        match (program, seeks_peers) {
+            (Program::Decury, _) => "!j NAME joins or starts a group - !help".to_owned(),
+            (Program::Node, true) => "looking for peers without a tracker".to_owned(),
+            (Program::Node, false) => {
                 "no tracker and no peers yet; connect with !peer ADDR, or start with --discover".to_owned()
             }
         }
@@ -134,13 +161,16 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Current { group: Some(group), .. } if self.here(*group) == 0 => {
                 Some(format!("joining #{group}; what you type is sent when you are in"))
             }
-            SessionEvent::Joined { group, current: true, .. }
-            | SessionEvent::Current { group: Some(group), .. } => Some(self.talking_to(*group)),
-            SessionEvent::Joined { group, .. } => {
-                Some(format!("you are in #{group} ({} here)", self.here(*group)))
+            SessionEvent::Current { group: Some(group), .. } => Some(self.talking_to(*group)),
+            SessionEvent::Joined { group, current, is_open, .. } => {
+                Some(self.joined(*group, *current, *is_open))
             }
             SessionEvent::View { group, joined, left, cause, .. } => {
                 Some(self.changes(*group, joined, left, *cause))
+            }
+            // Only a command leaves a group for good.
+            SessionEvent::Left { re: None, group } => {
+                Some(format!("you are no longer connected to #{group}"))
             }
             SessionEvent::Left { group, .. } => Some(format!("you have left #{group}")),
             SessionEvent::Current { group: None, .. } => {
@@ -160,9 +190,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Help { text, .. } => Some(text.clone()),
             SessionEvent::Notice { notice, .. } => self.model.read(|model| notice_line(notice, model)),
             SessionEvent::Error { re, text, .. } => Some(error_line(*re, text, self.settings.interactive)),
-            SessionEvent::Bye { figures, why } => {
-                self.me().map(|_| figures::farewell(figures, why.as_deref()))
-            }
+            SessionEvent::Bye { figures, why } => self.me().map(|_| self.farewell(figures, why.as_deref())),
             // A refusal ends the program, which reports it itself.
             SessionEvent::Refused { .. } => None,
             SessionEvent::Stored { to, text, .. } => Some(stored(*to, text.excerpt())),
@@ -173,7 +201,10 @@ impl<M: Write, T: Write> LineMode<M, T> {
             | SessionEvent::Progress { .. }
             | SessionEvent::PrivateSent { .. }
             | SessionEvent::Receipt { late: None, .. } => None,
-            SessionEvent::Message { .. } | SessionEvent::Private { .. } | SessionEvent::File { .. } => None,
+            SessionEvent::Message { .. }
+            | SessionEvent::Private { .. }
+            | SessionEvent::File { .. }
+            | SessionEvent::Nearby { .. } => None,
         }
     }
 
@@ -204,9 +235,12 @@ impl<M: Write, T: Write> LineMode<M, T> {
             }
             _ => "anyone who has this invitation",
         };
-        let words = format!("{who} can join #{group}, with node 'decury:...' or with !j decury:...\n{text}");
+        let program = self.settings.program;
+        let words =
+            format!("{who} can join #{group}, with {program} 'decury:...' or with !j decury:...\n{text}");
         match qr_code::draw(text, self.settings.dims).filter(|_| self.settings.interactive) {
-            Some(code) => format!("{words}\n{code}"),
+            // The code would push a text before it off a small screen.
+            Some(code) => format!("{code}\n{words}"),
             None => words,
         }
     }
@@ -329,6 +363,10 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
             let line = self.files.line(at, self.me(), file);
             return line.map_or(Ok(()), |line| self.write_status(&line));
         }
+        if let SessionEvent::Nearby { users, groups } = event {
+            let line = self.model.read(|model| self.nearby.line(model, users, groups));
+            return line.map_or(Ok(()), |line| self.write_status(&line));
+        }
         let message = self.message(event);
         match event {
             SessionEvent::Notice { notice: Notice::Alerts { of }, .. } => self.settings.alerts = *of,
@@ -378,8 +416,11 @@ fn groups_listed(groups: &[GroupSummary]) -> String {
         return "no groups yet; create one with !j lobby".to_owned();
     }
     let line = |group: &GroupSummary| {
-        let GroupSummary { name, order, members, limit } = group;
-        format!("#{name} ({order}, {members} of {limit})")
+        let GroupSummary { name, order, members, limit, is_open } = group;
+        format!(
+            "#{name} ({order}, {members} of {limit}), {}",
+            if *is_open { "open" } else { "by invitation" }
+        )
     };
     let lines: Vec<String> = groups.iter().map(line).collect();
     format!("groups (join one with !j GROUP):\n  {}", lines.join("\n  "))

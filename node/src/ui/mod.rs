@@ -18,6 +18,7 @@ pub mod line_reader;
 pub mod markup;
 pub mod mentions;
 pub mod model;
+mod nearby_lines;
 mod print_notice;
 mod qr_code;
 mod quotes;

@@ -21,6 +21,8 @@ pub struct Model {
     groups: BTreeMap<GroupName, ModelGroup>,
     heard_of_groups: BTreeSet<GroupName>,
     known_users: BTreeSet<UserName>,
+    /// The groups whose invitations no member has answered.
+    pending: BTreeSet<GroupName>,
     answered: u64,
     /// The latest line that has asked for another current group.
     chosen_by: Option<u64>,
@@ -53,7 +55,7 @@ impl Model {
             SessionEvent::Ready { user, tracker, .. } => {
                 (self.me, self.has_tracker) = (Some(*user), tracker.is_some());
             }
-            SessionEvent::Joined { re, group, view, current } => {
+            SessionEvent::Joined { re, group, view, current, .. } => {
                 self.answer(*re);
                 self.set(*group, view);
                 if *current {
@@ -64,6 +66,7 @@ impl Model {
             SessionEvent::Left { re, group } => {
                 self.answer(*re);
                 self.groups.remove(group);
+                self.pending.remove(group);
                 self.current = self.current.filter(|current| current != group);
             }
             SessionEvent::Current { re, group } => {
@@ -78,6 +81,13 @@ impl Model {
             }
             SessionEvent::Groups { groups, .. } => {
                 groups.iter().for_each(|group| remember(&mut self.heard_of_groups, group.name));
+            }
+            SessionEvent::Nearby { users, groups } => {
+                users.iter().for_each(|user| remember(&mut self.known_users, *user));
+                groups.iter().for_each(|group| remember(&mut self.heard_of_groups, group.name));
+            }
+            SessionEvent::Notice { notice: Notice::InvitationPending { group }, .. } => {
+                _ = self.pending.insert(*group)
             }
             SessionEvent::Users { users, .. } => {
                 users.iter().for_each(|user| remember(&mut self.known_users, user.name));
@@ -115,6 +125,11 @@ impl Model {
         self.groups.get(&group)
     }
 
+    /// Whether no member has answered the invitation to a group yet.
+    pub fn is_pending(&self, group: GroupName) -> bool {
+        self.pending.contains(&group)
+    }
+
     /// Returns the groups that this node is in, sorted by name.
     pub fn groups(&self) -> impl Iterator<Item = (GroupName, &ModelGroup)> {
         self.groups.iter().map(|(name, group)| (*name, group))
@@ -139,6 +154,9 @@ impl Model {
         let members: Vec<UserName> = view.names().collect();
         members.iter().for_each(|name| remember(&mut self.known_users, *name));
         remember(&mut self.heard_of_groups, group);
+        if members.len() > 1 {
+            self.pending.remove(&group);
+        }
         let (mut former, mut silent) = (BTreeSet::new(), BTreeSet::new());
         if let Some(before) = self.groups.remove(&group) {
             (former, silent) = (before.former, before.silent);
@@ -210,8 +228,20 @@ mod tests {
     fn it_follows_views_and_the_current_group() {
         let (a, b) = ("a".parse().unwrap(), "b".parse().unwrap());
         let mut model = Model::default();
-        model.apply(&SessionEvent::Joined { re: None, group: a, view: view(&["ann"]), current: true });
-        model.apply(&SessionEvent::Joined { re: None, group: b, view: view(&["ann"]), current: false });
+        model.apply(&SessionEvent::Joined {
+            re: None,
+            group: a,
+            view: view(&["ann"]),
+            current: true,
+            is_open: true,
+        });
+        model.apply(&SessionEvent::Joined {
+            re: None,
+            group: b,
+            view: view(&["ann"]),
+            current: false,
+            is_open: true,
+        });
         assert_eq!(model.current(), Some(a));
         let joined = vec!["bob".parse().unwrap()];
         let view = view(&["ann", "bob"]);
@@ -233,6 +263,7 @@ mod tests {
             re: Some(3),
             group,
             view: view(&["ann", "bob"]),
+            is_open: true,
             current: true,
         });
         shared.apply(&SessionEvent::Left { re: Some(2), group });

@@ -1,4 +1,4 @@
-//! Prints notices and errors in line mode. The wording of each notice is in `session/notice/wording.rs`.
+//! Prints notices and errors in line mode. The wording of each notice is in `model/notice/wording.rs`.
 
 use std::io::Write;
 

@@ -6,13 +6,11 @@
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Seek as _, Write as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use decury_cli::platform::files::{free_bytes, is_same_file, ordinary_name, rename_to_new};
 use decury_cli::typed_path;
 use ring::digest::{Context, SHA256};
-use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
-use rustix::io::Errno;
 
 use super::content::{digest, finished, modified_us};
 use crate::model::{FileOffer, size};
@@ -72,10 +70,8 @@ impl PartFile {
 
     /// Checks that the disk has room for the rest of the file.
     pub(super) fn check_room(&self) -> io::Result<()> {
-        // Some network and virtual file systems report no size.
-        let disk = fstatvfs(&self.file).ok().filter(|disk| disk.f_blocks > 0);
         let needed = self.offer.bytes - self.done;
-        match disk.map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)).filter(|&free| free < needed) {
+        match free_bytes(&self.file).filter(|&free| free < needed) {
             Some(free) => {
                 let (needed, free, place) = (size(needed), size(free), self.place().display());
                 Err(io::Error::other(format!(
@@ -88,8 +84,7 @@ impl PartFile {
 
     /// Whether the file's path still leads to it.
     fn is_in_place(&self) -> bool {
-        let identity = |file: io::Result<fs::Metadata>| file.ok().map(|file| (file.dev(), file.ino()));
-        identity(fs::metadata(&self.path)).is_some_and(|found| Some(found) == identity(self.file.metadata()))
+        matches!((fs::metadata(&self.path), self.file.metadata()), (Ok(found), Ok(own)) if is_same_file(&found, &own))
     }
 
     /// Checks that no one has removed or cut the file.
@@ -143,7 +138,7 @@ impl PartFile {
                 (Ok(()), _) => break,
                 (Err(error), _) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
                 (Err(_), Place::In(directory, _)) => {
-                    complete = directory.join(self.offer.numbered_name(number))
+                    complete = directory.join(ordinary_name(&self.offer.numbered_name(number)))
                 }
                 (Err(_), Place::Exactly(_)) => return Err(name_taken()),
             }
@@ -167,25 +162,13 @@ pub(super) fn delete(path: Option<PathBuf>, offer: &FileOffer) {
     }
 }
 
-/// Renames a file, unless the new name is taken.
-fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {
-    match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
-        // NFS and some others lack this. There, an empty file keeps the name from other programs for a moment.
-        Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => {
-            File::create_new(to)?;
-            fs::rename(from, to).inspect_err(|_| _ = fs::remove_file(to))
-        }
-        renamed => Ok(renamed?),
-    }
-}
-
 fn name_taken() -> io::Error {
     io::Error::new(ErrorKind::AlreadyExists, "a file of this name exists already")
 }
 
 /// Opens and locks a file. Returns `None` if another program has locked it.
 fn lock(path: PathBuf) -> io::Result<Option<(File, PathBuf)>> {
-    let file = OpenOptions::new().read(true).append(true).create(true).open(&path)?;
+    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path)?;
     match file.try_lock() {
         Ok(()) => Ok(Some((file, path))),
         Err(TryLockError::WouldBlock) => Ok(None),
@@ -197,7 +180,7 @@ impl Place {
     fn new(path: Option<PathBuf>, offer: &FileOffer) -> io::Result<Place> {
         let path = typed_path::absolute(path.unwrap_or_else(|| PathBuf::from(".")))?;
         if path.is_dir() {
-            return Ok(Place::In(path, offer.name.clone()));
+            return Ok(Place::In(path, ordinary_name(&offer.name)));
         }
         let ending = |path: &Path| path.extension().map(|ending| ending.to_ascii_lowercase());
         if ending(&path) != ending(Path::new(&offer.name)) {
@@ -250,7 +233,7 @@ impl Place {
     /// Deletes the incomplete files of an offer, except those that a program is writing.
     fn delete_parts(&self, offer: &FileOffer) {
         for part in (1..=WRITERS_MAX).map(|number| self.part(offer, number)) {
-            if let Ok(file) = File::options().append(true).open(&part)
+            if let Ok(file) = File::options().write(true).open(&part)
                 && file.try_lock().is_ok()
             {
                 _ = fs::remove_file(part);

@@ -31,7 +31,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
-use decury::io::{Driver, Waker, random_bytes, random_u64};
+use decury::io::{Driver, Waker, random_u64};
 use decury::machine::Wakeup;
 use decury_tracker::tcp::Streams;
 
@@ -59,6 +59,9 @@ const FLUSH_WITHIN: Duration = Duration::from_millis(300);
 /// The main loop's end of the thread that serves the page.
 #[derive(Debug)]
 pub(crate) struct Pages {
+    /// The address with the secret.
+    pub(crate) url: String,
+    pub(crate) port: u16,
     greeting: Vec<String>,
     events: Sender<PageEvent>,
     lines: Receiver<InputLine>,
@@ -70,6 +73,17 @@ pub(crate) struct Pages {
     thread: Option<JoinHandle<()>>,
 }
 
+/// The parts of the page's address.
+#[derive(Debug)]
+pub(crate) struct PagePlace {
+    pub(crate) addr: SocketAddr,
+    /// The address at which browsers open the page, if that is another one.
+    pub(crate) public: Option<PublicUrl>,
+    /// The port to try first if `addr` has none. A browser keeps what it remembers about a page by address.
+    pub(crate) port: u16,
+    pub(crate) secret: [u8; 32],
+}
+
 /// The state that both ends share.
 #[derive(Debug, Default)]
 struct PageFlags {
@@ -79,16 +93,11 @@ struct PageFlags {
 }
 
 impl Pages {
-    /// Starts to serve the page at `addr`. Browsers open it there, or at the `public` address.
-    ///
-    /// For port 0, `port` is tried first, so that the page has the same address at each start. A browser keeps what
-    /// it remembers about a page by address.
+    /// Starts to serve the page.
     ///
     /// Pages upload files into the directory `uploads`.
     pub(crate) fn serve(
-        addr: SocketAddr,
-        public: Option<PublicUrl>,
-        port: u16,
+        PagePlace { addr, public, port, secret }: PagePlace,
         uploads: &Path,
         restored: &Restored,
         waker: Waker,
@@ -103,8 +112,9 @@ impl Pages {
             }
             bound => bound?,
         };
-        let access = Access::new(bound, public.clone(), &random_bytes().map_err(io::Error::other)?);
-        let greeting = greeting(&access.url(), bound, public.as_ref());
+        let access = Access::new(bound, public.clone(), &secret);
+        let url = access.url();
+        let greeting = greeting(&url, bound, public.as_ref());
         let (events, arriving) = unbounded();
         let (typed, lines) = bounded(LINES);
         let (shared, loop_waker) = (Arc::new(PageFlags::default()), LoopWaker::new(waker));
@@ -125,7 +135,17 @@ impl Pages {
             thread_waker: thread_waker.clone(),
         };
         let thread = thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
-        Ok(Pages { greeting, events, lines, shared, loop_waker, thread_waker, thread: Some(thread) })
+        Ok(Pages {
+            url,
+            port: bound.port(),
+            greeting,
+            events,
+            lines,
+            shared,
+            loop_waker,
+            thread_waker,
+            thread: Some(thread),
+        })
     }
 
     /// Returns the lines that tell the user how to open the page.

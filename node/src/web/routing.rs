@@ -114,6 +114,7 @@ fn re(event: &mut SessionEvent) -> Option<&mut Option<u64>> {
         | SessionEvent::Error { re, .. } => Some(re),
         SessionEvent::Ready { .. }
         | SessionEvent::View { .. }
+        | SessionEvent::Nearby { .. }
         | SessionEvent::Private { .. }
         | SessionEvent::Receipt { .. }
         | SessionEvent::Stored { .. }

@@ -21,6 +21,7 @@ const USERS_MAX: usize = 8_192;
 pub(super) struct Snapshot {
     ready: Option<(u64, SessionEvent)>,
     groups: BTreeMap<GroupName, JoinedGroup>,
+    nearby: Option<(u64, SessionEvent)>,
     files: BTreeMap<u32, FileStates>,
     users: BTreeSet<UserName>,
     /// The latest news about each of the last private messages from this node.
@@ -34,6 +35,7 @@ pub(super) struct Snapshot {
 struct JoinedGroup {
     at: u64,
     view: ViewInfo,
+    is_open: bool,
     has_message: bool,
 }
 
@@ -54,10 +56,16 @@ impl Snapshot {
 
     /// Whether the state would be wrong without this event.
     pub(super) fn depends_on(event: &SessionEvent) -> bool {
-        use SessionEvent::{File, Joined, Left, Notice, Ready, View};
+        use SessionEvent::{File, Joined, Left, Nearby, Notice, Ready, View};
         matches!(
             event,
-            Ready { .. } | Joined { .. } | View { .. } | Left { .. } | File { .. } | Notice { .. }
+            Ready { .. }
+                | Joined { .. }
+                | View { .. }
+                | Left { .. }
+                | File { .. }
+                | Notice { .. }
+                | Nearby { .. }
         )
     }
 
@@ -65,11 +73,17 @@ impl Snapshot {
     pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
-            SessionEvent::Joined { group, view, .. } | SessionEvent::View { group, view, .. } => {
-                let has_message =
-                    self.groups.get(group).is_some_and(|old| old.has_message && old.view.id == view.id);
-                self.groups.insert(*group, JoinedGroup { at, view: view.clone(), has_message });
+            &SessionEvent::Joined { group, ref view, is_open, .. } => {
+                self.groups
+                    .insert(group, JoinedGroup { at, view: view.clone(), is_open, has_message: false });
             }
+            SessionEvent::View { group, view, .. } => {
+                if let Some(joined) = self.groups.get_mut(group) {
+                    joined.has_message &= joined.view.id == view.id;
+                    (joined.at, joined.view) = (at, view.clone());
+                }
+            }
+            SessionEvent::Nearby { .. } => self.nearby = Some((at, event.clone())),
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
             SessionEvent::Message { message, .. } if !message.caught_up => {
                 self.note_message(message.group, message.id)
@@ -136,16 +150,17 @@ impl Snapshot {
         self.files.get(&file)?.get(&None)?.1.path.clone()
     }
 
-    /// Returns `ready`, if the node is, `joined` for each group, and then files, receipts and standing notices.
+    /// Returns `ready`, if the node is, `joined` for each group, and then all the rest.
     pub(super) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
-        let joined = self.groups.iter().map(|(&group, JoinedGroup { at, view, .. })| {
-            (*at, SessionEvent::Joined { re: None, group, view: view.clone(), current: false })
+        let joined = self.groups.iter().map(|(&group, &JoinedGroup { at, ref view, is_open, .. })| {
+            (at, SessionEvent::Joined { re: None, group, view: view.clone(), current: false, is_open })
         });
         let files = self.files.values().flat_map(BTreeMap::values);
         let files =
             files.map(|(at, file)| (*at, SessionEvent::File { re: None, file: Box::new(file.clone()) }));
         let receipts = self.receipts.iter().map(|(_, at, event)| (*at, event.clone()));
-        self.ready.iter().cloned().chain(joined).chain(files).chain(receipts).chain(self.notices.events())
+        let groups = self.ready.iter().cloned().chain(joined).chain(self.nearby.clone());
+        groups.chain(files).chain(receipts).chain(self.notices.events())
     }
 }
 

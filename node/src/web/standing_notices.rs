@@ -79,6 +79,7 @@ fn lasts(notice: &Notice) -> bool {
             | Notice::NoLocalPeers { .. }
             | Notice::PeerSuspected { .. }
             | Notice::Alone { .. }
+            | Notice::InvitationPending { .. }
             | Notice::Unreachable { .. }
             | Notice::MergeRefused { .. }
             | Notice::NameConflict { .. }
@@ -106,7 +107,7 @@ impl StandingNotice {
                     _ if self.notice.group() != Some(*group) => false,
                     Notice::PeerSuspected { user, .. } => !has(user),
                     Notice::Unreachable { user, .. } => has(user),
-                    Notice::Alone { .. } => has_others,
+                    Notice::Alone { .. } | Notice::InvitationPending { .. } => has_others,
                     // The node reports them again in each view in which they hold.
                     Notice::MergeRefused { .. } | Notice::NameConflict { .. } => true,
                     _ => false,

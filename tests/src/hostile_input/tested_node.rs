@@ -44,6 +44,7 @@ impl TestedNode {
             trackers,
             port: address(1).port(),
             peers,
+            lists_nearby: false,
             discover: false,
             suspect_after: Duration::from_secs(2),
             limits: decury::PeerLimits::default(),

@@ -66,7 +66,7 @@ fn ten_nodes_form_one_group_and_an_eleventh_is_refused_until_one_leaves() {
     let line = late.types("nobody hears this");
     assert_eq!(late.answer(line)["code"], "no_current_group");
     let line = late.types("!g");
-    let lobby = json!([{ "name": "lobby", "order": "causal", "members": 10, "limit": 10 }]);
+    let lobby = json!([{ "name": "lobby", "order": "causal", "members": 10, "limit": 10, "open": true }]);
     assert_eq!(late.answer(line)["groups"], lobby);
 
     nodes[4].types("!q");

@@ -118,8 +118,12 @@ impl TestWorld {
                 command.args([option, value]);
             }
         }
-        let process = self.spawn(name, command.args(arguments));
-        RunningNode { name: name.to_owned(), process, typed: 0 }
+        self.run(name, command.args(arguments))
+    }
+
+    /// Starts a node with this command, and adds no argument.
+    pub(crate) fn run(&self, name: &str, command: &mut Command) -> RunningNode {
+        RunningNode { name: name.to_owned(), process: self.spawn(name, command), typed: 0 }
     }
 
     /// Starts nodes with `--ui json` that are together in the group `lobby`, and know it.
@@ -140,7 +144,9 @@ impl TestWorld {
 
     pub(crate) fn spawn(&self, label: &str, command: &mut Command) -> Process {
         // A tracker that a node hosts keeps its accounts there, and must not find those of an earlier test.
-        command.env("XDG_STATE_HOME", self.data("state"));
+        if command.get_envs().all(|(variable, _)| variable != "XDG_STATE_HOME") {
+            command.env("XDG_STATE_HOME", self.data("state"));
+        }
         let process = Process::spawn(label, command);
         self.records.borrow_mut().push(process.record());
         process
@@ -250,6 +256,11 @@ impl RunningNode {
 
     pub(crate) fn notice(&self, kind: &str) -> Value {
         self.event(&format!("the notice {kind}"), |event| event["event"] == "notice" && event["kind"] == kind)
+    }
+
+    /// Waits for a line on stderr that contains this text.
+    pub(crate) fn says(&self, text: &str) -> String {
+        self.until(text, |said| said.errors.iter().find(|line| line.contains(text)).cloned())
     }
 
     /// Waits until its latest view of the group has exactly these members. Returns that view.

@@ -28,9 +28,13 @@ fn a_user_at_a_terminal_gets_a_code_for_cameras_too() {
     let mut ann = PseudoTerminal::start(&world, "ann", &["--no-tracker", "--join", "lobby"], &[]);
     ann.until_line("lobby>");
     ann.press("!invite\r");
-    ann.until("the code below the text", |above, line| {
+    ann.until("the code above the text", |above, line| {
         let is_drawn = |row: &&String| row.chars().all(|c| " ▀▄█".contains(c)) && row.contains('█');
-        above.iter().rev().take_while(is_drawn).count() >= 15 && line == "lobby>"
+        let text = above.iter().rev().take_while(|row| !is_drawn(row));
+        let has_text = text.clone().any(|row| row.starts_with("decury:"));
+        has_text
+            && above.iter().rev().skip(text.count()).take_while(is_drawn).count() >= 15
+            && line == "lobby>"
     });
     ann.press("!q\r");
     assert_eq!(ann.ended(), 0);

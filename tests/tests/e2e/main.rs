@@ -24,6 +24,7 @@ mod peers;
 mod picture;
 mod private;
 mod relays;
+mod remembered;
 mod resize;
 mod store;
 mod terminal;

@@ -38,7 +38,11 @@ fn conversation() -> Vec<String> {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let arguments = ["--tracker", &tracker.address, "--join", "lobby"];
-    let mut ann = PseudoTerminal::in_shell(&world, "ann", &tracker.address);
+    let mut ann =
+        PseudoTerminal::shell(&world, "ann", &[("DECURY_TRACKER", &tracker.address), ("USER", "ann")]);
+    ann.press("decury --join lobby\r");
+    ann.until_line("your name [ann]:");
+    ann.press("\r");
     ann.until_row("you are talking to #lobby (1 here) - !help");
     let mut bob = world.node("bob", &arguments);
     ann.until_row("bob joined #lobby (2 here)");
@@ -108,7 +112,7 @@ fn style(cell: &Cell) -> Option<String> {
 fn with_usual_ports(text: &str, tracker: &str) -> String {
     let text = text.replace(tracker, "127.0.0.1:7400");
     let Some((before, rest)) = text.split_once("at 127.0.0.1:") else { return text };
-    format!("{before}at 127.0.0.1:40715{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()))
+    format!("{before}at 127.0.0.1:7467{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()))
 }
 
 /// Draws a window with these rows. It has a background of its own, so that it suits light and dark pages.

@@ -49,26 +49,25 @@ impl PseudoTerminal {
         PseudoTerminal::spawn(world, "somebody", arguments, &[])
     }
 
-    /// Starts a shell, and types the command that starts a user's node in the group `lobby`.
-    pub(crate) fn in_shell(world: &TestWorld, name: &str, tracker: &str) -> PseudoTerminal {
+    /// Starts a shell that finds the programs, and keeps them on loopback.
+    pub(crate) fn shell(world: &TestWorld, data: &str, further: &[(&str, &str)]) -> PseudoTerminal {
         let shell = CommandBuilder::from_argv(["bash", "--norc", "--noprofile", "-i"].map(Into::into).into());
         let node = program("node");
         let programs = Path::new(node.get_program()).parent().unwrap();
         let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
-        let data = world.data(name);
-        // The command has only what users type. Everything else comes from the environment.
+        let data = world.data(data);
+        // Commands have only what users type. Everything else comes from the environment.
         let variables = [
             ("PS1", "$ "),
             ("HISTFILE", ""),
             ("PATH", &path),
-            ("DECURY_TRACKER", tracker),
+            ("DECURY_NO_DISCOVER", "1"),
             ("DECURY_BIND", "127.0.0.1:0"),
             ("DECURY_SUSPECT_AFTER", "1s"),
             ("DECURY_DATA", data.to_str().unwrap()),
         ];
-        let mut terminal = PseudoTerminal::spawn_as(shell, &variables);
+        let terminal = PseudoTerminal::spawn_as(shell, &[&variables, further].concat());
         terminal.until_line("$");
-        terminal.press(&format!("node --name {name} --join lobby\r"));
         terminal
     }
 

@@ -28,6 +28,21 @@ fn together(
 }
 
 #[test]
+fn the_log_has_nothing_that_is_typed_or_pasted() {
+    let world = TestWorld::new();
+    let log = world.data("log");
+    let mut ann = PseudoTerminal::shell(&world, "ann", &[("RUST_LOG", "trace")]);
+    ann.press(&format!("node --name ann --no-tracker --join lobby 2>{}\r", log.display()));
+    ann.until_line("lobby>");
+    ann.press("§ \x1b[200~okapi\x1b[201~\r");
+    ann.until_row("lobby> § okapi");
+    ann.press("!q\r");
+    ann.until_line("$");
+    let log = std::fs::read_to_string(log).unwrap();
+    assert!(log.contains("DEBUG") && !log.contains('§') && !log.contains("okapi"), "{log}");
+}
+
+#[test]
 fn a_half_typed_line_stays_whole_when_a_message_arrives() {
     let world = TestWorld::new();
     let tracker = world.tracker();
@@ -293,7 +308,8 @@ fn after_ctrl_z_and_fg_the_typed_line_is_back() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let bob = world.node("bob", &["--tracker", &tracker.address, "--join", "lobby"]);
-    let mut ann = PseudoTerminal::in_shell(&world, "ann", &tracker.address);
+    let mut ann = PseudoTerminal::shell(&world, "ann", &[("DECURY_TRACKER", &tracker.address)]);
+    ann.press("node --name ann --join lobby\r");
     bob.sees("lobby", &["ann", "bob"]);
     for round in ["one", "two"] {
         ann.until_line("lobby>");

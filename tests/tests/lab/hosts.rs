@@ -123,6 +123,13 @@ impl TestLab {
         self.world.start_as(self.at(name, program("node")), name, name, &all)
     }
 
+    /// Starts `decury` at a host, in json mode, with a home of the host's own.
+    pub(crate) fn decury(&self, name: &str, arguments: &[&str]) -> RunningNode {
+        let mut decury = self.at(name, program("decury"));
+        decury.env("XDG_STATE_HOME", self.world.data(name)).args(["--ui", "json"]);
+        self.world.run(name, decury.args(arguments))
+    }
+
     /// Returns the address of a host's node, given its port.
     pub(crate) fn address(&self, name: &str, port: u16) -> String {
         format!("{}:{port}", self.host(name).address)
@@ -161,6 +168,11 @@ impl TestLab {
             self.at(name, Command::new("nft")).arg(rules).status().unwrap().success(),
             "{rule} at {name}"
         );
+    }
+
+    /// Removes a host's filters.
+    pub(crate) fn unfilter(&self, name: &str) {
+        assert!(self.at(name, Command::new("nft")).arg("delete table inet test").status().unwrap().success());
     }
 
     /// Runs `ip` at a host.

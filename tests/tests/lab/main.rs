@@ -13,6 +13,7 @@ mod process;
 
 mod address_change;
 mod capture;
+mod first_minute;
 mod hosts;
 mod interfaces;
 mod library_node;
@@ -24,8 +25,11 @@ use libtest_mimic::{Arguments, Trial};
 
 fn main() {
     library_node::run_if_asked();
-    let one_network =
-        trials("lan", &[address_change::ALL, capture::ALL, partition::ALL, without_tracker::ALL].concat());
+    let one_network = trials(
+        "lan",
+        &[address_change::ALL, capture::ALL, first_minute::ALL, partition::ALL, without_tracker::ALL]
+            .concat(),
+    );
     let networks =
         networks::ALL.iter().chain(interfaces::ALL).flat_map(|(network, tests)| trials(network, tests));
     libtest_mimic::run(&Arguments::from_args(), one_network.into_iter().chain(networks).collect()).exit();

@@ -3,6 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
+use decury_cli::platform;
 use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 use socket2::Type;
@@ -21,7 +22,7 @@ pub(super) struct Acceptor {
 }
 
 impl Acceptor {
-    /// Listens with `SO_REUSEADDR`, so that connections of a former process do not block a restart.
+    /// Listens. Connections of a former process do not block a restart.
     pub(super) fn bind(
         addr: SocketAddr,
         accepted_max: usize,
@@ -29,7 +30,9 @@ impl Acceptor {
         token: Token,
     ) -> io::Result<Acceptor> {
         allow_descriptors(accepted_max);
-        let socket = decury::io::bind(addr, Type::STREAM, |socket| socket.set_reuse_address(true))?;
+        let socket = decury::io::bind(addr, Type::STREAM, |socket| {
+            socket.set_reuse_address(platform::REUSES_ADDRESS)
+        })?;
         socket.listen(LISTEN_BACKLOG)?;
         let mut listener = TcpListener::from_std(socket.into());
         registry.register(&mut listener, token, Interest::READABLE)?;
@@ -89,22 +92,10 @@ impl Acceptor {
 ///
 /// The usual limit of 1,024 is too low.
 pub fn allow_descriptors(accepted_max: usize) {
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    {
-        use super::limits::OTHER_DESCRIPTORS;
-        use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-        let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-        let needed = OTHER_DESCRIPTORS.saturating_add(accepted_max as u64);
-        let wanted = maximum.map_or(needed, |maximum| maximum.min(needed));
-        if wanted < needed {
-            log::warn!(
-                "the system allows this process {wanted} open files, but {accepted_max} connections need {needed}"
-            );
-        }
-        if current.is_some_and(|current| current < wanted)
-            && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum })
-        {
-            log::debug!("cannot raise the limit of open files from {current:?}: {error}");
-        }
+    let needed = super::limits::OTHER_DESCRIPTORS.saturating_add(accepted_max as u64);
+    if let Some(limit) = platform::allow_descriptors(needed) {
+        log::warn!(
+            "the system allows this process {limit} open files, but {accepted_max} connections need {needed}"
+        );
     }
 }

@@ -4,6 +4,8 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use decury::wire::gossip::ANNOUNCEMENT_PORT;
+
 use super::Notice;
 
 fn progress(is_on: bool) -> &'static str {
@@ -41,13 +43,13 @@ impl fmt::Display for Notice {
             Notice::OrderDiffers { group, order, wanted } => {
                 write!(f, "#{group} already exists and keeps its order: {order}, not {wanted}")
             }
-            Notice::OrderConflict { group, order } => write!(
-                f,
-                "there is another #{group} with a different order than yours ({order}); you can continue here, but new \
-                 members join the other one"
-            ),
-            Notice::PeerTried { host } => write!(f, "looking for a peer at {host}"),
-            Notice::NotFound { .. }
+            Notice::OrderConflict { .. } | Notice::NameConflict { .. } | Notice::MergeRefused { .. } => {
+                self.fmt_apart(f)
+            }
+            Notice::PeerTried { .. }
+            | Notice::NotFound { .. }
+            | Notice::Firewall { .. }
+            | Notice::InvitationPending { .. }
             | Notice::AddressChanged { .. }
             | Notice::AddressLost { .. }
             | Notice::Stranger { .. } => self.fmt_network(f),
@@ -60,19 +62,7 @@ impl fmt::Display for Notice {
             Notice::LeftUnheard { group } => {
                 write!(f, "left #{group} before the others confirmed your last messages; some may be lost")
             }
-            Notice::NameConflict { group, user } => write!(
-                f,
-                "#{group} is split in two parts, and each has a member called {user}; they merge when one of these two \
-                 leaves"
-            ),
-            Notice::HistoryGap { group } => {
-                write!(f, "some earlier messages of #{group} are missing")
-            }
-            Notice::MergeRefused { group } => write!(
-                f,
-                "#{group} is split in two parts, and the other one is full; you can continue here, and they merge when \
-                 there is room"
-            ),
+            Notice::HistoryGap { group } => write!(f, "some earlier messages of #{group} are missing"),
             Notice::StoreTrouble { .. }
             | Notice::StoreBack { .. }
             | Notice::Exported { .. }
@@ -167,9 +157,45 @@ impl Notice {
         }
     }
 
+    /// Explains why two groups of one name stay apart.
+    fn fmt_apart(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Notice::OrderConflict { group, order } => write!(
+                f,
+                "there is another #{group} with a different order than yours ({order}); you can continue here, but new \
+                 members join the other one"
+            ),
+            Notice::NameConflict { group, user } => write!(
+                f,
+                "#{group} is split in two parts, and each has a member called {user}; they merge when one of these two \
+                 leaves"
+            ),
+            Notice::MergeRefused { group } => write!(
+                f,
+                "#{group} is split in two parts, and the other one is full; you can continue here, and they merge when \
+                 there is room"
+            ),
+            _ => Ok(()),
+        }
+    }
+
     /// Formats notices about the network and host names.
     fn fmt_network(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Notice::PeerTried { host } => write!(f, "looking for a peer at {host}"),
+            Notice::Firewall { address, ports: [theirs, mine] } => {
+                let ports = if theirs == mine { mine.to_string() } else { format!("{theirs}, {mine}") };
+                write!(
+                    f,
+                    "Decury runs at {address}, but does not answer; a firewall there or here is likely. On both \
+                     computers, allow incoming UDP at the ports {ports} and {ANNOUNCEMENT_PORT}"
+                )
+            }
+            Notice::InvitationPending { group } => write!(
+                f,
+                "your invitation to #{group} is pending: no member has answered yet; still trying. What you write \
+                 reaches them when one does. Check that the inviter's program runs, in a network that reaches yours"
+            ),
             Notice::Stranger { address, version: Some(version) } => write!(f, "{address} {version}"),
             Notice::Stranger { address, version: None } => {
                 write!(f, "ignoring data from {address}: not Decury")

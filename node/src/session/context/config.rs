@@ -33,6 +33,8 @@ pub struct SessionConfig {
     pub peers: Vec<HostName>,
     /// Whether to announce this node in the local network and to discover peers there.
     pub discover: bool,
+    /// Whether to report the users and groups in reach unasked.
+    pub lists_nearby: bool,
     /// Time without a message after which a member is suspected.
     pub suspect_after: Duration,
     /// How much of this node one network or one user can take.

@@ -40,6 +40,9 @@ impl Groups {
             return core.error(intent.re, ErrorCode::NotInvited, text);
         }
         self.choose(core, intent.re, group);
+        if !core.journal.returns_to(group) {
+            self.end_pending(core, group);
+        }
         self.join(core, now, group, intent);
         if intent.re.is_some()
             && matches!(self.get(group), Some(GroupState::Asking(_)))
@@ -110,6 +113,7 @@ impl Groups {
     ) {
         let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
         self.choose(core, re, group);
+        self.begin_pending(core, invitation);
         let intent = JoinIntent::new(re, Some(order));
         let contact = NodeContact { incarnation: inviter, addresses: addresses.iter().copied().collect() };
         self.join_through(core, now, group, intent, contact)

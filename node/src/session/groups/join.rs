@@ -236,7 +236,9 @@ impl Groups {
         self.states.insert(group, GroupState::Member { id, order, since: core.journal.records() });
         self.report(core, now, group, &view);
         let current = self.current() == Some(group);
-        core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current });
+        self.report_pending(core, group);
+        let is_open = !core.secrets.contains(group);
+        core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current, is_open });
         core.compare_orders(intent.re, group, order, intent.order);
     }
 
@@ -312,6 +314,9 @@ impl Groups {
     ) {
         core.error(intent.re, failure.code, failure.text);
         core.push(Effect::JoinFailed(group));
+        if !core.journal.returns_to(group) {
+            self.end_pending(core, group);
+        }
         if self.current() == Some(group) {
             self.clear_current(core);
         }

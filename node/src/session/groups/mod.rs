@@ -1,6 +1,7 @@
 //! The groups that this node is in, joining or leaving, and the current one, which typed text goes to.
 
 mod commands;
+mod invitations;
 mod join;
 mod state;
 
@@ -44,6 +45,8 @@ pub(crate) struct Groups {
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups whose name conflict the user knows of.
     conflicts: BTreeSet<GroupName>,
+    /// Groups whose invitations no member has answered.
+    pending: BTreeSet<GroupName>,
 }
 
 /// Explains that a message is not known.
@@ -55,6 +58,10 @@ pub(crate) fn unknown(message: MessageRef) -> String {
 }
 
 impl Groups {
+    pub(crate) fn new(pending: BTreeSet<GroupName>) -> Groups {
+        Groups { pending, ..Groups::default() }
+    }
+
     /// Returns the state of a group, unless this node has nothing to do with it.
     pub(crate) fn get(&self, group: GroupName) -> Option<&GroupState> {
         self.states.get(&group)
@@ -345,6 +352,7 @@ impl Groups {
         self.states.remove(&group);
         core.secrets.forget(group);
         core.append(JournalRecord::Left { group });
+        self.end_pending(core, group);
         if self.current == Some(group) {
             self.set_current(core, None);
         }
@@ -361,6 +369,7 @@ impl Groups {
         group: GroupName,
     ) {
         core.append(JournalRecord::Left { group });
+        self.end_pending(core, group);
         self.set_current(core, self.current.filter(|current| *current != group));
         self.leave(core, now, group, Leave::Requested { re })
     }

@@ -5,6 +5,7 @@ pub(super) mod faults;
 pub(super) mod foreign_traffic;
 pub(super) mod host_lookup;
 pub(super) mod name_conflicts;
+pub(super) mod nearby;
 pub(super) mod own_addresses;
 pub(super) mod peers;
 pub(super) mod reachability;

@@ -33,6 +33,9 @@ impl OwnAddresses {
         core.config.addresses = addresses;
         core.endpoint.set_addresses(core.config.addresses.clone());
         core.tracker.set_addresses(now, core.config.addresses.clone());
+        if core.config.discover {
+            core.endpoint.start_announcing(now);
+        }
         if let Some(observed) = self.observed {
             self.observe(core, observed);
         }

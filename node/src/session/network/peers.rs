@@ -33,7 +33,8 @@ impl Peers {
         }
         if core.config.discover {
             core.endpoint.start_announcing(now);
-            self.called_until = Some(now + SILENT_AFTER);
+            // An empty list of who is nearby says the same.
+            self.called_until = (!core.config.lists_nearby).then_some(now + SILENT_AFTER);
         }
     }
 

@@ -20,8 +20,12 @@ use crate::tracker_client::QuestionFailure;
 impl PrivateMessages {
     /// Accepts all messages to a known user who is away. They wait on this node's disk.
     pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
-        for message in self.queues.accept(to) {
-            core.record_sent(message.re, to, message.id, message.text);
+        let accepted = self.queues.accept(to);
+        for message in &accepted {
+            core.record_sent(message.re, to, message.id, message.text.clone());
+        }
+        if !accepted.is_empty() {
+            core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
         }
         self.queues.pause(now, to);
         core.push(Effect::RetryLines);

@@ -244,16 +244,15 @@ impl PrivateMessages {
 
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
-        for &PrivateMessage { re, to, id, .. } in self.queues.unconfirmed() {
+        for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
+            let text = Text::new(text.clone()).excerpt();
             let text = match core.journal.is_in_trouble() {
-                true => format!("{to} has not confirmed this message, and it could not be saved: it is lost"),
+                true => format!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
                 false if core.config.is_guest => {
-                    format!(
-                        "{to} has not confirmed this message, and a guest's node cannot send it again later"
-                    )
+                    format!("{to} has not confirmed {text}, and a guest's node cannot send it again later")
                 }
                 false => {
-                    format!("{to} has not confirmed this message; it will be sent again at the next start")
+                    format!("{to} has not confirmed {text}; it will be sent again at the next start")
                 }
             };
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
@@ -283,7 +282,9 @@ impl Part for PrivateMessages {
         for (message, stage) in self.queues.give_up() {
             match stage {
                 QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
-                    core.unanswered(message.re);
+                    let (to, text) = (message.to, Text::new(message.text).excerpt());
+                    let text = format!("{text} was not sent, because you quit before {to} was found");
+                    core.error(message.re, ErrorCode::TrackerUnavailable, text);
                 }
                 QueueStage::Full { .. } | QueueStage::InFlight | QueueStage::Posting => {
                     core.abandoned(message.re);

@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
-use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
-use decury::order::Order;
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
 use crate::model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
@@ -193,7 +191,8 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
 fn emit_groups(core: &mut Core, re: Option<u64>, result: Result<Reply, QuestionFailure>) {
     let groups = match result {
         Ok(Reply::Groups(groups)) => {
-            let summary = |group: GroupEntry| summary(group.name, group.order, usize::from(group.members));
+            let summary =
+                |group: GroupEntry| GroupSummary::open(group.name, group.order, usize::from(group.members));
             Ok(groups.into_iter().map(summary).collect())
         }
         Ok(_) => Err(QuestionFailure::Unavailable),
@@ -210,15 +209,14 @@ fn show_groups(core: &mut Core, re: Option<u64>, mut groups: Vec<GroupSummary>) 
     for group in core.secrets.names() {
         if let Some(view) = core.endpoint.view(group) {
             groups.retain(|other| other.name != group);
-            groups.push(summary(group, view.order, view.members.len()));
+            groups.push(GroupSummary {
+                is_open: false,
+                ..GroupSummary::open(group, view.order, view.members.len())
+            });
         }
     }
     groups.sort_by_key(|group| group.name);
     core.emit(SessionEvent::Groups { re, groups });
-}
-
-fn summary(name: GroupName, order: Order, members: usize) -> GroupSummary {
-    GroupSummary { name, order, members, limit: MEMBERS_MAX }
 }
 
 /// Returns the groups that peers know, or `None` if the tracker should be asked.
@@ -226,7 +224,7 @@ fn summary(name: GroupName, order: Order, members: usize) -> GroupSummary {
 /// The tracker should be asked if this node is signed in there, or if one is configured and this node knows
 /// neither a peer nor a group.
 fn groups_by_peers(core: &Core) -> Option<Vec<GroupSummary>> {
-    let summary = |group: KnownGroup| summary(group.name, group.order, group.members.len());
+    let summary = |group: KnownGroup| GroupSummary::open(group.name, group.order, group.members.len());
     let groups: Vec<GroupSummary> = core.endpoint.known_groups().into_iter().map(summary).collect();
     let is_answer = core.config.trackers.is_empty() || !groups.is_empty() || core.endpoint.has_peers();
     (!core.is_signed_in() && is_answer).then_some(groups)

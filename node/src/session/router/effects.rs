@@ -35,6 +35,7 @@ impl Session {
             Effect::JoinFailed(group) => self.waiting.refuse(core, group),
             Effect::GroupOver(group) => {
                 self.reachability.leave(group);
+                self.nearby.update(core, now);
                 if !core.journal.returns_to(group) {
                     self.keeper.forget(group);
                 }
@@ -62,6 +63,7 @@ impl Session {
         self.groups.handle_peer_changes(core, now);
         core.note_keys();
         self.peers.update(core);
+        self.nearby.update(core, now);
         self.groups.find_conflicts(core);
         self.reachability.update(core, now);
         self.address_book.update(core, now);

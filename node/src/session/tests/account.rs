@@ -5,8 +5,8 @@ use decury_tracker::limits::TrackerLimits;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::server::{Server, ServerConfig};
 
-use super::world::{SessionWorld, answered, group};
-use super::{SECOND, code, is_notice};
+use super::world::{SessionWorld, group};
+use super::{SECOND, answered, code, is_notice};
 use crate::model::{Command, ErrorCode, SessionEvent, UserSummary};
 use crate::session::Ending;
 

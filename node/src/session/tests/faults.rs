@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use decury::endpoint::Cause;
 
-use super::world::{SessionWorld, answered};
-use super::{SECOND, code, is_notice};
+use super::world::SessionWorld;
+use super::{SECOND, answered, code, is_notice};
 use crate::model::{ErrorCode, MemberSummary, SessionEvent};
 use crate::session::network::faults::RULES_MAX;
 

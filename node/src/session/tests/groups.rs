@@ -3,8 +3,8 @@
 use decury::endpoint::{Cause, Reached, Spread};
 use decury::order::Order;
 
-use super::world::{SessionWorld, answered, group};
-use super::{SECOND, code, is_notice};
+use super::world::{SessionWorld, group};
+use super::{SECOND, answered, code, is_notice};
 use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use crate::session::Session;
 use crate::session::groups::GroupState;

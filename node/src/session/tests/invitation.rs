@@ -3,7 +3,7 @@
 use decury::base::id::Incarnation;
 use decury::order::Order;
 
-use super::world::{SessionWorld, address, answered, group, tracker_address};
+use super::world::{SessionWorld, address, group, tracker_address};
 use super::*;
 use crate::model::Invitation;
 
@@ -105,4 +105,39 @@ fn a_user_without_a_chosen_tracker_or_another_group_adopts_that_of_the_invitatio
         world.answer(bob, "!e");
         assert_eq!(world.nodes[bob].memory.restored().adopted_tracker(), None);
     }
+}
+
+#[test]
+fn an_invitation_is_pending_through_a_restart_until_a_member_answers() {
+    let is_pending = |event: &SessionEvent| is_notice(event, "invitation_pending");
+    let mut world = strangers(&["ann", "bob", "cid"]);
+    world.join(0, "!j lobby");
+    let invitation = invite(&mut world, 0);
+    accept(&mut world, 2, &invitation);
+    assert!(!world.nodes[2].events.iter().any(is_pending), "cid has had an answer");
+    quit(&mut world, 2);
+
+    world.blocked.insert((0, 1));
+    assert_eq!(first_view(&accept(&mut world, 1, &invitation)).1, 1);
+    world.wait(1, is_pending);
+    world.type_line(1, "anyone?");
+    world.pass(SECOND);
+    world.restart_in_place(1);
+    world.wait(1, is_pending);
+    world.blocked.clear();
+    world.pass(60 * SECOND);
+    assert_eq!(world.nodes[0].texts(), ["anyone?"]);
+    assert!(world.nodes[1].memory.restored().pending.is_empty());
+}
+
+#[test]
+fn leaving_ends_a_pending_invitation() {
+    let mut world = strangers(&["ann", "bob"]);
+    world.join(0, "!j lobby");
+    let invitation = invite(&mut world, 0);
+    world.kill(0);
+    accept(&mut world, 1, &invitation);
+    assert!(world.nodes[1].memory.restored().pending.contains_key(&group("lobby")));
+    world.answer(1, "!e");
+    assert!(world.nodes[1].memory.restored().pending.is_empty());
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::world::{SessionWorld, TestDisk, answered, group};
-use super::{SECOND, code, is_notice};
+use super::world::{SessionWorld, TestDisk, group};
+use super::{SECOND, answered, code, is_notice};
 use crate::model::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
 
 fn is_joined(event: &SessionEvent, name: &str) -> bool {

@@ -5,8 +5,8 @@ use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_MESSAGES, MAILBOX_RESERVED
 use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
-use super::world::{SessionWorld, TestDisk, answered};
-use super::{SECOND, code, is_notice, is_stored, post_parts, quit};
+use super::world::{SessionWorld, TestDisk};
+use super::{SECOND, answered, code, is_notice, is_stored, post_parts, quit};
 use crate::model::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.

@@ -10,6 +10,7 @@ mod journal;
 mod keep;
 mod known_users;
 mod mailbox;
+mod nearby;
 mod network;
 mod peers;
 mod private;
@@ -37,6 +38,42 @@ fn code(event: &SessionEvent) -> Option<ErrorCode> {
     match event {
         SessionEvent::Error { code, .. } | SessionEvent::Refused { code, .. } => Some(*code),
         _ => None,
+    }
+}
+
+/// Returns the number of the line that an event answers.
+fn answered(event: &SessionEvent) -> Option<u64> {
+    match event {
+        SessionEvent::Joined { re, .. }
+        | SessionEvent::Left { re, .. }
+        | SessionEvent::Current { re, .. }
+        | SessionEvent::Sent { re, .. }
+        | SessionEvent::PrivateSent { re, .. }
+        | SessionEvent::File { re, .. }
+        | SessionEvent::Files { re, .. }
+        | SessionEvent::Groups { re, .. }
+        | SessionEvent::Users { re, .. }
+        | SessionEvent::Members { re, .. }
+        | SessionEvent::Held { re, .. }
+        | SessionEvent::Info { re, .. }
+        | SessionEvent::Invite { re, .. }
+        | SessionEvent::History { re, .. }
+        | SessionEvent::Found { re, .. }
+        | SessionEvent::Figures { re, .. }
+        | SessionEvent::Faults { re, .. }
+        | SessionEvent::Help { re, .. }
+        | SessionEvent::Notice { re, .. }
+        | SessionEvent::Error { re, .. } => *re,
+        SessionEvent::Ready { .. }
+        | SessionEvent::View { .. }
+        | SessionEvent::Message { .. }
+        | SessionEvent::Private { .. }
+        | SessionEvent::Stored { .. }
+        | SessionEvent::Receipt { .. }
+        | SessionEvent::Progress { .. }
+        | SessionEvent::Nearby { .. }
+        | SessionEvent::Refused { .. }
+        | SessionEvent::Bye { .. } => None,
     }
 }
 
@@ -149,7 +186,7 @@ fn commands_that_need_a_tracker_fail_in_time_without_one() {
     assert!(world.now.since(start) < 10 * SECOND);
     assert_eq!(code(&world.answer(ann, "hello")), Some(ErrorCode::NoCurrentGroup));
     assert_eq!(code(&world.answer(ann, "!w lobby")), Some(ErrorCode::NotAMember));
-    let listing = world.wait(ann, |event| world::answered(event) == Some(1));
+    let listing = world.wait(ann, |event| answered(event) == Some(1));
     assert_eq!(code(&listing), Some(ErrorCode::TrackerUnavailable));
 }
 
@@ -231,7 +268,7 @@ fn commands_that_need_a_tracker_report_at_once_that_they_wait() {
         };
         assert_eq!((world.now, notice.to_string().as_str()), (now, text));
         world.start_tracker();
-        let answer = world.wait(ann, |event| world::answered(event) == Some(typed));
+        let answer = world.wait(ann, |event| answered(event) == Some(typed));
         assert_eq!(code(&answer), None);
     }
 }

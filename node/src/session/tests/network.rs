@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use super::world::{SessionWorld, address, answered, tracker_address};
-use super::{SECOND, is_notice};
+use super::world::{SessionWorld, address, tracker_address};
+use super::{SECOND, answered, is_notice};
 use crate::model::{HostName, Notice, SessionEvent};
 
 const NAME: &str = "tracker.example:7400";

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::endpoint::{Cause, Reached};
 
-use super::world::{SessionWorld, address, answered, group};
+use super::world::{SessionWorld, address, group};
 use super::*;
 use crate::model::UserSummary;
 

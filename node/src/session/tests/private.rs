@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use decury::base::limits::{QUEUE_MESSAGES, WINDOW_SLOTS};
 
-use super::world::{SessionWorld, answered};
-use super::{SECOND, code};
+use super::world::SessionWorld;
+use super::{SECOND, answered, code};
 use crate::model::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, in order.

@@ -3,7 +3,7 @@
 use decury::order::Order;
 
 use super::invitation::{accept, first_view, invite, strangers};
-use super::world::{SessionWorld, answered, group};
+use super::world::{SessionWorld, group};
 use super::*;
 
 /// Makes a node create a secret group, and returns the answer.

@@ -16,6 +16,7 @@ use decury_tracker::protocol::messages::TrackerAnswer;
 use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
+use super::answered;
 use crate::model::{
     Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, SessionEvent,
     StoreReply, StoreTask,
@@ -43,6 +44,7 @@ pub(super) struct SessionWorld {
     pub(super) trackers: Vec<HostName>,
     pub(super) peers: Vec<SocketAddr>,
     pub(super) discover: bool,
+    pub(super) lists_nearby: bool,
     /// Pairs of nodes between which all datagrams are lost.
     pub(super) blocked: BTreeSet<(usize, usize)>,
     /// Nodes that cannot connect to the tracker.
@@ -161,6 +163,7 @@ impl SessionWorld {
             sent: 0,
             peers: Vec::new(),
             discover: false,
+            lists_nearby: false,
             blocked: BTreeSet::new(),
             barred: BTreeSet::new(),
             is_sealed: false,
@@ -229,6 +232,7 @@ impl SessionWorld {
             port: address(node).port(),
             peers: self.peers.iter().copied().map(HostName::from).collect(),
             discover: self.discover,
+            lists_nearby: self.lists_nearby,
             suspect_after: Duration::from_secs(2),
             limits: decury::PeerLimits::default(),
             seed: node as u64,
@@ -561,40 +565,5 @@ impl SessionNode {
             _ => None,
         });
         texts.collect()
-    }
-}
-
-/// Returns the number of the line that an event answers.
-pub(super) fn answered(event: &SessionEvent) -> Option<u64> {
-    match event {
-        SessionEvent::Joined { re, .. }
-        | SessionEvent::Left { re, .. }
-        | SessionEvent::Current { re, .. }
-        | SessionEvent::Sent { re, .. }
-        | SessionEvent::PrivateSent { re, .. }
-        | SessionEvent::File { re, .. }
-        | SessionEvent::Files { re, .. }
-        | SessionEvent::Groups { re, .. }
-        | SessionEvent::Users { re, .. }
-        | SessionEvent::Members { re, .. }
-        | SessionEvent::Held { re, .. }
-        | SessionEvent::Info { re, .. }
-        | SessionEvent::Invite { re, .. }
-        | SessionEvent::History { re, .. }
-        | SessionEvent::Found { re, .. }
-        | SessionEvent::Figures { re, .. }
-        | SessionEvent::Faults { re, .. }
-        | SessionEvent::Help { re, .. }
-        | SessionEvent::Notice { re, .. }
-        | SessionEvent::Error { re, .. } => *re,
-        SessionEvent::Ready { .. }
-        | SessionEvent::View { .. }
-        | SessionEvent::Message { .. }
-        | SessionEvent::Private { .. }
-        | SessionEvent::Stored { .. }
-        | SessionEvent::Receipt { .. }
-        | SessionEvent::Progress { .. }
-        | SessionEvent::Refused { .. }
-        | SessionEvent::Bye { .. } => None,
     }
 }

@@ -108,6 +108,11 @@ impl<'a> Batch<'a> {
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(*group, *order, *key),
             JournalRecord::Left { group } => self.left(*group),
+            JournalRecord::Invited { group, addresses } => {
+                let words =
+                    |all: &Vec<_>| all.iter().fold(group.to_string(), |words, at| format!("{words} {at}"));
+                self.set_fact(&format!("invited {group}"), addresses.as_ref().map(words))
+            }
             JournalRecord::Current { group } => {
                 self.set_fact("current", group.as_ref().map(GroupName::as_str))
             }

@@ -18,7 +18,9 @@ use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
-use super::row::{COUNT_BITS, author_proof, chat, entry, message_id, number, parsed, subscription};
+use super::row::{
+    COUNT_BITS, author_proof, chat, entry, message_id, number, parsed, pending_invitation, subscription,
+};
 use super::{limit, offered_files};
 use crate::model::journal_record::{
     ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
@@ -156,6 +158,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     )?;
     let port = list(db, "SELECT value FROM facts WHERE name = 'port'", |row| row.get(0))?;
     let adopted = list(db, "SELECT value FROM facts WHERE name = 'tracker'", |row| parsed(row, 0))?;
+    let pending = list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?;
     let known_peers = list(
         db,
         &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
@@ -176,6 +179,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         user: UserSecret::from_bytes(&user),
         trackers,
         adopted: adopted.into_iter().next(),
+        pending: pending.into_iter().collect(),
         known_users,
         groups,
         current: current.into_iter().next(),

@@ -7,6 +7,8 @@ pub(super) mod format;
 mod history_tests;
 mod limit;
 mod offered_files;
+#[cfg(test)]
+mod opening_tests;
 mod row;
 mod search;
 #[cfg(test)]

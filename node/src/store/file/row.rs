@@ -1,8 +1,9 @@
 //! Reads the columns of rows. The file is not trusted.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
-use decury::base::id::{Incarnation, MemberId, MessageId};
+use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::identity::AuthorProof;
 use rusqlite::types::{FromSql, Type};
 use rusqlite::{Error, Row};
@@ -18,6 +19,15 @@ pub(super) const COUNT_BITS: u32 = 40;
 pub(super) fn parsed<T: std::str::FromStr>(row: &Row<'_>, column: usize) -> Result<T, Error> {
     let text: String = row.get(column)?;
     text.parse().map_err(|_| Error::InvalidColumnType(column, text.clone(), Type::Text))
+}
+
+/// Reads a group's name and the inviter's addresses, which are separated by spaces.
+pub(super) fn pending_invitation(row: &Row<'_>) -> Result<(GroupName, Vec<SocketAddr>), Error> {
+    let text: String = row.get(0)?;
+    let mut words = text.split(' ');
+    let group = words.next().and_then(|group| group.parse().ok());
+    let addresses = words.map(|address| address.parse().ok()).collect();
+    group.zip(addresses).ok_or_else(|| Error::InvalidColumnType(0, text.clone(), Type::Text))
 }
 
 pub(super) fn number(row: &Row<'_>, column: usize) -> Result<u64, Error> {

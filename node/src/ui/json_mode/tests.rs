@@ -40,11 +40,12 @@ fn line(event: &SessionEvent) -> String {
 #[test]
 fn views_have_their_names_and_causes() {
     let (group, view) = (name("lobby"), view());
-    let joined = SessionEvent::Joined { re: Some(3), group, view: view.clone(), current: true };
+    let joined =
+        SessionEvent::Joined { re: Some(3), group, view: view.clone(), current: true, is_open: true };
     assert_eq!(
         line(&joined),
         r#"{"event":"joined","at":7,"re":3,"group":"lobby","order":"causal","#.to_owned()
-            + r#""view":"2@000000000000000a.0","members":["ann","bob"]}"#
+            + r#""view":"2@000000000000000a.0","members":["ann","bob"],"open":true}"#
             + "\n"
     );
     let (joined, left) = (vec![name("bob")], vec![name("cid")]);
@@ -154,7 +155,7 @@ fn every_other_event_has_exactly_its_fields() {
     let group = name("lobby");
     let id = MessageId { sender: ANN, count: 5 };
     let (udp, tracker) = (name("10.0.0.1:5000"), name("127.0.0.1:7400"));
-    let summary = GroupSummary { name: group, order: Order::Fifo, members: 2, limit: 10 };
+    let summary = GroupSummary::open(group, Order::Fifo, 2);
     let reached =
         |name, reached, rtt| MemberSummary { name, reached, rtt, obstacle: None, is_verified: false };
     let members = vec![
@@ -188,7 +189,7 @@ fn every_other_event_has_exactly_its_fields() {
         ),
         (
             SessionEvent::Groups { re: Some(1), groups: vec![summary] },
-            r#""groups","at":7,"re":1,"groups":[{"name":"lobby","order":"fifo","members":2,"limit":10}]"#,
+            r#""groups","at":7,"re":1,"groups":[{"name":"lobby","order":"fifo","members":2,"limit":10,"open":true}]"#,
         ),
         (
             SessionEvent::Members { re: Some(2), group, members },

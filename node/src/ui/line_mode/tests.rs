@@ -28,7 +28,7 @@ fn joined(members: &[&str], current: bool) -> SessionEvent {
         members.iter().map(|member| ViewMember { id: ANN, name: name(member), key: None }).collect();
     let id = ViewId { number: 2, coordinator: ANN };
     let view = ViewInfo { id, order: Order::Causal, members };
-    SessionEvent::Joined { re: Some(1), group: name("lobby"), view, current }
+    SessionEvent::Joined { re: Some(1), group: name("lobby"), view, current, is_open: true }
 }
 
 fn message(from: &str, text: &str) -> SessionEvent {
@@ -43,6 +43,7 @@ fn shown(interactive: bool, events: &[SessionEvent]) -> (String, String) {
 fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (String, String) {
     let (time, trackers) = (|at: u64| format!("<{at}>"), vec![name("127.0.0.1:7400")]);
     let settings = LineSettings {
+        program: Program::Node,
         interactive,
         colours,
         dims: colours,
@@ -68,6 +69,7 @@ fn a_first_conversation_reads_well() {
     assert_eq!(
         status,
         "you are ann, at 10.0.0.1:5000, signed in at 127.0.0.1:7400\n\
+         #lobby is open to all who can reach it; new members see recent messages\n\
          you are talking to #lobby (2 here) - !help\n"
     );
 }
@@ -356,12 +358,12 @@ fn an_invitation_has_a_line_of_its_own_and_a_code_at_a_terminal() {
     let piped = shown(false, std::slice::from_ref(&event)).1;
     assert!(piped.contains("can join #lobby") && piped.ends_with("\ndecury:MFRGG\n"), "{piped}");
     let typed = shown(true, &[event]).1;
-    assert!(typed.starts_with(&piped) && typed.lines().count() > 12, "{typed}");
+    assert!(typed.ends_with(&piped) && typed.lines().count() > 12, "{typed}");
 }
 
 #[test]
 fn lists_and_notices_are_shown_one_item_a_line() {
-    let summary = GroupSummary { name: name("lobby"), order: Order::Fifo, members: 2, limit: 10 };
+    let summary = GroupSummary::open(name("lobby"), Order::Fifo, 2);
     let member =
         |of, reached, rtt| MemberSummary { name: name(of), reached, rtt, obstacle: None, is_verified: false };
     let members = vec![
@@ -389,7 +391,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
         shown(true, &events).1,
         "you are ann, at 10.0.0.1:5000, signed in at 127.0.0.1:7400\n\
          no groups yet; create one with !j lobby\n\
-         groups (join one with !j GROUP):\n  #lobby (fifo, 2 of 10)\n\
+         groups (join one with !j GROUP):\n  #lobby (fifo, 2 of 10), open\n\
          in #lobby:\n  ann (you)\n  bob (direct, 0.3 ms)\n  cid (via bob, 1.2 ms)\n  dan (via bob)\n  \
          eve (unreachable)\n  gil (over the tracker, 20.0 ms)\n\
          in #lobby:\n  fay\n\

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use decury::base::id::GroupName;
+use decury_cli::platform::{signals, terminal};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode};
 use rustyline::error::ReadlineError;
@@ -17,14 +18,13 @@ use rustyline::hint::Hinter;
 use rustyline::history::{History as _, MemHistory};
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Editor, Event, EventHandler, GraphemeClusterMode, Helper, KeyCode, KeyEvent, Modifiers};
-use signal_hook::consts::signal::SIGINT;
 
 use super::entry::{self, Question, Reading};
 use super::keys::{Interrupt, KeyWatch, LineStart, Suspend, Tab};
 use super::line_history::{LINES_MAX, LineHistory};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
-use super::terminal_modes::{self, Modes};
+use super::terminal_modes::Modes;
 use crate::model::{Command, ErrorCode, InputLine};
 use crate::ui::model::{Model, SharedModel};
 use crate::ui::suggest::meant;
@@ -84,7 +84,7 @@ impl LineEditor {
             model: model.clone(),
             colours,
             widths,
-            columns: Cell::new(terminal_modes::size().0),
+            columns: Cell::new(terminal::size().0),
             prompt_end: Cell::new(RowEnd::new(0, widths)),
             is_complete: Cell::new(false),
         };
@@ -133,9 +133,9 @@ impl LineEditor {
                 Err(ReadlineError::Interrupted) if self.asked.is_some() => {
                     self.enter(String::new(), false, &requests)
                 }
-                // At an empty prompt, Ctrl-C sends the usual signal.
+                // At an empty prompt, Ctrl-C has its usual meaning.
                 Err(ReadlineError::Interrupted) => {
-                    _ = signal_hook::low_level::raise(SIGINT);
+                    signals::interrupt();
                     false
                 }
                 Err(ReadlineError::Eof) => false,
@@ -306,7 +306,7 @@ impl Highlighter for Drawing {
         self.screen.move_cursor(self.rows_below(line, cursor));
         self.is_complete.set(kind == CmdKind::ForcedRefresh);
         // The editor notices a new size between two changes, and not while it draws new output.
-        self.columns.set(terminal_modes::size().0);
+        self.columns.set(terminal::size().0);
         false
     }
 }

@@ -5,16 +5,15 @@
 //! appears, in order, and none of it within the typed line. (The editor's own printer would write past output that is
 //! still waiting in it when a line has just ended, and would lose that output after the last line.)
 
-use std::fs::File;
 use std::io::{self, Write};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use decury_cli::platform::terminal::{self, Stdout};
 use rustyline::ExternalPrinter;
-use signal_hook::consts::signal::SIGWINCH;
 
-use super::terminal_modes::{self, Modes};
+use super::terminal_modes::Modes;
 
 /// The number of waiting bytes. While a user searches the history, the editor does not draw new output.
 const WAITING_MAX: usize = 64 * 1024;
@@ -33,7 +32,7 @@ pub struct Screen {
 #[derive(Debug)]
 struct ScreenState {
     phase: ScreenPhase,
-    out: File,
+    out: Stdout,
     /// Complete lines that wait to be drawn.
     waiting: String,
     /// Whether the editor has been interrupted and has not drawn since.
@@ -69,7 +68,7 @@ pub struct ScreenWriter {
 
 impl Screen {
     /// Creates a screen on this terminal, without an editor.
-    pub fn new(out: File) -> Screen {
+    pub fn new(out: Stdout) -> Screen {
         let state =
             ScreenState { phase: ScreenPhase::Free, out, waiting: String::new(), called: false, below: 0 };
         Screen { state: Mutex::new(state), changed: Condvar::new() }
@@ -165,7 +164,7 @@ impl Screen {
         state.called = true;
         drop(state);
         // A stopped process gets no signal when the window changes its size.
-        _ = signal_hook::low_level::raise(SIGWINCH);
+        terminal::announce_size();
         _ = caller.print(CALL.to_owned());
     }
 
@@ -202,7 +201,7 @@ impl ScreenState {
 
     /// Scrolls if there are too few rows below the cursor, which stays at its place in the text.
     fn make_room(&mut self) {
-        let rows = self.below.min(terminal_modes::size().1.saturating_sub(1));
+        let rows = self.below.min(terminal::size().1.saturating_sub(1));
         if rows > 0 {
             let down = "\x1bD".repeat(rows.into());
             _ = self.out.write_all(format!("{down}\x1b[{rows}A").as_bytes());
@@ -241,6 +240,7 @@ impl Write for ScreenWriter {
 
 #[cfg(test)]
 mod tests {
+    use std::fs::File;
     use std::io::Read as _;
     use std::os::fd::OwnedFd;
     use std::sync::mpsc::{Sender, channel};

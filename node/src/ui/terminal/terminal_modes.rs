@@ -1,12 +1,10 @@
-//! The terminal's modes: detects its abilities, and restores its original state at the end.
+//! The terminal's modes: switches between them, and restores its original state at the end.
 
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, Write as _};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use rustix::process::{Signal, kill_current_process_group};
-use rustix::stdio::{stdin, stdout};
-use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
+use decury_cli::platform::terminal::{self, Settings};
 
 /// Makes the terminal mark pasted text.
 const PASTE_MARKS_ON: &[u8] = b"\x1b[?2004h";
@@ -23,12 +21,12 @@ pub struct Terminal(Arc<Modes>);
 #[derive(Debug)]
 pub struct Modes {
     /// The modes before the program started.
-    found: Termios,
+    found: Settings,
     /// The modes while no line is edited. They suppress the echo, since typed text is drawn when the next line is
     /// edited.
-    quiet: Termios,
+    quiet: Settings,
     /// The modes while a line is edited, as the editor has set them.
-    editing: OnceLock<Termios>,
+    editing: OnceLock<Settings>,
     /// How often the terminal was set up again after a stop.
     resumed: Mutex<u64>,
     resuming: Condvar,
@@ -37,10 +35,9 @@ pub struct Modes {
 impl Terminal {
     /// Prepares the terminal for editing.
     pub fn take() -> io::Result<Terminal> {
-        let found = tcgetattr(stdin())?;
-        let mut quiet = found.clone();
-        quiet.local_modes.remove(LocalModes::ECHO);
-        set(&quiet)?;
+        let found = Settings::read()?;
+        let quiet = found.without_echo();
+        quiet.apply()?;
         Ok(Terminal(Arc::new(Modes {
             found,
             quiet,
@@ -67,7 +64,7 @@ impl Modes {
     /// Records the modes that the editor has set for editing a line.
     pub fn note_editing(&self) {
         if self.editing.get().is_none()
-            && let Ok(modes) = tcgetattr(stdin())
+            && let Ok(modes) = Settings::read()
         {
             _ = self.editing.set(modes);
         }
@@ -78,7 +75,7 @@ impl Modes {
         self.restore();
         let resumed = self.resumed.lock().unwrap_or_else(PoisonError::into_inner);
         let before = *resumed;
-        _ = kill_current_process_group(Signal::TSTP);
+        terminal::stop();
         // Another thread may receive the signal, and stop this one a little later. A second signal from here could then
         // stop the process again right after the shell has continued it.
         let waited = self.resuming.wait_timeout_while(resumed, STOPS_WITHIN, |resumed| *resumed == before);
@@ -90,10 +87,10 @@ impl Modes {
     pub fn resume(&self, is_editing: bool) {
         match self.editing.get().filter(|_| is_editing) {
             Some(editing) => {
-                _ = set(editing);
+                _ = editing.apply();
                 write(PASTE_MARKS_ON);
             }
-            None => _ = set(&self.quiet),
+            None => _ = self.quiet.apply(),
         }
         *self.resumed.lock().unwrap_or_else(PoisonError::into_inner) += 1;
         self.resuming.notify_all();
@@ -101,45 +98,12 @@ impl Modes {
 
     fn restore(&self) {
         write(PASTE_MARKS_OFF);
-        _ = set(&self.found);
+        _ = self.found.apply();
     }
-}
-
-fn set(modes: &Termios) -> io::Result<()> {
-    Ok(tcsetattr(stdin(), OptionalActions::Now, modes)?)
 }
 
 /// Writes an escape sequence. Errors are ignored, since the user may have closed the terminal.
 fn write(sequence: &[u8]) {
     _ = io::stdout().write_all(sequence);
     _ = io::stdout().flush();
-}
-
-/// Whether stdin and stdout are terminals.
-pub fn is_interactive() -> bool {
-    stdin().is_terminal() && stdout().is_terminal()
-}
-
-/// Whether lines can be edited.
-pub fn can_edit() -> bool {
-    is_interactive() && !is_plain()
-}
-
-/// Returns the terminal's columns and rows, or the size that the line editor assumes if the terminal does not know.
-pub fn size() -> (u16, u16) {
-    let size = tcgetwinsize(stdout()).map_or((0, 0), |size| (size.ws_col, size.ws_row));
-    (if size.0 == 0 { 80 } else { size.0 }, if size.1 == 0 { 24 } else { size.1 })
-}
-
-/// Whether the output may have colours.
-pub fn has_colours() -> bool {
-    let unwanted = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-    stdout().is_terminal() && !unwanted && !is_plain()
-}
-
-/// Whether the terminal supports no escape sequences or does not name its type. The editor itself recognizes fewer of
-/// these.
-fn is_plain() -> bool {
-    let kind = std::env::var("TERM").unwrap_or_default();
-    ["", "dumb", "cons25", "emacs"].contains(&kind.as_str())
 }

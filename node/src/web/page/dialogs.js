@@ -15,7 +15,7 @@ document.querySelectorAll('dialog .cancel').forEach((button) => { button.onclick
 /** Asks for a group. `open` is called with its key once this node is in it. */
 export async function askToJoin(model, open) {
   const form = joining.querySelector('form');
-  const { group, order, secret } = form.elements;
+  const { group, order, access } = form.elements;
   const complain = (text) => { joining.querySelector('.wrong').textContent = text; };
   const join = async (line) => {
     complain('Joining …');
@@ -28,13 +28,16 @@ export async function askToJoin(model, open) {
   };
   form.reset();
   complain('');
-  form.onsubmit = (event) => {
+  form.onsubmit = async (event) => {
     event.preventDefault();
     const name = group.value.trim();
     // People write names as they speak.
     const tidy = name.replace(/^#\s*/, '').replace(/\s+/g, '-');
     // No name has a colon or is that long. The node finds the invitation in such a text, or says what is wrong.
-    if (name) join(/:|\S{52}/.test(name) ? `!j ${name}` : `!j ${tidy} ${order.value}${secret.checked ? ' --secret' : ''}`);
+    if (/:|\S{52}/.test(name)) return join(`!j ${name}`);
+    // A secret group would be another one than the group that has this name already.
+    const isKnown = model.chats.get(`#${tidy.toLowerCase()}`)?.members.length || ((await query('!g')).groups ?? []).some((known) => known.name === tidy.toLowerCase());
+    if (name) join(isKnown ? `!j ${tidy}` : `!j ${tidy} ${order.value}${access.value === 'open' ? '' : ' --secret'}`);
   };
   joining.showModal();
   const { groups = [] } = await query('!g');

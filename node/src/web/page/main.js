@@ -25,6 +25,7 @@ const model = new Model();
 const [line, log] = [$('#line'), $('#log')];
 const narrow = matchMedia('(max-width: 680px)');
 const wide = matchMedia('(min-width: 1101px)');
+const CHOOSE = 'Choose a conversation, or join a group.';
 let [drawing, pause] = [0, 0];
 
 const isSeen = (chat) => chat === model.current && isAttended() && chat.isFollowed && !(narrow.matches && document.body.matches('.list'));
@@ -46,6 +47,7 @@ const REACTIONS = {
     rememberFor(user, { changed: changedElsewhere, refused: forgets });
     // The node repeats those that still hold.
     close(({ standing }) => standing);
+    if (model.shut?.hasEnded) Object.assign(model.shut, { title: 'Welcome back', text: CHOOSE });
     setTimeout(start);
     reader.loadPrivate(users);
     query('!progress on');
@@ -53,6 +55,7 @@ const REACTIONS = {
   joined({ group }) {
     reader.load(`#${group}`);
     query(`!lm #${group}`);
+    if (model.shut?.hasEnded && model.shut.key === `#${group}`) open(`#${group}`);
     setTimeout(start);
   },
   view({ group, members, joined, left, cause }) {
@@ -65,7 +68,11 @@ const REACTIONS = {
   },
   left({ group }) {
     // The user may be typing, and another conversation would get the rest.
-    if (model.current?.key === `#${group}`) shut(`You have left #${group}`, 'Choose a conversation, or join a group.');
+    if (model.current?.key === `#${group}`) shut(`You have left #${group}`, CHOOSE, `#${group}`);
+  },
+  bye() {
+    // A node leaves its groups when it ends, but not for good.
+    if (model.shut?.key) Object.assign(model.shut, { title: 'Decury has ended', text: 'Its next start brings you back to your groups.', hasEnded: true });
   },
   message({ group }) {
     close((other) => other.kind === 'waiting_for' && other.group === group);
@@ -95,13 +102,14 @@ function start() {
 function closed(isRefused, reason) {
   // Without the node, the page knows nothing about the others.
   model.people.clear();
+  model.nearby = { users: [], groups: [] };
   model.chats.forEach((chat) => { chat.held = []; });
   changed();
   const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : 'Is it running?';
   if (!isRefused) return notice({ kind: 'link', text: `Connecting to Decury … ${advice}` });
   // Nothing is drawn without a name.
   model.me = '';
-  $('main').replaceChildren($('h1'), empty('Open this page at its new address', 'Decury prints it in the terminal each time that it starts. Unsent text waits there.')[1]());
+  $('main').replaceChildren($('h1'), empty('Open this page at its new address', 'Decury prints it in the terminal when it starts. Unsent text waits there.')[1]());
 }
 
 function arrived(chat, message) {
@@ -152,8 +160,8 @@ function draw() {
   const unread = [...model.sorted('#'), ...model.sorted('@')].reduce((sum, { unread }) => sum + unread, 0);
   document.title = `${unread ? `(${counted(unread)}) ` : ''}${chat?.key ?? 'Decury'}`;
   // A newcomer has nothing to choose from.
-  if (!chat && !model.shut) document.body.classList.toggle('list', model.chats.size > 0);
-  showSidebar(model, open);
+  if (!chat && !model.shut) document.body.classList.toggle('list', model.chats.size + model.nearby.groups.length > 0);
+  showSidebar(model, open, enter);
   $('#notify').textContent = `Notifications: ${notifications()}`;
   $('header').hidden = $('#write').hidden = !chat && !model.shut;
   $('#title').textContent = chat?.title ?? 'Decury';
@@ -172,10 +180,11 @@ function draw() {
 }
 
 /** Says who reads along. */
-function about({ isGroup, name, members, order }) {
+function about({ isGroup, isOpen, isPending, name, members, order }) {
   if (!isConnected()) return 'not connected';
   if (!isGroup) return name.includes('~') ? `private · has another key than the ${name.split('~')[0]} you know` : 'private';
-  return members.length ? `${[...members].sort().join(', ')} · ${order} order` : 'you are not in this group';
+  if (!members.length) return 'you are not in this group';
+  return `${isPending ? 'invitation pending' : [...members].sort().join(', ')} · ${isOpen ? 'open to all' : 'by invitation'} · ${order} order`;
 }
 
 const empty = (title, text, button, onclick) => [
@@ -191,15 +200,16 @@ function welcome(chat) {
   }
   if (!chat.isGroup) return empty(`You and ${chat.name}`, 'This conversation is private.');
   if (!chat.members.length) return empty(`You are not in ${chat.key}`, 'Join it to read and write here.', 'Join or start a group', join);
-  if (chat.members.length > 1) return empty(`This is ${chat.title}`, 'Say hello.');
-  // A node that cannot reach the members is alone in the same way as a founder.
-  const text = 'If you were invited, the others are out of reach, and Decury keeps trying. If the group is new, invite friends.';
-  return empty('No one else is in reach', text, 'Invite', actions.invite);
+  if (chat.isPending) return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
+  const access = `${chat.isOpen ? 'Anyone who reaches a member can join' : 'Only people with an invitation can join'}, and new members see recent messages.`;
+  if (chat.members.length > 1) return empty(`This is ${chat.title}`, `Say hello. ${access}`);
+  return empty('No one else is in reach', access, 'Invite', actions.invite);
 }
 
 // --- what the user does ---
 
 const join = () => askToJoin(model, open);
+const enter = (name) => ask(`!j ${name}`).then(({ group }) => open(`#${group}`), notice);
 
 function open(key) {
   if (model.current) model.current.firstNew = null;
@@ -217,8 +227,8 @@ function open(key) {
 }
 
 /** Closes the conversation without opening another one, so that no text reaches a group that the user did not mean. */
-function shut(title, text) {
-  model.shut = { title, text };
+function shut(title, text, key) {
+  model.shut = { title, text, key };
   open(null);
 }
 

@@ -14,6 +14,9 @@ export const counted = (unread) => (unread > UNREAD_MAX ? `${UNREAD_MAX}+` : `${
 export class Chat {
   order = '';
   members = [];
+  /** Whether anyone can join, and whether no member has answered the user's invitation yet. */
+  isOpen = true;
+  isPending = false;
   /** A part of the history without gaps, and whether it has the first message (`before`) and the last one (`after`). */
   messages = [];
   isWhole = { before: false, after: true };
@@ -92,6 +95,8 @@ export class Model {
   chats = new Map();
   /** People by name, and how each is reached. */
   people = new Map();
+  /** The `users` in reach and their open `groups`, if the node lists them. */
+  nearby = { users: [], groups: [] };
   current = null;
   /** Why no conversation is open, if that has a reason: `title` and `text`. */
   shut = null;
@@ -125,14 +130,21 @@ const CHANGES = {
     [model.me, model.isLocal] = [user, local];
     model.files.clear();
     // The node names the groups that it is in, in the same message.
-    model.sorted('#').forEach((chat) => { chat.members = []; });
+    model.sorted('#').forEach((chat) => Object.assign(chat, { members: [], isPending: false }));
   },
-  joined(model, { group, order, members }) {
-    Object.assign(model.chat(`#${group}`), { order, members });
+  joined(model, { group, order, members, open }) {
+    Object.assign(model.chat(`#${group}`), { order, members, isOpen: open });
+  },
+  nearby(model, { users, groups }) {
+    model.nearby = { users, groups };
+  },
+  notice(model, { kind, group }) {
+    if (kind === 'invitation_pending') model.chat(`#${group}`).isPending = true;
   },
   view(model, { group, members, joined, left, cause }) {
     const chat = model.chat(`#${group}`);
     chat.members = members;
+    chat.isPending &&= members.length === 1;
     // The members of the new view have all earlier messages.
     for (const { marks = {} } of chat.messages) members.filter((name) => Object.hasOwn(marks, name)).forEach((name) => { marks[name] = 'delivered'; });
     const isLost = cause === 'suspected';
@@ -143,7 +155,7 @@ const CHANGES = {
   },
   left(model, { group }) {
     const chat = model.chat(`#${group}`);
-    Object.assign(chat, { members: [], held: [], unread: 0 });
+    Object.assign(chat, { members: [], held: [], unread: 0, isPending: false });
     // The node reports only on the members of its groups.
     for (const name of model.people.keys()) if (!model.sorted('#').some(({ members }) => members.includes(name))) model.people.delete(name);
   },

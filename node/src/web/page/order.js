@@ -31,7 +31,8 @@ function hasRead(views, later, earlier) {
   // Members that were cut off from each other had read nothing of the other side.
   if (members(later) !== members(earlier)) return !later.caught_up || earlier.caught_up || later.from in earlier.clock;
   if (later.from === earlier.from || later.clock[earlier.from] >= earlier.clock[earlier.from]) return true;
-  return !later.caught_up && views.get(later) !== views.get(earlier);
+  // The view of a message that was caught up on is unknown, and so is whether it crossed another one.
+  return later.caught_up || views.get(later) !== views.get(earlier);
 }
 
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
@@ -103,6 +104,7 @@ function explain(chat, picked) {
     `${picked.from}: “${isolated(excerpt(plain(picked), 60))}”`,
     crossing.length
       ? `It crossed ${what} on the way: neither author had read the other’s words.`
+      : picked.caught_up ? 'It was written while you were away, so what its author had read is not known here.'
       : `${picked.from} had read everything above when writing this.`,
   ];
 }

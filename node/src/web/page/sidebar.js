@@ -3,10 +3,11 @@
 import { $, hue, make, update } from './dom.js';
 import { counted } from './model.js';
 
-/** Shows the lists. `open` is called with the key of a conversation. */
-export function showSidebar(model, open) {
+/** Shows the lists. `open` is called with the key of a conversation, and `enter` with the name of a group to join. */
+export function showSidebar(model, open, enter) {
   const isAway = ([, { reached }]) => reached === 'no';
-  const people = [...model.people].sort((one, other) => isAway(one) - isAway(other) || one[0].localeCompare(other[0]));
+  const nearby = model.nearby.users.filter((name) => !model.people.has(name)).map((name) => [name, { reached: 'nearby' }]);
+  const people = [...model.people, ...nearby].sort((one, other) => isAway(one) - isAway(other) || one[0].localeCompare(other[0]));
   update($('#people ul'), people.map(([name, { reached, why }]) => {
     const dot = () => make('i', { class: `dot ${reached.split(' ')[0]}` });
     return item(`${name} ${reached}`, () => open(`@${name}`), () => [dot(), make('span', {}, name), make('small', { title: why })]);
@@ -24,6 +25,8 @@ export function showSidebar(model, open) {
       update(button, [[title, () => make('span', {}, title)], ...(unread ? [[unread, count]] : [])]);
     });
   }
+  const others = model.nearby.groups.filter(({ name }) => !model.chats.get(`#${name}`)?.members.length);
+  update($('#nearby ul'), others.map(({ name, members }) => item(`${name} ${members}`, () => enter(name), () => [make('span', {}, `# ${name}`), make('small', {}, `${members} here · join`)])));
   Object.assign($('#me'), { textContent: model.me, style: hue(model.me) });
   const [words, isSafe] = protection(model);
   Object.assign($('#protection'), { textContent: words, className: isSafe ? '' : 'wrong' });

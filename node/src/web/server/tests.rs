@@ -170,7 +170,7 @@ fn ready() -> SessionEvent {
 fn joined(re: Option<u64>, group: &str) -> SessionEvent {
     let members = vec![ViewMember { id: ANN, name: name("ann"), key: None }];
     let view = ViewInfo { id: ViewId { number: 1, coordinator: ANN }, order: Order::Causal, members };
-    SessionEvent::Joined { re, group: name(group), view, current: false }
+    SessionEvent::Joined { re, group: name(group), view, current: false, is_open: true }
 }
 
 fn message(text: &str) -> SessionEvent {

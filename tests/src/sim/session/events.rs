@@ -75,6 +75,7 @@ impl SessionHost {
             }
             SessionEvent::Refused { .. } => context.record(HostEvent::Ending),
             SessionEvent::Ready { .. }
+            | SessionEvent::Nearby { .. }
             | SessionEvent::Stored { .. }
             | SessionEvent::Progress { .. }
             | SessionEvent::Bye { .. } => {}

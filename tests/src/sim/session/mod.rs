@@ -329,6 +329,7 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         trackers: known.trackers.iter().copied().map(HostName::from).collect(),
         port: boot.host.address().port(),
         peers: known.peers.iter().copied().map(HostName::from).collect(),
+        lists_nearby: false,
         discover: false,
         suspect_after: known.suspect_after,
         limits: decury::PeerLimits::default(),

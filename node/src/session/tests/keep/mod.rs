@@ -12,8 +12,8 @@ use decury::order::Order;
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
-use super::world::{SessionWorld, address, answered, group, tracker_address};
-use super::{SECOND, code, is_notice, post_parts, quit};
+use super::world::{SessionWorld, address, group, tracker_address};
+use super::{SECOND, answered, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::report::KeeperReport;

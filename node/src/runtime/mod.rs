@@ -1,40 +1,31 @@
 //! The program around the session: sockets, signals, front end, and the main loop.
 
+mod data_location;
+mod error;
+mod start;
+
 use std::collections::VecDeque;
-use std::fs;
-use std::io::{self, IsTerminal as _};
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::io;
 use std::time::Duration;
 
-use decury::base::id::UserName;
 use decury::base::time::Instant;
-use decury::endpoint::Protection;
-use decury::identity::{NodeKeys, UserSecret};
-use decury::io::{Driver, NoEntropy, Waker, random_bytes, random_u64, token};
+use decury::io::Driver;
 use decury::machine::{Machine as _, Wakeup};
-use decury_cli::data_dir::{DataDir, DataError};
-use decury_cli::database::DatabaseError;
-use decury_cli::signals;
-use decury_tracker::host::StartError;
+use decury_cli::platform::signals::{INTERRUPT, Signals};
+use decury_cli::platform::terminal;
 use decury_tracker::tcp::Streams;
-use mio::Interest;
-use signal_hook::consts::signal::{SIGINT, SIGXFSZ};
-use signal_hook_mio::v1_0::Signals;
-use thiserror::Error;
 
-use crate::cli::{JoinArg, NodeArgs, Ui};
-use crate::data_dir::default_path;
-use crate::front_end::{self, EditedTerminal, FrontEndHandles};
-use crate::model::{Command, InputLine, Notice, Restored, SessionEvent};
+use crate::front_end::EditedTerminal;
+use crate::model::{Command, InputLine, Notice, Program, SessionEvent};
 use crate::network::{MachineNetwork, print_status};
 use crate::own_tracker::OwnTracker;
-use crate::session::{Ending, Session, SessionConfig};
-use crate::store::{STORE_FILE, Store};
-use crate::ui::terminal::terminal_modes;
+use crate::session::{Ending, Session};
+use crate::store::Store;
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
 use crate::user_files::UserFiles;
-use crate::web::{Pages, delete_unused_uploads};
+use crate::web::Pages;
+use error::RunError;
+pub(crate) use start::run;
 
 /// Input lines to process in one turn of the loop, so that a flood of input cannot block the network.
 const LINES_PER_TURN: usize = 256;
@@ -49,202 +40,8 @@ const WAIT_FOR_TRACKER: Duration = Duration::from_millis(1_000);
 /// Time for the remaining records to reach the store after the session has ended.
 const STORE_WITHIN: Duration = Duration::from_millis(400);
 
-/// The reason why a node could not start or continue. Each message is one sentence for the user.
-#[derive(Debug, Error)]
-pub enum RunError {
-    /// Another node uses the data directory.
-    #[error(
-        "another running node uses the data directory {0}; choose another name with --name, or another directory with \
-         --data"
-    )]
-    DataTaken(PathBuf),
-    /// The data directory cannot be used.
-    #[error(transparent)]
-    Data(DataError),
-    /// The store cannot be opened.
-    #[error(transparent)]
-    Store(#[from] DatabaseError),
-    /// The store's thread has ended, so no more records can be saved.
-    #[error("internal error: the storage thread has ended, so messages cannot be saved")]
-    StoreEnded,
-    /// The tracker inside this process could not start.
-    #[error("--host: {0}")]
-    Host(#[from] StartError),
-    /// The page cannot be served at its address.
-    #[error("--web: cannot listen on {0}: {1}")]
-    Web(SocketAddr, io::Error),
-    /// The UDP socket could not be bound.
-    #[error("cannot bind the UDP address {0}: {1}")]
-    Bind(SocketAddr, io::Error),
-    /// The system provides no random numbers.
-    #[error(transparent)]
-    Entropy(#[from] NoEntropy),
-    /// The tracker refused the sign-in.
-    #[error("{0}")]
-    Refused(String),
-    /// The output is closed.
-    #[error("cannot write to the output: {0}")]
-    Output(io::Error),
-    /// The output was not read in time.
-    #[error("the output was not read in time, so its last lines are missing{0}")]
-    Unread(&'static str),
-    /// A system call failed that usually succeeds.
-    #[error("system error: {0}")]
-    System(#[from] io::Error),
-}
-
-/// Runs a node until it is asked to end or cannot continue.
-pub fn run(args: &NodeArgs, name: UserName) -> Result<(), RunError> {
-    let data = DataLocation::open(args, name)?;
-    let mut driver = Driver::new()?;
-    let streams = Streams::new(&driver)?;
-    let (store, mut restored) = data.store(name, args.history, driver.waker())?;
-    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
-    let trackers = own_tracker.trackers(args);
-    let network = MachineNetwork::open(&mut driver, args, restored.port);
-    let network = network.map_err(|error| RunError::Bind(args.bind, error))?;
-    // SIGXFSZ is caught so that a file-size limit becomes a disk error and does not kill the process.
-    let mut signals = Signals::new(signals::ending().into_iter().chain([SIGXFSZ]))?;
-    driver.registry().register(&mut signals, token::SIGNALS, Interest::READABLE)?;
-
-    let config = SessionConfig {
-        name,
-        protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
-        is_guest: data.path().is_none(),
-        tracker_key: args.only_tracker_key(&restored.trackers),
-        addresses: network.addresses().clone(),
-        trackers: trackers.clone(),
-        tracker_choice: args.tracker_choice(),
-        port: network.port(),
-        peers: args.peer.clone(),
-        discover: network.is_discovering(),
-        suspect_after: args.suspect_after,
-        limits: args.limits.into(),
-        seed: random_u64()?,
-        faults: args.fault.clone(),
-        input_can_wait: !io::stdin().is_terminal(),
-    };
-    let first = first_requests(args, &restored);
-    // The name of a secret group means that group, and its key is only in the store.
-    restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
-    let names_peers = !args.peer.is_empty() || args.invitation.is_some();
-    let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
-    let group = args.groups().next_back().or(restored.current);
-    let anywhere = group.is_some() || !restored.groups.is_empty();
-    let offer_groups = !anywhere && args.ui == Ui::Line && terminal_modes::is_interactive();
-    delete_unused_uploads(&data.uploads(), &restored.files);
-    let pages = serve_pages(args, network.port(), &data, &restored, &driver)?;
-    let FrontEndHandles { output, input, edited_terminal } =
-        front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
-    let files = UserFiles::start(driver.waker())?;
-    let session = Session::new(config, restored, driver.now());
-    let (input, stay, quit) = (Some(input), args.stay, false);
-    let (stalled, stuck_since, waiting_since) = (false, None, None);
-    let runtime = Runtime {
-        driver,
-        streams,
-        signals,
-        network,
-        session,
-        store,
-        files,
-        first,
-        input,
-        output,
-        edited_terminal,
-        pages,
-        own_tracker,
-        stay,
-        quit,
-        why: None,
-        offer_groups,
-        stalled,
-        stuck_since,
-        waiting_since,
-    };
-    runtime.run()
-}
-
-/// The place where a node stores its data.
-enum DataLocation {
-    /// A directory, locked while this value lives.
-    Directory(DataDir),
-    /// Memory only: nothing survives the process.
-    Memory,
-}
-
-impl DataLocation {
-    fn open(args: &NodeArgs, name: UserName) -> Result<DataLocation, RunError> {
-        let opened = match &args.data {
-            Some(path) if path.as_os_str() == ":memory:" => return Ok(DataLocation::Memory),
-            Some(path) => DataDir::open(path),
-            None => default_path(name).and_then(|path| DataDir::open(&path)),
-        };
-        opened.map(DataLocation::Directory).map_err(|error| match error {
-            DataError::Taken(path) => RunError::DataTaken(path),
-            other => RunError::Data(other),
-        })
-    }
-
-    fn path(&self) -> Option<&Path> {
-        match self {
-            DataLocation::Directory(directory) => Some(directory.path()),
-            DataLocation::Memory => None,
-        }
-    }
-
-    /// Returns the directory of the files that pages upload.
-    fn uploads(&self) -> PathBuf {
-        match self.path() {
-            Some(path) => path.join("uploads"),
-            None => std::env::temp_dir().join(format!("decury-uploads-{}", std::process::id())),
-        }
-    }
-
-    fn store(&self, name: UserName, history: u64, waker: Waker) -> Result<(Store, Restored), RunError> {
-        let fresh = UserSecret::from_bytes(&random_bytes()?);
-        match self.path() {
-            Some(path) => Ok(Store::open(&path.join(STORE_FILE), name, history, &fresh, waker)?),
-            None => Ok(Store::in_memory(name, fresh)),
-        }
-    }
-}
-
-impl Drop for DataLocation {
-    fn drop(&mut self) {
-        if self.path().is_none() {
-            _ = fs::remove_dir_all(self.uploads());
-        }
-    }
-}
-
 fn input_ended() -> String {
     "end of input (use --stay to keep running)".to_owned()
-}
-
-/// Starts to serve the page if the user wants it, and prints its address.
-fn serve_pages(
-    args: &NodeArgs,
-    port: u16,
-    data: &DataLocation,
-    restored: &Restored,
-    driver: &Driver,
-) -> Result<Option<Pages>, RunError> {
-    let Some(at) = args.web else { return Ok(None) };
-    let pages = Pages::serve(at, args.web_url.clone(), port, &data.uploads(), restored, driver.waker());
-    let pages = pages.map_err(|error| RunError::Web(at, error))?;
-    pages.greeting().iter().for_each(|line| print_status(line));
-    Ok(Some(pages))
-}
-
-/// Returns the requests to process before the first input line.
-fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
-    // With the default order, a node that returns before the others would found a second group of that name.
-    let stored = |group| restored.groups.iter().find(|place| place.group == group).map(|place| place.order);
-    let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
-    let invitation = args.invitation.iter().map(|invitation| Box::new(invitation.clone()));
-    let accepted = invitation.map(|invitation| Command::Accept { invitation });
-    args.join.iter().map(join).chain(accepted).map(|command| InputLine { re: None, command }).collect()
 }
 
 fn knows_tracker(event: &SessionEvent) -> bool {
@@ -256,6 +53,7 @@ fn knows_tracker(event: &SessionEvent) -> bool {
 }
 
 struct Runtime {
+    program: Program,
     driver: Driver,
     /// The connections to trackers.
     streams: Streams,
@@ -294,7 +92,7 @@ impl Runtime {
         let mut flushed_by = None;
         loop {
             let now = self.wait(flushed_by)?;
-            if self.driver.has_event(token::SIGNALS) && self.handle_signals(now) {
+            if self.handle_signals(now) {
                 return self.end(now + FLUSH_WITHIN);
             }
             self.session.handle_shown(self.output.shown());
@@ -353,10 +151,10 @@ impl Runtime {
 
     /// Handles signals. Returns true on a second one, which ends the process without further waiting.
     fn handle_signals(&mut self, now: Instant) -> bool {
-        for signal in self.signals.pending().filter(|&signal| signal != SIGXFSZ) {
+        while let Some(signal) = self.signals.poll() {
             // A user who pressed Ctrl-C knows the cause.
-            if !(signal == SIGINT && terminal_modes::is_interactive()) {
-                self.why.get_or_insert(format!("ended by {}", signals::name(signal)));
+            if !(signal == INTERRUPT && terminal::is_interactive()) {
+                self.why.get_or_insert(format!("ended by {signal}"));
             }
             if self.quit {
                 return true;
@@ -418,7 +216,7 @@ impl Runtime {
                     Read::End(why) => {
                         self.input = None;
                         if !self.stay {
-                            self.why = why.or_else(|| (!terminal_modes::is_interactive()).then(input_ended));
+                            self.why = why.or_else(|| (!terminal::is_interactive()).then(input_ended));
                             self.session.finish(now);
                         } else if let Some(why) = why {
                             print_status(&why);
@@ -550,7 +348,7 @@ impl Runtime {
             _ => return Err(RunError::Unread("")),
         }
         if let Some(why) = self.why {
-            print_status(&format!("node: {why}"));
+            print_status(&format!("{}: {why}", self.program));
         }
         Ok(())
     }

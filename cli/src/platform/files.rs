@@ -1,0 +1,161 @@
+//! Permissions, durability and names of files.
+//!
+//! On Windows a file inherits the permissions of its directory, and those below the user's profile are private.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use etcetera::{BaseStrategy as _, HomeDirError};
+pub use system::*;
+
+/// Returns the directory for programs' data: XDG's, or Windows' local application data.
+pub fn state_dir() -> Result<PathBuf, HomeDirError> {
+    let strategy = etcetera::choose_base_strategy()?;
+    Ok(strategy.state_dir().unwrap_or_else(|| strategy.cache_dir()))
+}
+
+/// Returns the directory for programs' configuration.
+pub fn config_dir() -> Result<PathBuf, HomeDirError> {
+    Ok(etcetera::choose_base_strategy()?.config_dir())
+}
+
+/// Returns a name that this system takes for an ordinary file.
+pub fn ordinary_name(name: &str) -> String {
+    if cfg!(windows) { ordinary_on_windows(name) } else { name.to_owned() }
+}
+
+/// Windows takes some names for devices, with any ending, and drops dots and spaces at the end.
+fn ordinary_on_windows(name: &str) -> String {
+    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
+    let port = stem.strip_prefix("COM").or(stem.strip_prefix("LPT"));
+    let is_port = port.is_some_and(|number| number.chars().count() == 1 && "0123456789¹²³".contains(number));
+    let is_device = is_port || ["CON", "PRN", "AUX", "NUL", "CONIN$", "CONOUT$"].contains(&stem.as_str());
+    format!("{}{name}{}", if is_device { "_" } else { "" }, if name.ends_with(['.', ' ']) { "_" } else { "" })
+}
+
+/// Renames a file, unless the new name is taken. An empty file keeps the name from other programs for a moment.
+fn reserve_and_rename(from: &Path, to: &Path) -> io::Result<()> {
+    File::create_new(to)?;
+    fs::rename(from, to).inspect_err(|_| _ = fs::remove_file(to))
+}
+
+#[cfg(unix)]
+mod system {
+    use std::ffi::OsString;
+    use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, Permissions};
+    use std::io;
+    use std::os::unix::ffi::OsStringExt as _;
+    use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
+    use std::path::{Path, PathBuf};
+
+    use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
+    use rustix::io::Errno;
+
+    /// The permissions of the group and of all others.
+    const OTHERS: u32 = 0o077;
+
+    pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
+        options.mode(0o600)
+    }
+
+    pub(crate) fn create_private_dirs(path: &Path) -> io::Result<()> {
+        DirBuilder::new().recursive(true).mode(0o700).create(path)
+    }
+
+    pub(crate) fn make_private(path: &Path, found: &Metadata) -> io::Result<()> {
+        match found.mode() & OTHERS {
+            0 => Ok(()),
+            _ => fs::set_permissions(path, Permissions::from_mode(found.mode() & !OTHERS)),
+        }
+    }
+
+    /// Makes a file's name durable.
+    pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
+        let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
+    }
+
+    /// Converts the decoded path of a `file://` URL.
+    pub(crate) fn path_of_url(bytes: Vec<u8>) -> PathBuf {
+        OsString::from_vec(bytes).into()
+    }
+
+    /// Whether both describe one file.
+    pub fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
+        (one.dev(), one.ino()) == (other.dev(), other.ino())
+    }
+
+    /// Returns the free bytes on a file's disk. Some network and virtual file systems report no size.
+    pub fn free_bytes(file: &File) -> Option<u64> {
+        let disk = fstatvfs(file).ok().filter(|disk| disk.f_blocks > 0)?;
+        Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+    }
+
+    /// Renames a file, unless the new name is taken.
+    pub fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {
+        match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
+            // NFS and some others lack this.
+            Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => super::reserve_and_rename(from, to),
+            renamed => Ok(renamed?),
+        }
+    }
+}
+
+#[cfg(windows)]
+#[expect(missing_docs, reason = "the items for Unix have them")]
+mod system {
+    use std::fs::{self, File, Metadata, OpenOptions};
+    use std::io;
+    use std::path::{Path, PathBuf};
+
+    pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
+        options
+    }
+
+    pub(crate) fn create_private_dirs(path: &Path) -> io::Result<()> {
+        fs::create_dir_all(path)
+    }
+
+    pub(crate) fn make_private(_: &Path, _: &Metadata) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// A directory cannot be synced. NTFS has a journal for names.
+    pub(crate) fn sync_name(_: &Path) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// The path begins with a slash before its drive.
+    pub(crate) fn path_of_url(bytes: Vec<u8>) -> PathBuf {
+        String::from_utf8_lossy(&bytes).trim_start_matches('/').into()
+    }
+
+    pub fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
+        one.created().ok() == other.created().ok()
+    }
+
+    pub fn free_bytes(_: &File) -> Option<u64> {
+        None
+    }
+
+    pub fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {
+        super::reserve_and_rename(from, to)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_name_is_a_device_or_loses_its_end_on_windows() {
+        for name in ["CON", "nul.txt", "Aux .tar.gz", "com1", "LPT².doc"] {
+            assert_eq!(ordinary_on_windows(name), format!("_{name}"));
+        }
+        assert_eq!(["notes.", "con."].map(ordinary_on_windows), ["notes._", "_con._"]);
+        for name in ["console.txt", "com10", "com", "a.con", "lpt12"] {
+            assert_eq!(ordinary_on_windows(name), name);
+        }
+    }
+}

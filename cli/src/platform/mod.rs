@@ -1,0 +1,63 @@
+//! Everything that the programs do differently on Linux, macOS and Windows.
+
+pub mod files;
+pub mod signals;
+pub mod terminal;
+
+use std::io;
+use std::process::Stdio;
+
+/// Whether a TCP listener needs `SO_REUSEADDR` to get its port back after a restart. Windows does not, and would let a
+/// second process take the port.
+pub const REUSES_ADDRESS: bool = cfg!(unix);
+
+/// Returns the user's login name.
+pub fn login_name() -> Option<String> {
+    ["USER", "LOGNAME", "USERNAME"].into_iter().find_map(|variable| std::env::var(variable).ok())
+}
+
+/// Opens an address in the browser that `$BROWSER` names, or else in the desktop's. Does not wait for it.
+pub fn open_in_browser(url: &str) -> io::Result<()> {
+    let is_set = |variable| std::env::var(variable).ok().filter(|value: &String| !value.is_empty());
+    // Without a desktop, the browser would be one that takes over the terminal.
+    let has_desktop = cfg!(any(windows, target_os = "macos"))
+        || ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"]
+            .into_iter()
+            .any(|variable| is_set(variable).is_some());
+    let mut commands = match is_set("BROWSER") {
+        Some(browser) => vec![open::with_command(url, browser)],
+        None if has_desktop => open::commands(url),
+        None => Vec::new(),
+    };
+    let started = commands.iter_mut().find_map(|command| {
+        // Ctrl-C in this terminal must not end the browser.
+        #[cfg(unix)]
+        std::os::unix::process::CommandExt::process_group(command, 0);
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()
+    });
+    let mut browser = started.ok_or_else(|| io::Error::other("there is no browser"))?;
+    std::thread::Builder::new().name("browser".to_owned()).spawn(move || browser.wait()).map(drop)
+}
+
+/// Raises the limit of open files and sockets to `needed`, as far as the system allows. Returns the limit if it is lower.
+#[cfg(unix)]
+pub fn allow_descriptors(needed: u64) -> Option<u64> {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+    /// The limit that macOS grants even if it refuses a higher one, although its maximum is unlimited.
+    const OPEN_MAX: u64 = 10_240;
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let current = current.filter(|current| *current < needed)?;
+    let wanted = maximum.map_or(needed, |maximum| maximum.min(needed));
+    let raise = |limit: &u64| {
+        *limit > current && setrlimit(Resource::Nofile, Rlimit { current: Some(*limit), maximum }).is_ok()
+    };
+    Some([wanted, wanted.min(OPEN_MAX)].into_iter().find(raise).unwrap_or(current))
+        .filter(|limit| *limit < needed)
+}
+
+/// Windows has no such limit.
+#[cfg(windows)]
+pub fn allow_descriptors(_: u64) -> Option<u64> {
+    None
+}

@@ -1,0 +1,75 @@
+//! The command line of `decury`: that of `node`, with other defaults.
+
+use clap::{Arg, Command, Parser};
+
+use super::NodeArgs;
+use crate::model::Program;
+
+const AFTER_HELP: &str = "\
+Examples:
+  decury                talk with the people in your local network
+  decury --web          the same in your browser
+  decury 'decury:...'   join with an invitation, which !invite shows
+  decury tracker        help people in different networks to meet
+
+While the program runs, type !help for its commands. It remembers your name, the tracker and the page's address.
+
+Each option can also be set in the environment, or by its long name in ~/.config/decury/node.toml.
+Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
+
+/// The options whose defaults differ from those of `node`, with their help.
+const HELP: [(&str, &str); 6] = [
+    (
+        "name",
+        "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-' [default: that of the last start]",
+    ),
+    (
+        "tracker",
+        "Address of a tracker, as in 192.0.2.7 or tracker.example:7401; the default port is 7400. Several, separated by \
+         commas, are tried in turn [default: those of the last start, or that of the invitation]",
+    ),
+    ("no_tracker", "Use no tracker, and forget the remembered one"),
+    (
+        "discover",
+        "Find others in the local network, and let them find you (the default; IP multicast, port 7468)",
+    ),
+    (
+        "bind",
+        "Local UDP address. `[::]` means all addresses, IPv4 included. Port 0 means 7467, or another if that is in use",
+    ),
+    (
+        "web",
+        "Also talk in your browser, and open it unless --stay is given. Only this computer can open the page, unless \
+         ADDR says otherwise [default ADDR: 127.0.0.1, with the port of the last start]",
+    ),
+];
+
+/// Chat in groups of up to ten people, from computer to computer.
+#[derive(Debug, Parser)]
+#[command(name = "decury", after_help = AFTER_HELP, mut_args(with_own_help), subcommands([tracker()]))]
+pub struct DecuryArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+
+    /// Give the page a new secret, so that its former address and bookmarks no longer work
+    #[arg(long, env = "DECURY_WEB_RENEW", help_heading = None::<&str>)]
+    web_renew: bool,
+}
+
+fn with_own_help(option: Arg) -> Arg {
+    match HELP.iter().find(|(id, _)| option.get_id() == id) {
+        Some((_, help)) => option.help(help),
+        None => option,
+    }
+}
+
+/// The tracker reads its own arguments, so this only appears in the help.
+fn tracker() -> Command {
+    Command::new("tracker").about("Run a tracker, or ask one; see decury tracker --help")
+}
+
+impl From<DecuryArgs> for NodeArgs {
+    fn from(DecuryArgs { node, web_renew }: DecuryArgs) -> NodeArgs {
+        NodeArgs { program: Program::Decury, discover: !node.no_discover, web_renew, ..node }
+    }
+}

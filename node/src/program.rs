@@ -1,0 +1,59 @@
+//! The start of the programs `node` and `decury`: options, the user's name, and the choice of the task.
+
+use std::ffi::OsString;
+use std::io::{self, IsTerminal as _};
+use std::process::ExitCode;
+
+use decury::base::id::UserName;
+use decury_cli::platform;
+use log::LevelFilter;
+
+use crate::cli::{NodeArgs, NodeCommand, ask_name};
+use crate::model::Program;
+use crate::network::print_status;
+use crate::{data_dir, identity, pass_phrase, remembered, runtime};
+
+/// Exit code for a usage error.
+const USAGE: u8 = 2;
+
+/// Runs a program with this process's arguments.
+pub fn main(program: Program) -> ExitCode {
+    let mut arguments: Vec<OsString> = std::env::args_os().collect();
+    if program == Program::Decury && arguments.get(1).is_some_and(|first| first == "tracker") {
+        arguments.remove(0);
+        return decury_tracker::program::main(arguments);
+    }
+    let args = NodeArgs::read(program, arguments);
+    // These libraries log what is typed and what the page gets.
+    env_logger::Builder::from_default_env()
+        .filter_module("rustyline", LevelFilter::Off)
+        .filter_module("tungstenite", LevelFilter::Off)
+        .init();
+    let failed = |why: &str, code: u8| {
+        print_status(&format!("{program}: {why}"));
+        ExitCode::from(code)
+    };
+    let Some(name) = name(&args) else { return failed("no user name given; use --name USER", USAGE) };
+    if let Some(warning) = args.warning() {
+        print_status(&format!("{program}: {warning}"));
+    }
+    data_dir::repair(args.data.as_deref(), name);
+    let done = match &args.command {
+        None => runtime::run(args, name).map_err(|error| error.to_string()),
+        Some(NodeCommand::Identity { command }) => {
+            identity::run(command, name, args.data.as_deref(), &pass_phrase::ask, &mut io::stdout())
+                .map_err(|error| error.to_string())
+        }
+    };
+    done.map_or_else(|error| failed(&error, 1), |()| ExitCode::SUCCESS)
+}
+
+/// Returns the user's name: that of the options, the remembered one, or the answer to a question.
+fn name(args: &NodeArgs) -> Option<UserName> {
+    let ask = || {
+        let login = platform::login_name().filter(|_| args.program == Program::Decury);
+        let proposal = login.and_then(|login| UserName::unmarked_from(&login).ok());
+        ask_name(&mut io::stdin().lock(), &mut io::stderr(), proposal).ok().flatten()
+    };
+    args.name.or_else(|| remembered::name(args)).or_else(|| io::stdin().is_terminal().then(ask)?)
+}

@@ -1,0 +1,133 @@
+//! The settings that `decury` remembers from one start to the next. Options still win.
+//!
+//! They are small files beside the store, because the name leads to the store, and a second start cannot open that.
+
+use std::io::{self, ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+use data_encoding::HEXLOWER;
+use decury::base::id::UserName;
+use decury_cli::data_dir::is_memory;
+use decury_cli::platform::files::state_dir;
+use decury_cli::private_file;
+use decury_cli::small_text::{self, trim};
+use serde::{Deserialize, Serialize};
+
+use crate::cli::NodeArgs;
+use crate::model::{HostName, Program, TRACKER_PORT};
+use crate::network::print_status;
+
+/// The file with the name of the last start. It may lie among the users' directories, and no user's name has a `%`.
+const NAME: &str = "%name";
+const SETTINGS: &str = "settings.json";
+/// The file with the address of the page, while a node serves one.
+const PAGE: &str = "page";
+/// The largest of these files, in bytes.
+const FILE_MAX: u64 = 64 * 1024;
+
+/// A user's settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Remembered {
+    trackers: Vec<String>,
+    pub(crate) web_port: Option<u16>,
+    web_secret: Option<String>,
+}
+
+impl Remembered {
+    /// Reads the settings in a data directory. A damaged file gets a line, and counts as empty.
+    pub(crate) fn read(directory: &Path) -> Remembered {
+        let path = directory.join(SETTINGS);
+        if !path.exists() {
+            return Remembered::default();
+        }
+        let text = small_text::read(&path, FILE_MAX).map_err(|error| error.to_string());
+        text.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string())).unwrap_or_else(
+            |why| {
+                let aside = path.with_extension("damaged");
+                let moved = std::fs::rename(&path, &aside)
+                    .map_or(String::new(), |()| format!(", and kept it as {}", aside.display()));
+                print_status(&format!(
+                    "cannot read {} ({why}); continuing without it{moved}",
+                    path.display()
+                ));
+                Remembered::default()
+            },
+        )
+    }
+
+    /// Adds the remembered trackers to options that say nothing about trackers, and takes over what the options change.
+    pub(crate) fn exchange(&mut self, args: &mut NodeArgs) {
+        self.web_secret.take_if(|_| args.web_renew);
+        if args.no_tracker || !args.tracker.is_empty() {
+            self.trackers = args.tracker.iter().map(HostName::to_string).collect();
+        } else if args.host.is_none() {
+            args.tracker =
+                self.trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
+        }
+    }
+
+    /// Returns the page's secret. If there is none, it becomes the `fresh` one.
+    pub(crate) fn web_secret(&mut self, fresh: [u8; 32]) -> [u8; 32] {
+        let known = self
+            .web_secret
+            .as_ref()
+            .and_then(|secret| HEXLOWER.decode(secret.as_bytes()).ok()?.try_into().ok());
+        let secret = known.unwrap_or(fresh);
+        self.web_secret = Some(HEXLOWER.encode(&secret));
+        secret
+    }
+
+    /// Saves what has changed, and the address of this run's page. A failure gets a line: the node works without them.
+    pub(crate) fn save(&self, args: &NodeArgs, directory: &Path, name: UserName, page: Option<&str>) {
+        let settings = serde_json::to_string_pretty(self).unwrap_or_default();
+        let files = [
+            (name_file(args), Some(name.as_str())),
+            (Some(directory.join(SETTINGS)), Some(&settings)),
+            (Some(directory.join(PAGE)), page),
+        ];
+        for (path, text) in files.into_iter().filter_map(|(path, text)| path.zip(text)) {
+            if let Err(error) = write(&path, text) {
+                return print_status(&format!(
+                    "cannot save {}: {error}; the next start may differ",
+                    path.display()
+                ));
+            }
+        }
+    }
+}
+
+/// Returns the name of the last start of `decury`.
+pub(crate) fn name(args: &NodeArgs) -> Option<UserName> {
+    UserName::unmarked_from(&read(&name_file(args).filter(|_| args.program == Program::Decury)?)?).ok()
+}
+
+/// Returns the address of the page of the node that runs in this directory.
+pub(crate) fn page(directory: &Path) -> Option<String> {
+    read(&directory.join(PAGE))
+}
+
+/// Forgets the page of a former run.
+pub(crate) fn forget_page(directory: &Path) {
+    if let Err(error) = std::fs::remove_file(directory.join(PAGE))
+        && error.kind() != ErrorKind::NotFound
+    {
+        log::warn!("cannot remove the address of the former page: {error}");
+    }
+}
+
+fn name_file(args: &NodeArgs) -> Option<PathBuf> {
+    let own = args.data.clone().filter(|directory| !is_memory(directory));
+    Some(own.or_else(|| Some(state_dir().ok()?.join("decury")))?.join(NAME))
+}
+
+fn read(path: &Path) -> Option<String> {
+    small_text::read(path, FILE_MAX).ok().map(|text| trim(&text).to_owned())
+}
+
+fn write(path: &Path, text: &str) -> io::Result<()> {
+    match read(path).as_deref() == Some(text) {
+        true => Ok(()),
+        false => private_file::replace(path, |file, _| writeln!(file, "{text}")),
+    }
+}

@@ -1,0 +1,67 @@
+//! The reasons why a node ends with an error.
+
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use decury::base::id::UserName;
+use decury::io::NoEntropy;
+use decury_cli::data_dir::DataError;
+use decury_cli::database::DatabaseError;
+use decury_tracker::host::StartError;
+use thiserror::Error;
+
+/// The reason why a node could not start or continue. Each message is one sentence for the user.
+#[derive(Debug, Error)]
+pub(crate) enum RunError {
+    /// Another node uses the data directory.
+    #[error(
+        "another running node uses the data directory {0}; choose another name with --name, or another directory with \
+         --data"
+    )]
+    DataTaken(PathBuf),
+    /// `decury` runs already, without the page that the user wants, or with a page at this address.
+    #[error("{0} is running already on this computer; {advice}", advice = advice(.1.as_deref()))]
+    Running(UserName, Option<String>),
+    /// The data directory cannot be used.
+    #[error(transparent)]
+    Data(DataError),
+    /// The store cannot be opened.
+    #[error(transparent)]
+    Store(#[from] DatabaseError),
+    /// The store's thread has ended, so no more records can be saved.
+    #[error("internal error: the storage thread has ended, so messages cannot be saved")]
+    StoreEnded,
+    /// The tracker inside this process could not start.
+    #[error("--host: {0}")]
+    Host(#[from] StartError),
+    /// The page cannot be served at its address.
+    #[error("--web: cannot listen on {0}: {1}")]
+    Web(SocketAddr, io::Error),
+    /// The UDP socket could not be bound.
+    #[error("cannot bind the UDP address {0}: {1}")]
+    Bind(SocketAddr, io::Error),
+    /// The system provides no random numbers.
+    #[error(transparent)]
+    Entropy(#[from] NoEntropy),
+    /// The tracker refused the sign-in.
+    #[error("{0}")]
+    Refused(String),
+    /// The output is closed.
+    #[error("cannot write to the output: {0}")]
+    Output(io::Error),
+    /// The output was not read in time.
+    #[error("the output was not read in time, so its last lines are missing{0}")]
+    Unread(&'static str),
+    /// A system call failed that usually succeeds.
+    #[error("system error: {0}")]
+    System(#[from] io::Error),
+}
+
+fn advice(page: Option<&str>) -> String {
+    match page {
+        Some(page) => format!("talk at {page}, or start another user with --name"),
+        None => "talk in its terminal. For the page or other options, quit there with !q and start again"
+            .to_owned(),
+    }
+}

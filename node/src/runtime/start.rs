@@ -1,0 +1,180 @@
+//! Opens everything that a node needs, in the order in which a failure costs least.
+
+use std::collections::VecDeque;
+use std::io::{self, IsTerminal as _};
+use std::path::Path;
+
+use decury::base::id::UserName;
+use decury::endpoint::Protection;
+use decury::identity::NodeKeys;
+use decury::io::{Driver, random_bytes, random_u64};
+use decury_cli::platform::signals::Signals;
+use decury_cli::platform::{open_in_browser, terminal};
+use decury_tracker::tcp::Streams;
+
+use super::Runtime;
+use super::data_location::DataLocation;
+use super::error::RunError;
+use crate::cli::{JoinArg, NodeArgs, Ui};
+use crate::front_end::{self, FrontEndHandles};
+use crate::model::{Command, HostName, InputLine, Program, Restored};
+use crate::network::{MachineNetwork, print_status};
+use crate::own_tracker::OwnTracker;
+use crate::remembered::{self, Remembered};
+use crate::session::{Session, SessionConfig};
+use crate::user_files::UserFiles;
+use crate::web::{PagePlace, Pages, delete_unused_uploads};
+
+/// Runs a node until it is asked to end or cannot continue.
+pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
+    let data = match DataLocation::open(&args, name) {
+        Err(RunError::DataTaken(path)) if args.program == Program::Decury => {
+            return visit(&args, name, &path);
+        }
+        data => data?,
+    };
+    let remembering = data.path().filter(|_| args.program == Program::Decury);
+    let mut settings = remembering.map(Remembered::read).unwrap_or_default();
+    settings.exchange(&mut args);
+    start(&args, name, &data, (remembering, settings))?.run()
+}
+
+/// Opens the page of the user's node that runs already, if that is all that the options ask for.
+fn visit(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), RunError> {
+    match remembered::page(directory) {
+        Some(url)
+            if args.web.is_some() && !args.web_renew && !args.stay && args.groups().next().is_none() =>
+        {
+            print_status(&format!("{name} is running already; open {url} in your browser"));
+            show(&url);
+            Ok(())
+        }
+        page => Err(RunError::Running(name, page)),
+    }
+}
+
+fn show(url: &str) {
+    // The user has the address too.
+    _ = open_in_browser(url).inspect_err(|error| log::info!("cannot open the page: {error}"));
+}
+
+fn start(
+    args: &NodeArgs,
+    name: UserName,
+    data: &DataLocation,
+    (remembering, mut settings): (Option<&Path>, Remembered),
+) -> Result<Runtime, RunError> {
+    let mut driver = Driver::new()?;
+    let streams = Streams::new(&driver)?;
+    let (store, mut restored) = data.store(name, args.history, driver.waker())?;
+    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
+    let trackers = own_tracker.trackers(args);
+    let network = MachineNetwork::open(&mut driver, args, restored.port);
+    let network = network.map_err(|error| RunError::Bind(args.bind, error))?;
+    let waker = driver.waker();
+    let signals = Signals::catch(move || waker.wake())?;
+
+    let config = session_config(args, name, data, &restored, &network, &trackers)?;
+    let first = first_requests(args, &restored);
+    // The name of a secret group means that group, and its key is only in the store.
+    restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
+    let names_peers = !args.peer.is_empty() || args.invitation.is_some();
+    let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
+    let group = args.groups().next_back().or(restored.current);
+    let anywhere = group.is_some() || !restored.groups.is_empty();
+    let offer_groups = !anywhere && !config.lists_nearby && args.ui == Ui::Line && terminal::is_interactive();
+    delete_unused_uploads(&data.uploads(), &restored.files);
+    let pages = serve_pages(args, network.port(), data, &restored, &mut settings, &driver)?;
+    if let Some(directory) = remembering {
+        settings.save(args, directory, name, pages.as_ref().map(|pages| &*pages.url));
+    }
+    let FrontEndHandles { output, input, edited_terminal } =
+        front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
+    let files = UserFiles::start(driver.waker())?;
+    let session = Session::new(config, restored, driver.now());
+    Ok(Runtime {
+        program: args.program,
+        driver,
+        streams,
+        signals,
+        network,
+        session,
+        store,
+        files,
+        first,
+        input: Some(input),
+        output,
+        edited_terminal,
+        pages,
+        own_tracker,
+        stay: args.stay,
+        quit: false,
+        why: None,
+        offer_groups,
+        stalled: false,
+        stuck_since: None,
+        waiting_since: None,
+    })
+}
+
+fn session_config(
+    args: &NodeArgs,
+    name: UserName,
+    data: &DataLocation,
+    restored: &Restored,
+    network: &MachineNetwork,
+    trackers: &[HostName],
+) -> Result<SessionConfig, RunError> {
+    Ok(SessionConfig {
+        name,
+        protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
+        is_guest: data.path().is_none(),
+        tracker_key: args.only_tracker_key(&restored.trackers),
+        addresses: network.addresses().clone(),
+        trackers: trackers.to_vec(),
+        tracker_choice: args.tracker_choice(),
+        port: network.port(),
+        peers: args.peer.clone(),
+        discover: network.is_discovering(),
+        lists_nearby: args.program == Program::Decury && args.discover,
+        suspect_after: args.suspect_after,
+        limits: args.limits.into(),
+        seed: random_u64()?,
+        faults: args.fault.clone(),
+        input_can_wait: !io::stdin().is_terminal(),
+    })
+}
+
+/// Starts to serve the page if the user wants it, and prints its address.
+fn serve_pages(
+    args: &NodeArgs,
+    udp_port: u16,
+    data: &DataLocation,
+    restored: &Restored,
+    settings: &mut Remembered,
+    driver: &Driver,
+) -> Result<Option<Pages>, RunError> {
+    let Some(addr) = args.web else { return Ok(None) };
+    let (port, secret) = (settings.web_port.unwrap_or(udp_port), settings.web_secret(random_bytes()?));
+    let place = PagePlace { addr, public: args.web_url.clone(), port, secret };
+    let pages = Pages::serve(place, &data.uploads(), restored, driver.waker());
+    let pages = pages.map_err(|error| RunError::Web(addr, error))?;
+    if settings.web_port.replace(pages.port).is_some() && addr.port() == 0 && pages.port != port {
+        print_status(&format!("another program has the port {port}, so the page has a new address"));
+    }
+    pages.greeting().iter().for_each(|line| print_status(line));
+    if args.program == Program::Decury && !args.stay {
+        show(&pages.url);
+    }
+    Ok(Some(pages))
+}
+
+/// Returns the requests to process before the first input line.
+fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
+    // With the default order, a node that returns before the others would found a second group of that name.
+    let stored = |group| restored.groups.iter().find(|place| place.group == group).map(|place| place.order);
+    let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
+    let invitation = args.invitation.iter().map(|invitation| Box::new(invitation.clone()));
+    let accepted = invitation.map(|invitation| Command::Accept { invitation });
+    args.join.iter().map(join).chain(accepted).map(|command| InputLine { re: None, command }).collect()
+}

@@ -1,0 +1,85 @@
+// Tests of who is nearby, of who can join a group, and of coming to one later.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { button, isAccessible, sees, world } from './steps.js';
+
+const about = (page, text) => page.locator('header').getByText(text).waitFor();
+
+async function startGroup(page, name) {
+  await page.locator('#join').click();
+  await page.locator('[name=group]').fill(name);
+  await page.keyboard.press('Enter');
+}
+
+test('people and open groups nearby are listed, and a click joins one', async () => {
+  const bob = await world.node('bob', '--join', 'camp');
+  await bob.says(/"joined"/);
+  // Discovery would leave this computer, so the list comes from here.
+  const nearby = { event: 'nearby', at: 1, users: ['bob'], groups: [{ name: 'camp', order: 'causal', members: 1, limit: 10, open: true }] };
+  const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
+    socket.connectToServer().onMessage((text) => {
+      socket.send(text);
+      if (text.includes('"event":"ready"')) socket.send(JSON.stringify(nearby));
+    });
+  });
+  const ann = await world.page(await world.node('ann'), { prepare, viewport: { width: 375, height: 700 } });
+  await ann.locator('#people').getByText('bob').waitFor();
+  await isAccessible(ann);
+  await button(ann, '# camp').click();
+  await about(ann, 'ann, bob · open to all');
+  assert.equal(await ann.locator('#nearby li').count(), 0);
+});
+
+test('a new group is by invitation, but the name of an open one means that one', async () => {
+  await (await world.node('bob', '--join', 'camp')).says(/"joined"/);
+  const ann = await world.page(await world.node('ann'));
+  await startGroup(ann, 'surprise');
+  await about(ann, 'ann · by invitation');
+  await startGroup(ann, 'Camp');
+  await about(ann, 'ann, bob · open to all');
+});
+
+test('an invitation is pending until a member answers, also after a reload', async () => {
+  const bob = await world.node('bob', '--join', 'camp');
+  bob.types('!invite');
+  const [invitation] = await bob.says(/decury:\w+/);
+  await bob.kill();
+  const ann = await world.page(await world.node('ann'));
+  await startGroup(ann, invitation);
+  await about(ann, 'invitation pending');
+  await ann.reload();
+  await ann.getByRole('heading', { name: 'Your invitation is pending' }).waitFor();
+  await isAccessible(ann);
+  await world.node('bob');
+  await sees(ann, 'ann', 'bob');
+  assert.equal(await ann.getByText('pending').count(), 0);
+});
+
+test('after a quit and a start, the page is back in its group with its draft', async () => {
+  const node = await world.decury('ann', '--join', 'camp');
+  const ann = await world.page(node);
+  await sees(ann, 'ann');
+  await ann.locator('#line').fill('half a thought');
+  node.types('!q');
+  await ann.getByRole('heading', { name: 'Decury has ended' }).waitFor();
+  await node.kill();
+  assert.equal((await world.decury('ann')).url, node.url);
+  await sees(ann, 'ann');
+  assert.equal(await ann.locator('#line').inputValue(), 'half a thought');
+});
+
+test('the order claims nothing about earlier messages of different views', async () => {
+  const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'camp')));
+  const talk = async (from, to, text) => {
+    from.types(text);
+    await to.says(new RegExp(`"text":"${text}"`));
+  };
+  await Promise.all([ann, bob].map((node) => node.says(/"members":\["\w+","\w+"\]/)));
+  await talk(ann, bob, 'hi bob');
+  bob.types('!e\n!j camp');
+  await talk(bob, ann, 'back again');
+  const cid = await world.page(await world.node('cid', '--join', 'camp'));
+  await cid.locator('#diagram [role=button]', { hasText: 'back again' }).click();
+  await cid.locator('#picked').getByText('is not known here').waitFor();
+});

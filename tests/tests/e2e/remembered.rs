@@ -1,0 +1,142 @@
+//! What `decury` remembers from one start to the next, and what a start says that cannot succeed.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::harness::{RunningNode, TestWorld};
+use crate::process::program;
+use crate::pseudo_terminal::PseudoTerminal;
+
+/// Returns `decury` on loopback, with a browser that does nothing.
+fn command(arguments: &[&str]) -> Command {
+    let mut decury = program("decury");
+    decury
+        .args(["--no-discover", "--bind", "127.0.0.1", "--ui", "json"])
+        .args(arguments)
+        .env("BROWSER", "true");
+    decury
+}
+
+fn start(world: &TestWorld, arguments: &[&str]) -> RunningNode {
+    world.run("decury", &mut command(arguments))
+}
+
+fn page(node: &RunningNode) -> String {
+    node.says(" in your browser").split(' ').find(|word| word.starts_with("http")).unwrap().to_owned()
+}
+
+/// Runs `decury --web` until it is ready. Returns that event and the page's address.
+fn once(world: &TestWorld, arguments: &[&str]) -> (Value, String) {
+    let has_page = arguments.iter().any(|argument| argument.starts_with("--web="));
+    let mut node = start(world, &[if has_page { &[][..] } else { &["--web"] }, arguments].concat());
+    let seen = (node.event("ready", |event| event["event"] == "ready"), page(&node));
+    node.types("!q");
+    assert_eq!(node.ended().code, Some(0));
+    seen
+}
+
+fn secret(page: &str) -> &str {
+    page.split_once('#').unwrap().1
+}
+
+#[test]
+fn name_tracker_and_page_are_remembered_and_options_win() {
+    let world = TestWorld::new();
+    let tracker = world.run_tracker(program("decury").args(["tracker", "--listen", "127.0.0.1:0"]));
+    let (_, bookmark) = once(&world, &["--name", "ann", "--tracker", &tracker.address]);
+    let (ready, page) = once(&world, &[]);
+    assert_eq!((&ready["user"], secret(&page)), (&"ann".into(), secret(&bookmark)));
+    let mut node = start(&world, &[]);
+    node.event("the tracker", |event| event.to_string().contains(&tracker.address));
+    node.types("!q");
+    node.ended();
+
+    let (_, renewed) = once(&world, &["--web-renew", "--no-tracker"]);
+    let (ready, page) = once(&world, &[]);
+    assert!(secret(&renewed) != secret(&bookmark) && secret(&page) == secret(&renewed));
+    assert_eq!(ready["tracker"], Value::Null);
+    assert_eq!(once(&world, &["--name", "bob"]).0["user"], "bob");
+    assert_eq!(once(&world, &[]).0["user"], "bob");
+}
+
+#[test]
+fn the_page_keeps_its_port_or_says_why_not() {
+    let world = TestWorld::new();
+    // No other test uses this address, so none takes the port between two starts.
+    let (_, bookmark) = once(&world, &["--name", "ann", "--web=127.0.35.1:0"]);
+    assert_eq!(once(&world, &["--web=127.0.35.1:0"]).1, bookmark);
+    let _taken = std::net::TcpListener::bind(bookmark.split('/').nth(2).unwrap()).unwrap();
+    start(&world, &["--web=127.0.35.1:0"]).says("so the page has a new address");
+}
+
+#[test]
+fn a_second_start_opens_the_page_of_the_first_or_names_it() {
+    let world = TestWorld::new();
+    let mut first = start(&world, &["--name", "ann", "--web"]);
+    let url = page(&first);
+    let browser = world.data("browser");
+    fs::write(&browser, "#!/bin/sh\necho \"$1\" >\"$0.pipe\"\n").unwrap();
+    fs::set_permissions(&browser, fs::Permissions::from_mode(0o700)).unwrap();
+    let pipe = world.data("browser.pipe");
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let opened = world.spawn("the browser", Command::new("cat").arg(&pipe));
+    first.event("ready", |event| event["event"] == "ready");
+    assert_eq!(world.run("second", command(&["--web"]).env("BROWSER", &browser)).ended().code, Some(0));
+    assert_eq!(opened.until("an address", |said| said.lines.first().cloned()), url);
+
+    let third = start(&world, &[]).ended();
+    let [line] = &third.said.errors[..] else { panic!("{:?}", third.said.errors) };
+    assert!(
+        third.code == Some(1) && line.contains("ann is running already") && line.contains(&url),
+        "{line}"
+    );
+    let join = first.types("!j camp");
+    assert_eq!(first.answer(join)["event"], "joined");
+}
+
+#[test]
+fn a_home_that_cannot_be_written_gets_one_line() {
+    let world = TestWorld::new();
+    fs::write(world.data("state"), "").unwrap();
+    let end = start(&world, &["--name", "ann"]).ended();
+    let [line] = &end.said.errors[..] else { panic!("{:?}", end.said.errors) };
+    assert!(end.code == Some(1) && line.starts_with("decury: cannot use the data directory"), "{line}");
+}
+
+#[test]
+fn damaged_settings_are_kept_aside_and_those_from_windows_are_read() {
+    let world = TestWorld::new();
+    let (_, bookmark) = once(&world, &["--name", "ann"]);
+    let settings = world.data("state/decury/ann/settings.json");
+    let text = fs::read_to_string(&settings).unwrap();
+    fs::write(&settings, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
+    assert_eq!(secret(&once(&world, &[]).1), secret(&bookmark));
+    fs::write(&settings, "{ half").unwrap();
+    let node = start(&world, &[]);
+    node.says("continuing without it");
+    node.event("ready", |event| event["user"] == "ann");
+    assert_eq!(fs::read_to_string(settings.with_extension("damaged")).unwrap(), "{ half");
+}
+
+#[test]
+fn only_the_first_start_asks_for_a_name_and_it_proposes_the_login() {
+    let world = TestWorld::new();
+    let mut terminal = PseudoTerminal::shell(&world, "home", &[("USER", "ann")]);
+    terminal.press("decury\r");
+    terminal.until_line("your name [ann]:");
+    terminal.press("\r");
+    terminal
+        .until("a hint", |above, _| above.iter().any(|row| row.contains("!j NAME joins or starts a group")));
+    terminal.press("!j camp\r");
+    terminal.until_line("camp>");
+    terminal.press("!q\r");
+    terminal.until_row("bye");
+    terminal.until_line("$");
+    terminal.press("decury\r");
+    terminal.until_line("camp>");
+    terminal.press("!q\r");
+    terminal.until_line("$");
+}

@@ -1,0 +1,138 @@
+//! The program `tracker`: serves until it gets a signal, or queries another tracker.
+
+use std::ffi::OsString;
+use std::io::{self, BufWriter, Write as _};
+use std::net::SocketAddr;
+use std::process::ExitCode;
+
+use crate::ask::{AskError, back_up, operate, status};
+use crate::cli::{Cli, OperatorTask, TrackerTask};
+use crate::data::DataPlace;
+use crate::host::{StartError, Tracker, TrackerOptions};
+use crate::protocol::messages::TrackerRequest;
+use crate::reports;
+use decury_cli::platform::signals::Signals;
+use serde_json::json;
+use thiserror::Error;
+
+/// The reason why the tracker ended by itself, or a query failed.
+#[derive(Debug, Error)]
+enum TrackerFailure {
+    #[error(transparent)]
+    Start(#[from] StartError),
+    #[error(transparent)]
+    Ask(#[from] AskError),
+    #[error("cannot write to standard output: {0}")]
+    Output(io::Error),
+    #[error("cannot continue: {0}")]
+    System(#[from] io::Error),
+}
+
+/// Runs the program with these arguments, which begin with its name.
+pub fn main(arguments: Vec<OsString>) -> ExitCode {
+    let task = Cli::read(arguments);
+    let mut logger = env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("warn"));
+    // This library can log whole requests to etcd, and with them the password.
+    logger.filter_module("ureq_proto", log::LevelFilter::Off).init();
+    let done = match task {
+        TrackerTask::Serve(options) => run(options),
+        TrackerTask::Reports { trackers, json } => {
+            let out = &mut BufWriter::new(io::stdout().lock());
+            reports::show(&trackers, json, out).map_err(TrackerFailure::from)
+        }
+        TrackerTask::Status { trackers, json } => show_status(&trackers, json),
+        TrackerTask::Operate { operation, trackers, data, json } => {
+            run_operation(operation, &trackers, &data, json)
+        }
+    };
+    match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(failure) => {
+            // If stderr is closed, the exit code is enough.
+            let _ = writeln!(io::stderr(), "tracker: {failure}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(options: TrackerOptions) -> Result<(), TrackerFailure> {
+    let mut tracker = Tracker::bind(options)?;
+    let waker = tracker.driver().waker();
+    let signals = Signals::catch(move || waker.wake())?;
+    announce(&tracker).map_err(TrackerFailure::Output)?;
+    let mut ended_by = None;
+    tracker.run(|_| {
+        ended_by = signals.poll();
+        ended_by.is_some()
+    })?;
+    // Ignore an error: stderr may be closed.
+    _ = writeln!(io::stderr(), "tracker: ended by {}", ended_by.unwrap_or("itself"));
+    Ok(())
+}
+
+fn show_status(trackers: &[SocketAddr], json: bool) -> Result<(), TrackerFailure> {
+    let status = status(trackers)?;
+    let text = if json {
+        format!("{}\n", serde_json::to_string(&status).map_err(io::Error::from)?)
+    } else {
+        let line = |(name, _, value): (&str, &str, u64)| format!("{:<22}{value}\n", name.replace('_', " "));
+        status.figures().map(line).concat()
+    };
+    io::stdout().write_all(text.as_bytes()).map_err(TrackerFailure::Output)
+}
+
+fn run_operation(
+    operation: OperatorTask,
+    trackers: &[SocketAddr],
+    data: &DataPlace,
+    json: bool,
+) -> Result<(), TrackerFailure> {
+    let (sentence, object) = match operation {
+        OperatorTask::Backup(file) => {
+            let file = std::path::absolute(file)?;
+            back_up(trackers, data, &file)?;
+            if file.try_exists().is_ok_and(|exists| !exists) {
+                let why = "a service may have its own /tmp, so choose a name in the tracker's data directory";
+                _ = writeln!(io::stderr(), "tracker: the backup is not visible from here; {why}");
+            }
+            (format!("saved to {}", file.display()), json!({ "saved": file.to_string_lossy() }))
+        }
+        OperatorTask::Forget(user) => {
+            operate(trackers, data, TrackerRequest::Forget { user })?;
+            (
+                format!("{user} has no account any more; the name is free"),
+                json!({ "forgotten": user.as_str() }),
+            )
+        }
+    };
+    let line = if json { object.to_string() } else { sentence };
+    writeln!(io::stdout(), "{line}").map_err(TrackerFailure::Output)
+}
+
+/// Prints the address that the tracker listens on, its key, and the addresses for other machines.
+///
+/// This is a single write, because a reader may close the pipe after the first line.
+fn announce(tracker: &Tracker) -> io::Result<()> {
+    let address = tracker.address();
+    let mut text = format!("listening on {address}\nits key is {}\n", tracker.key());
+    if let Some(metrics) = tracker.metrics() {
+        text += &format!("metrics are at http://{metrics}/metrics\n");
+    }
+    if address.ip().is_loopback() {
+        text += &format!(
+            "only this computer can connect; use --listen 0.0.0.0:{} to let others in\n",
+            address.port()
+        );
+    }
+    if address.ip().is_unspecified() {
+        text.extend(
+            tracker
+                .reachable_at()
+                .iter()
+                .map(|reachable| format!("others can join with --tracker {reachable}\n")),
+        );
+    }
+    let mut out = io::stdout().lock();
+    out.write_all(text.as_bytes())?;
+    out.flush()
+}
