@@ -1,193 +1,71 @@
-//! Generates the files that are distributed with the programs: `cargo xtask man|completions [--out DIR]`.
+//! Builds what is distributed: `cargo xtask --help`.
 
+mod conversation;
+mod dist;
+mod generated;
 mod manual;
 mod programs;
 
-use std::fs;
+use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Args, Parser, Subcommand};
-use clap_complete::Shell;
+use clap::Parser;
 
-use programs::DocumentedProgram;
-
-/// The shells that get completions.
-const SHELLS: [Shell; 3] = [Shell::Bash, Shell::Zsh, Shell::Fish];
-
-/// Generates the files that are distributed with the programs.
+/// Builds what is distributed.
 #[derive(Debug, Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask")]
-struct Xtask {
-    #[command(subcommand)]
-    task: XtaskCommand,
-}
-
-#[derive(Debug, Subcommand)]
-enum XtaskCommand {
-    /// Man pages of node and tracker
-    Man(Out),
+enum Xtask {
+    /// Man pages of decury, node and tracker
+    Man {
+        /// Output directory
+        #[arg(long, value_name = "DIR", default_value = "target/man")]
+        out: PathBuf,
+    },
     /// Completions for bash, zsh and fish
-    Completions(Out),
-}
-
-#[derive(Debug, Args)]
-struct Out {
-    /// Output directory [default: target/man, target/completions]
-    #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
+    Completions {
+        /// Output directory
+        #[arg(long, value_name = "DIR", default_value = "target/completions")]
+        out: PathBuf,
+    },
+    /// The packages that this machine can build, in target/dist
+    Dist {
+        /// Build for this system alone, and fail if a package cannot be built
+        #[arg(long, value_parser = dist::TARGETS.map(|target| target.triple))]
+        target: Option<String>,
+    },
+    /// Check an installed decury on loopback: tracker, conversation, page, and history after a restart
+    Converse {
+        /// The decury that it talks with [default: itself]
+        #[arg(long, value_name = "PROGRAM")]
+        with: Option<OsString>,
+        /// The command that runs it, with absolute paths
+        #[arg(required = true, trailing_var_arg = true)]
+        command: Vec<OsString>,
+    },
 }
 
 fn main() -> ExitCode {
-    let (files, out, place) = match Xtask::parse().task {
-        XtaskCommand::Man(out) => (man(), out, "target/man"),
-        XtaskCommand::Completions(out) => (completions(), out, "target/completions"),
+    let done = match Xtask::parse() {
+        Xtask::Man { out } => generated::man(&programs::all()).and_then(|pages| write(&out, &pages)),
+        Xtask::Completions { out } => write(&out, &generated::completions(&programs::all())),
+        Xtask::Dist { target } => dist::build(target.as_deref()),
+        Xtask::Converse { with, command } => {
+            conversation::hold(&command, with.as_ref().map_or(&command, std::slice::from_ref))
+        }
     };
-    let out = out.out.unwrap_or_else(|| place.into());
-    match files.and_then(|files| write(&out, &files)) {
+    match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("xtask: {}: {error}", out.display());
+            eprintln!("xtask: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
-/// Returns the man pages by file name.
-fn man() -> io::Result<Vec<(String, Vec<u8>)>> {
-    let pages = programs::all().iter().map(manual::pages).collect::<io::Result<Vec<_>>>();
-    Ok(pages?.into_iter().flatten().collect())
-}
-
-/// Returns the completion scripts, under the file names that the shells look for.
-fn completions() -> io::Result<Vec<(String, Vec<u8>)>> {
-    let mut files = Vec::new();
-    for program in programs::all() {
-        for shell in SHELLS {
-            files.push(completion(&program, shell));
-        }
-    }
-    Ok(files)
-}
-
-fn completion(program: &DocumentedProgram, shell: Shell) -> (String, Vec<u8>) {
-    let mut script = Vec::new();
-    let name = program.command.get_name().to_owned();
-    clap_complete::generate(shell, &mut program.command.clone(), &name, &mut script);
-    let file = match shell {
-        Shell::Zsh => format!("_{name}"),
-        Shell::Fish => format!("{name}.fish"),
-        _ => name,
-    };
-    (format!("{shell}/{file}"), script)
-}
-
 fn write(out: &Path, files: &[(String, Vec<u8>)]) -> io::Result<()> {
-    for (name, contents) in files {
-        let path = out.join(name);
-        if let Some(directory) = path.parent() {
-            fs::create_dir_all(directory)?;
-        }
-        fs::write(&path, contents)?;
-        println!("{}", path.display());
-    }
+    generated::write(out, files).map_err(|error| io::Error::other(format!("{}: {error}", out.display())))?;
+    files.iter().for_each(|(name, _)| println!("{}", out.join(name).display()));
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io::Write as _;
-    use std::process::{Command, Stdio};
-
-    use super::*;
-
-    /// Checks that the files of each program have all options that users can see.
-    fn assert_complete(files: &[(String, Vec<u8>)], spelled: impl Fn(&str, &str) -> String) {
-        for program in programs::all() {
-            let name = program.command.get_name();
-            let of_it = |file: &&(String, Vec<u8>)| {
-                let file = file.0.rsplit('/').next().unwrap();
-                matches!(file.trim_start_matches('_').split('.').next(), Some(stem) if stem == name)
-            };
-            let mut found = 0;
-            for (file, contents) in files.iter().filter(of_it) {
-                let text = String::from_utf8(contents.clone()).unwrap();
-                for option in program.command.get_arguments().filter_map(|option| option.get_long()) {
-                    let spelled = spelled(file, option);
-                    assert!(text.contains(&spelled), "{file} lacks {spelled}");
-                }
-                found += 1;
-            }
-            assert!(found > 0, "no files for {name}");
-        }
-    }
-
-    #[test]
-    fn every_shell_completes_every_option() {
-        let files = completions().unwrap();
-        assert!(files.len() >= 6);
-        assert_complete(&files, |file, option| match file.starts_with("fish") {
-            true => format!("-l {option}"),
-            false => format!("--{option}"),
-        });
-    }
-
-    #[test]
-    fn the_pages_have_every_option_and_all_standard_sections() {
-        let files = man().unwrap();
-        assert_complete(&files, |_, option| format!("\\-\\-{}", option.replace('-', "\\-")));
-        for (name, page) in files.iter().filter(|(name, _)| ["node.1", "tracker.1"].contains(&name.as_str()))
-        {
-            let page = String::from_utf8(page.clone()).unwrap();
-            for section in ["NAME", "SYNOPSIS", "DESCRIPTION", "OPTIONS"].into_iter().chain([
-                "\"EXIT STATUS\"",
-                "ENVIRONMENT",
-                "FILES",
-                "EXAMPLES",
-                "\"SEE ALSO\"",
-            ]) {
-                assert!(page.contains(&format!("\n.SH {section}\n")), "{name} lacks {section}");
-            }
-        }
-    }
-
-    #[test]
-    fn every_option_has_a_help_text_a_value_name_and_a_variable() {
-        for program in programs::all() {
-            for option in program.command.get_arguments() {
-                assert!(option.get_help().is_some(), "{option} has no help");
-                // An invitation is for one start, so only the command line has it.
-                assert!(option.is_positional() || option.get_env().is_some(), "{option} has no variable");
-                let takes = option.get_action().takes_values();
-                assert!(!takes || option.get_value_names().is_some(), "{option} has no name for its value");
-            }
-        }
-    }
-
-    /// Gives a file to a program that checks it. Returns its complaints, or none if it is not installed.
-    fn complaints(program: &str, arguments: &[&str], file: &[u8]) -> String {
-        let piped = Command::new(program)
-            .args(arguments)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn();
-        let mut checker = match piped {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return String::new(),
-            checker => checker.unwrap(),
-        };
-        checker.stdin.take().unwrap().write_all(file).unwrap();
-        String::from_utf8(checker.wait_with_output().unwrap().stderr).unwrap()
-    }
-
-    #[test]
-    fn bash_and_groff_have_no_complaints() {
-        for (name, script) in completions().unwrap().iter().filter(|(name, _)| name.starts_with("bash/")) {
-            assert_eq!(complaints("bash", &["-n"], script), "", "{name}");
-        }
-        for (name, page) in man().unwrap() {
-            assert_eq!(complaints("groff", &["-man", "-ww", "-z"], &page), "", "{name}");
-        }
-    }
 }

@@ -17,8 +17,8 @@ pub(crate) struct DocumentedProgram {
 }
 
 /// Returns all programs.
-pub(crate) fn all() -> [DocumentedProgram; 2] {
-    [node(), tracker()]
+pub(crate) fn all() -> [DocumentedProgram; 3] {
+    [decury(), node(), tracker()]
 }
 
 const WRONG_USAGE: (&str, &str) = (
@@ -30,6 +30,37 @@ const LOG: (&str, &str) = (
     "The log level on stderr: error, warn, info, debug or trace, for everything or for one module.",
 );
 const NO_COLOR: (&str, &str) = ("NO_COLOR", "If not empty: no colours.");
+const TERM: (&str, &str) = ("TERM", "If dumb or empty: no colours and no line editing.");
+
+/// Returns the program of the packages.
+pub(crate) fn decury() -> DocumentedProgram {
+    let tracker = tracker().command;
+    let command = shown(&decury_node::cli::DecuryArgs::command()).mut_subcommand("tracker", |_| tracker);
+    let node = node();
+    let remembered = entries(&[
+        ("~/.local/state/decury/%name", "The name of the last start."),
+        (
+            "~/.local/state/decury/USER/settings.json",
+            "The remembered trackers, and the page's port and secret.",
+        ),
+    ]);
+    DocumentedProgram {
+        environment: environment(
+            &command,
+            &[LOG, NO_COLOR, TERM, ("BROWSER", "The program that --web opens.")],
+        ),
+        files: [node.files, remembered].concat(),
+        examples: entries(&[
+            ("decury", "Talk with the people in the local network."),
+            ("decury --web", "The same in the browser."),
+            ("decury 'decury:...'", "Join the group of an invitation, which the command !invite shows."),
+            ("decury tracker --listen 0.0.0.0:7400", "Help people in different networks to meet."),
+        ]),
+        see_also: "decury-identity(1), decury-tracker(1)",
+        command,
+        ..node
+    }
+}
 
 fn node() -> DocumentedProgram {
     let command = shown(&decury_node::cli::NodeArgs::command());
@@ -42,10 +73,7 @@ fn node() -> DocumentedProgram {
             ("1", "Could not start or continue; a line on stderr says why."),
             WRONG_USAGE,
         ]),
-        environment: environment(
-            &command,
-            &[LOG, NO_COLOR, ("TERM", "If dumb or empty: no colours and no line editing.")],
-        ),
+        environment: environment(&command, &[LOG, NO_COLOR, TERM]),
         files: entries(&[
             (
                 "~/.config/decury/node.toml",

@@ -1,0 +1,126 @@
+//! The packages: for each system an archive and a wheel, and for Linux a Debian package. All have the same program.
+
+mod compile;
+mod debian;
+mod licences;
+mod tool;
+mod wheel;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs, io};
+
+use crate::{generated, programs};
+use tool::{python, run};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+const SUMMARY: &str = "group chat for up to ten people, from computer to computer";
+const DESCRIPTION: &str = "\
+Start decury, and the people in your local network are there. It needs no
+cloud and no registration. Messages are encrypted, and arrive once and in
+order, even while computers crash or the network splits.";
+
+/// A system that has packages.
+#[derive(Clone, Copy)]
+pub(crate) struct Target {
+    pub(crate) triple: &'static str,
+    system: System,
+    wheel_tag: &'static str,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum System {
+    Linux { debian: &'static str },
+    Windows,
+    MacOs,
+}
+
+pub(crate) const TARGETS: [Target; 5] = [
+    target("x86_64-unknown-linux-gnu", System::Linux { debian: "amd64" }, "manylinux_2_17_x86_64"),
+    target("aarch64-unknown-linux-gnu", System::Linux { debian: "arm64" }, "manylinux_2_17_aarch64"),
+    target("x86_64-pc-windows-gnu", System::Windows, "win_amd64"),
+    target("x86_64-apple-darwin", System::MacOs, "macosx_10_12_x86_64"),
+    target("aarch64-apple-darwin", System::MacOs, "macosx_11_0_arm64"),
+];
+
+const fn target(triple: &'static str, system: System, wheel_tag: &'static str) -> Target {
+    Target { triple, system, wheel_tag }
+}
+
+impl Target {
+    fn program(self) -> &'static str {
+        if self.system == System::Windows { "decury.exe" } else { "decury" }
+    }
+}
+
+/// The licences among the files of a package.
+const LICENCES: [&str; 3] = ["LICENSE-MIT", "LICENSE-APACHE", "LICENSE-THIRD-PARTY"];
+
+/// Builds the packages of one target or of all, and prints their paths.
+pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
+    env::set_current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))?;
+    let built = std::path::absolute(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))?;
+    let out = built.join("dist");
+    fs::create_dir_all(&out)?;
+    let skip = |what: String, why: &str| match only {
+        Some(_) => Err(io::Error::other(format!("cannot build {what}: {why}"))),
+        None => {
+            println!("skipped: {what}: {why}");
+            Ok(())
+        }
+    };
+    for target in TARGETS.into_iter().filter(|target| only.is_none_or(|only| only == target.triple)) {
+        let triple = target.triple;
+        if let Some(why) = compile::obstacle(target) {
+            skip(triple.to_owned(), &why)?;
+            continue;
+        }
+        let program = compile::program(target, &built)?;
+        let stage = built.join(triple).join("stage");
+        _ = fs::remove_dir_all(&stage);
+        let files = gather(target, &program, &stage)?;
+        println!("{}", archive(target, &files, &out)?.display());
+        match wheel::obstacle() {
+            Some(why) => skip(format!("the wheel for {triple}"), why)?,
+            None => println!("{}", wheel::pack(target, &files, &stage.join("wheel"), &out)?.display()),
+        }
+        let System::Linux { debian } = target.system else { continue };
+        match debian::obstacle() {
+            Some(why) => skip(format!("the Debian package for {debian}"), why)?,
+            None => println!("{}", debian::pack(debian, &files, &stage.join("debian"), &out)?.display()),
+        }
+    }
+    Ok(())
+}
+
+/// Puts the files of a target's archive into a new directory below `stage`.
+fn gather(target: Target, program: &Path, stage: &Path) -> io::Result<PathBuf> {
+    let files = stage.join(format!("decury-{VERSION}-{}", target.triple));
+    copy(program, &files.join(target.program()))?;
+    let [mit, apache, third_party] = LICENCES;
+    for name in ["README.md", "CHANGELOG.md", mit, apache] {
+        copy(Path::new(name), &files.join(name))?;
+    }
+    fs::write(files.join(third_party), licences::of_dependencies(target)?)?;
+    let decury = [programs::decury()];
+    generated::write(&files.join("man"), &generated::man(&decury)?)?;
+    generated::write(&files.join("completions"), &generated::completions(&decury))?;
+    Ok(files)
+}
+
+fn archive(target: Target, files: &Path, out: &Path) -> io::Result<PathBuf> {
+    let name = files.file_name().unwrap_or_default();
+    let (mut packer, arguments, ending) = match target.system {
+        System::Windows => (python(), &["-m", "zipfile", "-c"][..], "zip"),
+        System::Linux { .. } | System::MacOs => (Command::new("tar"), &["-czf"][..], "tar.gz"),
+    };
+    let archive = out.join(format!("{}.{ending}", name.display()));
+    run(packer.current_dir(files.join("..")).args(arguments).arg(&archive).arg(name))?;
+    Ok(archive)
+}
+
+/// Copies a file, and creates the directories that its new place needs.
+fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    to.parent().map_or(Ok(()), fs::create_dir_all)?;
+    fs::copy(from, to).map(drop).map_err(|error| io::Error::other(format!("{}: {error}", from.display())))
+}
