@@ -1,7 +1,7 @@
 //! The program's engine: commands go in, events come out, and it needs no socket.
 //!
-//! A [`Session`] owns two state machines and connects them: the [`Endpoint`] (the protocol among members) and the
-//! [`TrackerClient`] (which locates them). A request to join a group first goes to the tracker, and its answer goes
+//! A [`Session`] owns two state machines and connects them: the `Endpoint` (the protocol among members) and the
+//! `TrackerClient` (which locates them). A request to join a group first goes to the tracker, and its answer goes
 //! to the endpoint. Each view that the endpoint installs goes to the tracker as a report, and each hint from the
 //! tracker makes the endpoint look for peers. The driver sees both as one machine. The front end sees one queue in
 //! each direction.
