@@ -41,7 +41,7 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
         copy(&page.path(), &root.join("usr/share/man/man1").join(page.file_name()))?;
     }
     // The project has no address of its own. Debian's tools take the packager's from this variable.
-    let email = env::var("DEBEMAIL").unwrap_or_else(|_| "root@localhost".to_owned());
+    let email = env::var("DEBEMAIL").unwrap_or_else(|_| "decury@localhost".to_owned());
     let maintainer = format!("Decury developers <{email}>");
     let date = run(Command::new("date").arg("--rfc-email"))?;
     let changelog = format!(
