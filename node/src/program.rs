@@ -24,8 +24,10 @@ pub fn main(program: Program) -> ExitCode {
         return decury_tracker::program::main(arguments);
     }
     let args = NodeArgs::read(program, arguments);
-    // These libraries log what is typed and what the page gets.
-    env_logger::Builder::from_default_env()
+    env_logger::Builder::new()
+        .filter_level(LevelFilter::Error)
+        .parse_default_env()
+        // These libraries log what is typed and what the page gets.
         .filter_module("rustyline", LevelFilter::Off)
         .filter_module("tungstenite", LevelFilter::Off)
         .init();
