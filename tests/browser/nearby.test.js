@@ -53,7 +53,7 @@ test('an invitation is pending until a member answers, also after a reload', asy
   await isAccessible(ann);
   await world.node('bob');
   await sees(ann, 'ann', 'bob');
-  assert.equal(await ann.getByText('pending').count(), 0);
+  await ann.getByText('pending').first().waitFor({ state: 'detached' });
 });
 
 test('after a quit and a start, the page is back in its group with its draft', async () => {

@@ -50,6 +50,7 @@ test('a line for a group leaves a private conversation open', async () => {
   await status(page).getByText('Sent to #lobby.').waitFor();
   await write(page, 'for bob');
   await bob.says(/"private".*"for bob"/);
+  await says(page, 'for bob');
   assert.deepEqual(await log(page), ['first', 'for bob']);
 });
 
@@ -68,6 +69,7 @@ test('an invitation or an indented command is sent only after a question', async
   await sees(page, 'ann', 'bob');
   assert.equal(await page.locator('#line').inputValue(), '');
   await button(page, '# lobby').click();
+  await says(page, '!p bob psst');
   assert.deepEqual(await log(page), [' !p bob psst']);
 });
 
