@@ -2,6 +2,7 @@
 
 mod account_notice;
 mod alerts;
+mod answer;
 mod api;
 mod chat;
 mod error_code;

@@ -46,7 +46,7 @@ impl PageLine {
 /// Splits an event into what the node's own front end gets, and what pages get.
 pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, Option<PageEvent>) {
     let is_answer = is_answer(&event);
-    let number = re(&mut event).and_then(Option::take);
+    let number = event.re_mut().and_then(Option::take);
     let answers = number.and_then(PageLine::from_number);
     if is_answer && answers.is_some() {
         return (None, Some(PageEvent { at, event, answers, is_answer }));
@@ -54,7 +54,7 @@ pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, 
     // An answer at the terminal can end a warning on the pages.
     let is_needed = !is_answer || matches!(event, SessionEvent::Notice { .. });
     let for_pages = is_needed.then(|| PageEvent { at, event: event.clone(), answers, is_answer });
-    if let Some(re) = re(&mut event).filter(|_| answers.is_none()) {
+    if let Some(re) = event.re_mut().filter(|_| answers.is_none()) {
         *re = number;
     }
     (Some(event), for_pages)
@@ -62,7 +62,7 @@ pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, 
 
 /// Makes an event the answer to this line.
 pub(super) fn answer(event: &mut SessionEvent, line: u64) {
-    if let Some(re) = re(event) {
+    if let Some(re) = event.re_mut() {
         *re = Some(line);
     }
 }
@@ -86,41 +86,5 @@ fn is_answer(event: &SessionEvent) -> bool {
         SessionEvent::Error { re, id, .. } => re.is_some() && id.is_none(),
         SessionEvent::Faults { re, .. } | SessionEvent::Notice { re, .. } => re.is_some(),
         _ => false,
-    }
-}
-
-/// Returns the place for the number of the line that an event answers, if it can answer one.
-fn re(event: &mut SessionEvent) -> Option<&mut Option<u64>> {
-    match event {
-        SessionEvent::Joined { re, .. }
-        | SessionEvent::Left { re, .. }
-        | SessionEvent::Current { re, .. }
-        | SessionEvent::Sent { re, .. }
-        | SessionEvent::PrivateSent { re, .. }
-        | SessionEvent::File { re, .. }
-        | SessionEvent::Files { re, .. }
-        | SessionEvent::Groups { re, .. }
-        | SessionEvent::Users { re, .. }
-        | SessionEvent::Members { re, .. }
-        | SessionEvent::Held { re, .. }
-        | SessionEvent::Info { re, .. }
-        | SessionEvent::Invite { re, .. }
-        | SessionEvent::History { re, .. }
-        | SessionEvent::Found { re, .. }
-        | SessionEvent::Figures { re, .. }
-        | SessionEvent::Faults { re, .. }
-        | SessionEvent::Help { re, .. }
-        | SessionEvent::Notice { re, .. }
-        | SessionEvent::Error { re, .. } => Some(re),
-        SessionEvent::Ready { .. }
-        | SessionEvent::View { .. }
-        | SessionEvent::Nearby { .. }
-        | SessionEvent::Private { .. }
-        | SessionEvent::Receipt { .. }
-        | SessionEvent::Stored { .. }
-        | SessionEvent::Message { .. }
-        | SessionEvent::Progress { .. }
-        | SessionEvent::Refused { .. }
-        | SessionEvent::Bye { .. } => None,
     }
 }

@@ -43,38 +43,7 @@ fn code(event: &SessionEvent) -> Option<ErrorCode> {
 
 /// Returns the number of the line that an event answers.
 fn answered(event: &SessionEvent) -> Option<u64> {
-    match event {
-        SessionEvent::Joined { re, .. }
-        | SessionEvent::Left { re, .. }
-        | SessionEvent::Current { re, .. }
-        | SessionEvent::Sent { re, .. }
-        | SessionEvent::PrivateSent { re, .. }
-        | SessionEvent::File { re, .. }
-        | SessionEvent::Files { re, .. }
-        | SessionEvent::Groups { re, .. }
-        | SessionEvent::Users { re, .. }
-        | SessionEvent::Members { re, .. }
-        | SessionEvent::Held { re, .. }
-        | SessionEvent::Info { re, .. }
-        | SessionEvent::Invite { re, .. }
-        | SessionEvent::History { re, .. }
-        | SessionEvent::Found { re, .. }
-        | SessionEvent::Figures { re, .. }
-        | SessionEvent::Faults { re, .. }
-        | SessionEvent::Help { re, .. }
-        | SessionEvent::Notice { re, .. }
-        | SessionEvent::Error { re, .. } => *re,
-        SessionEvent::Ready { .. }
-        | SessionEvent::View { .. }
-        | SessionEvent::Message { .. }
-        | SessionEvent::Private { .. }
-        | SessionEvent::Stored { .. }
-        | SessionEvent::Receipt { .. }
-        | SessionEvent::Progress { .. }
-        | SessionEvent::Nearby { .. }
-        | SessionEvent::Refused { .. }
-        | SessionEvent::Bye { .. } => None,
-    }
+    *event.clone().re_mut()?
 }
 
 fn quit(world: &mut SessionWorld, node: usize) {
