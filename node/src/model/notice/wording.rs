@@ -234,11 +234,11 @@ fn too_many_connections(tracker: SocketAddr) -> String {
 }
 
 fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
-    let from = origin(from);
-    format!(
-        "no answer from {address} over UDP{from}; still trying. \
-         Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP"
-    )
+    let advice = match from.is_some_and(|from| from.ip().is_loopback()) && !address.ip().is_loopback() {
+        true => "This computer is in no network, or --bind names a loopback address",
+        false => "Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP",
+    };
+    format!("no answer from {address} over UDP{}; still trying. {advice}", origin(from))
 }
 
 fn no_local_peers(from: Option<SocketAddr>) -> String {
@@ -252,4 +252,17 @@ fn no_local_peers(from: Option<SocketAddr>) -> String {
 /// Formats the address that a request came from.
 fn origin(address: Option<SocketAddr>) -> String {
     address.map(|address| format!(" from {address}")).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_without_a_network_blames_no_firewall() {
+        let of = |to: &str, from: &str| silent(to.parse().unwrap(), from.parse().ok());
+        assert!(of("192.0.2.1:7467", "127.0.0.1:7467").contains("in no network"));
+        assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
+        assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));
+    }
 }
