@@ -52,8 +52,8 @@ fn order_round(all: &mut [DeliveryOrder], sent: &mut u64) {
     let mut messages = Vec::new();
     for (sender, order) in all.iter_mut().enumerate() {
         for index in *sent + 1..=*sent + BATCH {
-            let OrderStamp { deps, proposal } = order.stamp();
-            let head = Head { count: index, deps, proposal, sent_at: None, proof: None };
+            let OrderStamp { deps, proposal } = order.stamp(1);
+            let head = Head { count: index, earlier: 0, deps, proposal, sent_at: None, proof: None };
             messages.push(Arrived {
                 sender,
                 index,

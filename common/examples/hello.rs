@@ -2,7 +2,7 @@
 //!
 //! On another machine: `cargo run --example hello -- bob 0.0.0.0:7401 192.0.2.2:7401`.
 
-use decury::{Event, Node, Order};
+use decury::{GroupEvent, Node, Order};
 
 fn main() -> Result<(), decury::Error> {
     let mut words = std::env::args().skip(1);
@@ -12,14 +12,11 @@ fn main() -> Result<(), decury::Error> {
         node = node.peer(&peer);
     }
 
-    let node = node.start()?;
-    let lobby = node.join("lobby", Order::Total)?;
-    node.send(lobby, "hello")?; // queued until the group is joined
+    let lobby = node.start()?.open("lobby", Order::Total)?;
+    lobby.send("hello").wait()?; // queued until the group is joined
     loop {
-        match node.next_event()? {
-            Event::Message(message) => println!("{}: {}", message.from, message.text()),
-            Event::Left { .. } => return Ok(()),
-            _ => {}
+        if let GroupEvent::Message(message) | GroupEvent::History(message) = lobby.next().wait()? {
+            println!("{}: {}", message.from, message.text());
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The node: the session engine and its front ends.
 //!
-//! [`session`] is the engine, sans-IO, and [`tracker_client`] its connection to a tracker. [`model`] has the data that
+//! [`session`] is the engine, sans-IO. [`model`] has the data that
 //! goes in and out. [`store`] persists the session's records. [`ui`] parses lines into commands
 //! and formats events as lines. The feature `io` adds the program's own parts: its start (`program`), arguments (`cli`), `remembered` settings, the data
 //! directory (`data_dir`), the user's key (`identity`), the network access (`network`), the choice of the front end
@@ -35,7 +35,6 @@ mod remembered;
 mod runtime;
 pub mod session;
 pub mod store;
-pub mod tracker_client;
 pub mod ui;
 #[cfg(feature = "io")]
 mod user_files;

@@ -5,6 +5,8 @@
 //! `host` (feature `io`) runs a server over real sockets, on a thread of any program, and `data` keeps its key.
 //! [`store`] keeps the accounts. `ask` sends the requests of the subcommands, such as `reports`, `blocking_client`
 //! those of tests, and `cli` is the command line of the `program`.
+//!
+//! [`client`] is a node's side of the protocol, without I/O. `meeting` runs it for a node of the library.
 
 #[cfg(feature = "io")]
 pub mod ask;
@@ -12,6 +14,7 @@ pub mod ask;
 pub mod blocking_client;
 #[cfg(feature = "io")]
 pub mod cli;
+pub mod client;
 #[cfg(feature = "io")]
 pub mod data;
 pub mod directory;
@@ -22,6 +25,8 @@ pub mod host;
 #[cfg(feature = "io")]
 mod limit_args;
 pub mod limits;
+#[cfg(feature = "meeting")]
+pub mod meeting;
 #[cfg(feature = "io")]
 mod metrics;
 #[cfg(feature = "io")]
@@ -33,5 +38,5 @@ pub mod reports;
 pub mod server;
 pub mod store;
 pub mod stream_machine;
-#[cfg(feature = "io")]
+#[cfg(feature = "meeting")]
 pub mod tcp;

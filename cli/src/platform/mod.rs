@@ -7,10 +7,6 @@ pub mod terminal;
 use std::io;
 use std::process::Stdio;
 
-/// Whether a TCP listener needs `SO_REUSEADDR` to get its port back after a restart. Windows does not, and would let a
-/// second process take the port.
-pub const REUSES_ADDRESS: bool = cfg!(unix);
-
 /// Returns the user's login name.
 pub fn login_name() -> Option<String> {
     ["USER", "LOGNAME", "USERNAME"].into_iter().find_map(|variable| std::env::var(variable).ok())

@@ -115,6 +115,33 @@ pub struct MessageId {
 /// A member's index in its view's list, starting at 0.
 pub type Rank = usize;
 
+impl MessageId {
+    /// The length of an id in the messages of the programs.
+    #[doc(hidden)]
+    pub const BYTES: usize = 8 + 4 + 8;
+
+    /// Returns incarnation, join and count, each little endian.
+    #[doc(hidden)]
+    pub fn to_bytes(self) -> [u8; MessageId::BYTES] {
+        let mut bytes = [0; MessageId::BYTES];
+        bytes[..8].copy_from_slice(&self.sender.incarnation.0.to_le_bytes());
+        bytes[8..12].copy_from_slice(&self.sender.join.to_le_bytes());
+        bytes[12..].copy_from_slice(&self.count.to_le_bytes());
+        bytes
+    }
+
+    /// Reads the id at the beginning of these bytes.
+    #[doc(hidden)]
+    pub fn from_bytes(bytes: &[u8]) -> Option<MessageId> {
+        let (incarnation, rest) = bytes.split_first_chunk()?;
+        let (join, rest) = rest.split_first_chunk()?;
+        let (count, _) = rest.split_first_chunk()?;
+        let incarnation = Incarnation(u64::from_le_bytes(*incarnation));
+        let sender = MemberId { incarnation, join: u32::from_le_bytes(*join) };
+        Some(MessageId { sender, count: u64::from_le_bytes(*count) })
+    }
+}
+
 impl fmt::Display for Incarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)

@@ -26,11 +26,17 @@ pub const FRAGMENT_MAX: usize = 1_100;
 /// Fragments of the largest message.
 pub const FRAGMENTS_MAX: usize = PAYLOAD_MAX.div_ceil(FRAGMENT_MAX);
 
+/// Bytes of a batch of several messages, with their lengths.
+pub const BATCH_BYTES: usize = 16 * 1024;
+/// Messages of one batch.
+pub const BATCH_MESSAGES: usize = 512;
+/// Bytes of the longest message that shares a batch with others.
+pub const BATCHED_MAX: usize = BATCH_BYTES / 4;
 /// Fragments that one sender may have in flight in a view, that is, not yet held by every member.
 pub const WINDOW_SLOTS: usize = 1_024;
 /// Payload bytes that one sender may have in flight in a view.
 pub const WINDOW_BYTES: usize = 256 * 1024;
-/// Assumed receive buffer of a node's socket, in bytes, until the node reports it. Most systems grant this much.
+/// Assumed receive buffer of a node's socket, in bytes, unless the node reports it. Most systems grant this much.
 pub const RECEIVE_BUFFER: usize = 208 * 1024;
 /// Fragments of one sender that may wait for a member's application. At this limit the sender pauses too.
 pub const UNDELIVERED_MAX: usize = WINDOW_SLOTS + WINDOW_SLOTS / 2;

@@ -9,6 +9,7 @@ pub mod list;
 pub mod member;
 pub mod name;
 pub mod order;
+pub mod payloads;
 pub mod rng;
 pub mod time;
 pub mod user_name;

@@ -101,6 +101,8 @@ pub struct Channel {
     me: Incarnation,
     /// `None` if nothing is protected.
     sessions: Option<Box<Sessions>>,
+    /// The capabilities that count for every peer if there are no handshakes.
+    assumed: Capabilities,
 }
 
 impl Channel {
@@ -111,7 +113,7 @@ impl Channel {
             Protection::Sealed(keys) => Some(Box::new(Sessions::new(*keys, limits))),
             Protection::Plain(_) => None,
         };
-        Channel { me, sessions }
+        Channel { me, sessions, assumed: Capabilities::NONE }
     }
 
     /// Opens a datagram that has arrived. It is decrypted in place.
@@ -216,7 +218,10 @@ impl Channel {
     }
 
     /// Announces only these of this version's capabilities. Call this before the first datagram.
+    ///
+    /// A node without protection has no handshakes, and assumes that its peers have them too.
     pub fn limit_capabilities(&mut self, limit: Capabilities) {
+        self.assumed = limit;
         if let Some(sessions) = &mut self.sessions {
             sessions.capabilities = sessions.capabilities.shared_with(limit);
         }
@@ -225,6 +230,12 @@ impl Channel {
     /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
         self.sessions.as_ref()?.shared_capabilities(node)
+    }
+
+    /// Whether a node may get frames that need this capability.
+    pub fn understands(&self, node: Incarnation, capability: Capabilities) -> bool {
+        let shared = if self.is_sealed() { self.shared_capabilities(node) } else { Some(self.assumed) };
+        shared.is_some_and(|shared| shared.has(capability))
     }
 
     /// Returns a datagram that this node has just sealed as it would be without protection.

@@ -34,7 +34,7 @@ pub struct Config {
     /// Number of a group's last messages to store for sides that merge later. The usual value, and the largest, is
     /// [`limits::STORE_MESSAGES`](crate::base::limits::STORE_MESSAGES).
     pub store: usize,
-    /// Number of a group's deliveries that may wait for [`Endpoint::poll_event`](super::Endpoint::poll_event). When
+    /// Number of a group's deliveries that may wait, as [`Endpoint::unread`](super::Endpoint::unread) counts them. When
     /// more would wait, the senders pause. The usual value, and the largest, is
     /// [`limits::DELIVERIES_MAX`](crate::base::limits::DELIVERIES_MAX).
     pub deliveries: usize,

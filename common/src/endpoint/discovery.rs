@@ -206,6 +206,14 @@ impl Endpoint {
         (GroupId::of(name, theirs) < GroupId::of(name, mine)).then_some(theirs)
     }
 
+    /// Returns the order of any other open group that has this one's name, as other nodes report it.
+    #[doc(hidden)]
+    pub fn other_order(&self, name: GroupName) -> Option<Order> {
+        let mine = self.open_group(name)?.order();
+        let listings = self.gossip.peers().flat_map(|(_, peer)| peer.groups());
+        listings.filter(|listing| listing.group == name).map(|listing| listing.order).find(|&it| it != mine)
+    }
+
     /// Returns the peer of this user in reach.
     ///
     /// If there are several, one of them has probably crashed, and the one met last is returned.

@@ -1,13 +1,49 @@
-//! Flow control for programs that have queues of their own in front of an endpoint.
+//! Flow control: the socket's buffer, and the queues that a program has in front of an endpoint.
 
 use bytes::Bytes;
 
-use super::Endpoint;
-use crate::base::id::GroupName;
+use super::{Endpoint, SendError};
+use crate::base::id::{GroupName, Incarnation, MessageId};
+use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::group::Outstanding;
 
 impl Endpoint {
+    /// Tells the peers how many bytes the socket's receive buffer holds. By default they assume 208 KiB.
+    ///
+    /// Together they send no more than that at once, so a larger buffer makes a group faster.
+    pub fn set_receive_buffer(&mut self, bytes: usize) {
+        self.buffer = u32::try_from(bytes).unwrap_or(u32::MAX);
+    }
+
+    /// Sends messages like [`Endpoint::send`], all or none. Returns the id of the last one.
+    #[doc(hidden)]
+    pub fn send_batch(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        payloads: Payloads,
+    ) -> Result<MessageId, SendError> {
+        let id = self.group_mut(group).ok_or(SendError::NotAMember)?.send(now, payloads)?;
+        self.schedule.handle_message(now);
+        self.now = now;
+        Ok(id)
+    }
+
+    /// Shows a group's senders that the application is reading, although that makes no room yet.
+    #[doc(hidden)]
+    pub fn note_reading(&mut self, group: GroupName) {
+        if let Some(group) = self.group_mut(group) {
+            group.note_reading();
+        }
+    }
+
+    pub(super) fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
+        if self.mesh.set_buffer(node, bytes) {
+            self.groups.values_mut().for_each(|group| group.handle_buffer(node, bytes));
+        }
+    }
+
     /// Returns how far this node's messages to a group have come, or `None` without a view.
     #[doc(hidden)]
     pub fn outstanding(&self, group: GroupName) -> Option<Outstanding> {

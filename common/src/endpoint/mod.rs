@@ -7,11 +7,12 @@ mod api;
 mod app_datagrams;
 mod conversations;
 mod discovery;
+mod events;
 mod flow;
 mod former_groups;
 mod group_history;
-mod group_search;
 mod inspection;
+mod opening;
 mod reachability;
 mod refusals;
 mod relay;
@@ -29,22 +30,23 @@ use bytes::Bytes;
 
 pub use crate::channel::Protection;
 pub use crate::group::{
-    Cause, Event, Former, HeldMessage, Known, MemberStatus, Message, MissingNumber, Reached, SendError,
-    Spread, StoredMessage, VectorClock, ViewInfo, ViewMember, WaitsFor,
+    Batch, Cause, Delivery, Event, Former, HeldMessage, Known, MemberStatus, Message, MissingNumber, Reached,
+    SendError, Spread, StoredMessage, VectorClock, ViewInfo, ViewMember, WaitsFor,
 };
 pub use crate::mesh::Latency;
 pub use api::{
     Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, UnreadableDatagram,
 };
 pub use app_datagrams::ReceivedDatagram;
-pub use group_search::founding_delay;
 pub use inspection::LastAudit;
+pub use opening::{Listing, Opening, founding_delay};
 pub use versions::ForeignDatagram;
 
 use crate::base::address::{Addresses, outside_node};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::GROUPS_MAX;
+use crate::base::limits::{GROUPS_MAX, RECEIVE_BUFFER};
 use crate::base::member::NodeContact;
+use crate::base::payloads::Payloads;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::channel::{Channel, OpenError, Opened};
@@ -59,7 +61,6 @@ use crate::wire::{Frame, Header, Section, Unpacker};
 use app_datagrams::AppDatagrams;
 use conversations::{Conversations, FrameFate};
 use former_groups::FormerGroups;
-use group_search::GroupSearch;
 use refusals::{RefusalQueue, UnsentRefusal};
 use relay::{Relay, RelayedDatagram};
 use schedule::{EventCursor, TransmitScheduler};
@@ -130,7 +131,10 @@ pub struct Endpoint {
     datagrams: AppDatagrams,
     names: UserNames,
     former: FormerGroups,
-    searches: GroupSearch,
+    /// Groups that the application has left before any member was found.
+    cancelled: Vec<GroupName>,
+    /// The size of the socket's receive buffer that the peers may use, in bytes.
+    buffer: u32,
     rng: Rng,
     joins: u32,
     refusals: RefusalQueue,
@@ -165,7 +169,8 @@ impl Endpoint {
             mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
             groups: BTreeMap::new(),
             former: FormerGroups::default(),
-            searches: GroupSearch::default(),
+            cancelled: Vec::new(),
+            buffer: RECEIVE_BUFFER as u32,
             rng,
             joins: 0,
             refusals: RefusalQueue::default(),
@@ -189,6 +194,17 @@ impl Endpoint {
     /// For programs that learn the contacts elsewhere, such as from a tracker. [`Event::Joined`] or [`Event::Refused`]
     /// follows.
     pub fn join_through(&mut self, now: Instant, join: JoinGroup) -> Result<MemberId, JoinError> {
+        self.start_group(now, join, None, |_| {})
+    }
+
+    /// Starts a stay in a group, which `prepare` changes before its first step.
+    fn start_group(
+        &mut self,
+        now: Instant,
+        join: JoinGroup,
+        history: Option<usize>,
+        prepare: impl FnOnce(&mut Group),
+    ) -> Result<MemberId, JoinError> {
         if self.groups.contains_key(&join.id) || self.group(join.name).is_some() {
             return Err(JoinError::Already);
         }
@@ -199,7 +215,9 @@ impl Endpoint {
         self.joins += 1;
         let (addresses, proof) = (self.config.addresses.clone(), self.config.protection.proof());
         let me = Member { id, name: self.config.name, addresses, proof };
-        let Config { suspect_after, history, store, deliveries, .. } = self.config;
+        let Config { suspect_after, deliveries, .. } = self.config;
+        let store = if history == Some(0) { 0 } else { self.config.store };
+        let history = history.unwrap_or(self.config.history);
         let settings = GroupSettings { suspect_after, history, store, deliveries, seed: self.rng.bits() };
         let former = Former::of(self.former.take(join.name), join.id);
         let mut group = Group::new(now, join.name, join.id, me, join.order, former, settings);
@@ -209,6 +227,7 @@ impl Endpoint {
         for contact in &join.contacts {
             group.add_contact(now, contact.incarnation, &contact.addresses);
         }
+        prepare(&mut group);
         self.groups.insert(join.id, group);
         self.schedule.handle_command(now);
         self.advance(now, |group| group.id() == join.id);
@@ -248,10 +267,7 @@ impl Endpoint {
 
     /// Sends a message to a group. Unless it returns an error, the message is queued.
     pub fn send(&mut self, now: Instant, group: GroupName, payload: Bytes) -> Result<MessageId, SendError> {
-        let id = self.group_mut(group).ok_or(SendError::NotAMember)?.send(now, payload)?;
-        self.schedule.handle_message(now);
-        self.now = now;
-        Ok(id)
+        self.send_batch(now, group, Payloads::one(payload))
     }
 
     /// Restores a former run's state of a group. Call this before joining the group.
@@ -265,7 +281,9 @@ impl Endpoint {
     ///
     /// [`Event::Left`] follows, within a few seconds in any case.
     pub fn leave(&mut self, now: Instant, group: GroupName) -> Result<(), SendError> {
-        if self.searches.cancel(group) {
+        if let Some(id) = self.group(group).filter(|group| group.is_sought()).map(Group::id) {
+            self.drop_group(id);
+            self.cancelled.push(group);
             return Ok(());
         }
         self.group_mut(group).ok_or(SendError::NotAMember)?.leave(now)?;
@@ -276,12 +294,12 @@ impl Endpoint {
 
     /// Whether this node is in a group, joining or leaving it.
     pub fn is_in(&self, group: GroupName) -> bool {
-        self.group(group).is_some() || self.searches.contains(group)
+        self.group(group).is_some()
     }
 
     /// Returns the groups that this node is in, joining or leaving, sorted by name.
     pub fn groups(&self) -> Vec<GroupName> {
-        let mut names: Vec<_> = self.groups.values().map(Group::name).chain(self.searches.names()).collect();
+        let mut names: Vec<_> = self.groups.values().map(Group::name).collect();
         names.sort_unstable();
         names
     }
@@ -318,14 +336,6 @@ impl Endpoint {
         self.group(group).map(|group| group.spread(id)).unwrap_or_default()
     }
 
-    /// Returns how much of a group waits for [`Endpoint::poll_event`], in fragments.
-    ///
-    /// A message of up to [`limits::FRAGMENT_MAX`](crate::base::limits::FRAGMENT_MAX) bytes counts as one, a longer
-    /// one as several, any other event as one.
-    pub fn unread(&self, group: GroupName) -> usize {
-        self.group(group).map_or(0, Group::unread)
-    }
-
     /// Returns the counters since the start.
     pub fn stats(&self) -> Stats {
         let groups = self.groups.values().map(Group::counters);
@@ -350,44 +360,11 @@ impl Endpoint {
         self.conversations.counters()
     }
 
-    /// Returns the next event, a few from each group in turn.
-    ///
-    /// If too many events wait here, delivery pauses, and finally the senders pause too. So a slow application slows
-    /// its group down, but loses nothing.
-    pub fn poll_event(&mut self) -> Option<Event> {
-        self.pump_queued(self.now);
-        if let Some(event) = self.cursor.same_group().and_then(|id| self.poll_event_of(id)) {
-            return Some(event);
-        }
-        if let Some(event) = self.searches.poll_event() {
-            return Some(event);
-        }
-        match self.cursor.prefers_private() {
-            true => self.conversations.poll_event(&self.names).or_else(|| self.poll_group_event()),
-            false => self.poll_group_event().or_else(|| self.conversations.poll_event(&self.names)),
-        }
-    }
-
     /// Sends and delivers what the application has queued. Many messages at once cost much less than one at a time.
     fn pump_queued(&mut self, now: Instant) {
         if self.schedule.take_queued() {
             self.groups.values_mut().for_each(|group| group.pump(now));
         }
-    }
-
-    fn poll_group_event(&mut self) -> Option<Event> {
-        let id = self.cursor.next_group(&self.groups)?;
-        self.poll_event_of(id)
-    }
-
-    fn poll_event_of(&mut self, id: GroupId) -> Option<Event> {
-        let group = self.groups.get_mut(&id)?;
-        let mut event = group.poll_event()?;
-        self.names.translate_event(&mut event);
-        if group.is_over() {
-            self.drop_group(id);
-        }
-        Some(event)
     }
 
     fn drop_group(&mut self, id: GroupId) {
@@ -458,9 +435,13 @@ impl Endpoint {
                 Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping),
                 Frame::Links(links) if arrival.may_have_links() => self.mesh.handle_links(now, from, links),
                 Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
+                Frame::Buffer(bytes) => self.handle_buffer(from, *bytes),
                 _ => {}
             }
-            if matches!(frame, Frame::Hello(_) | Frame::Ping(_) | Frame::Links(_) | Frame::App(_)) {
+            if matches!(
+                frame,
+                Frame::Hello(_) | Frame::Ping(_) | Frame::Links(_) | Frame::App(_) | Frame::Buffer(_)
+            ) {
                 continue;
             }
             if matches!(frame, Frame::PeerInfo(_) | Frame::GroupInfo(_) | Frame::PeerHint(_)) {
@@ -542,9 +523,6 @@ impl Machine for Endpoint {
         }
         let mut membership_changed = self.route(now, node, arrival, frames);
         self.look_for_members(now, &mut membership_changed);
-        if !self.searches.is_empty() {
-            self.advance_searches(now);
-        }
         self.advance(now, |group| membership_changed.contains(&group.id()));
     }
 
@@ -560,7 +538,6 @@ impl Machine for Endpoint {
         self.discard_for_unknown(now);
         self.gossip.handle_timeout(now, |node| self.mesh.next_hop(node).is_some());
         self.channel.retain(now, |node| self.mesh.knows(node));
-        self.advance_searches(now);
     }
 
     fn poll_transmit(&mut self, now: Instant) -> Option<Transmit> {
@@ -586,7 +563,6 @@ impl Machine for Endpoint {
         let groups = self.groups.values().filter_map(Group::poll_timeout);
         let others = Wakeup::earliest(self.mesh.poll_timeout(), self.conversations.poll_timeout());
         let others = Wakeup::earliest(others, self.gossip.poll_timeout());
-        let others = Wakeup::earliest(others, self.searches.poll_timeout());
         let others = Wakeup::earliest(others, self.schedule.poll_timeout());
         groups.map(Some).fold(others, Wakeup::earliest)
     }

@@ -22,16 +22,15 @@ impl Endpoint {
         mut join: JoinGroup,
         key: GroupKey,
     ) -> Result<MemberId, JoinError> {
-        let (id, is_known) =
-            (join.id, |join: &JoinGroup, node| join.contacts.iter().any(|c| c.incarnation == node));
-        for (incarnation, peer) in self.gossip.peers().take(ASKED_MAX) {
-            if !is_known(&join, incarnation) {
-                join.contacts.push(NodeContact { incarnation, addresses: peer.addresses() });
-            }
-        }
-        let member = self.join_through(now, join)?;
-        self.groups.get_mut(&id).into_iter().for_each(|group| group.keep_secret(key));
-        Ok(member)
+        let mut peers = self.peers_to_ask();
+        peers.retain(|peer| join.contacts.iter().all(|known| known.incarnation != peer.incarnation));
+        join.contacts.extend(peers);
+        self.start_group(now, join, None, |group| group.keep_secret(key))
+    }
+
+    pub(super) fn peers_to_ask(&self) -> Vec<NodeContact> {
+        let peers = self.gossip.peers().take(ASKED_MAX);
+        peers.map(|(incarnation, peer)| NodeContact { incarnation, addresses: peer.addresses() }).collect()
     }
 
     /// Returns a group that is not secret. Peers can only mean such a group by a name.

@@ -7,7 +7,7 @@ use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::machine::Transmit;
 use crate::mesh::Rtt;
-use crate::wire::{Frame, Packer};
+use crate::wire::{BATCHES, Frame, Packer};
 
 impl Endpoint {
     /// Packs datagrams with what is due for this peer. Returns `None` if nothing is.
@@ -24,6 +24,9 @@ impl Endpoint {
         let hello = self.mesh.poll_hello(now, node);
         if let Some(hello) = hello {
             packer.push(&Frame::Hello(hello));
+            if self.channel.understands(node, BATCHES) {
+                packer.push(&Frame::Buffer(self.buffer));
+            }
             for group in self.groups.values_mut().filter(|group| group.knows(node)) {
                 group.heartbeat(node, rtt);
             }

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Endpoint, Event, HeldMessage, Message, ViewInfo, ViewMember, WaitsFor};
-use crate::base::id::{GroupName, Incarnation, UserName};
+use super::{Delivery, Endpoint, Event, HeldMessage, Message, VectorClock, ViewInfo, ViewMember, WaitsFor};
+use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::identity::{Member, UserKey};
 
 /// The users that names belong to, and the members that are shown under another name.
@@ -77,10 +77,25 @@ impl UserNames {
         }
     }
 
-    /// Translates the names in the next event of a group.
-    pub(super) fn translate_event(&mut self, event: &mut Event) {
+    /// Translates the names in the next item of a group.
+    #[inline]
+    pub(super) fn translate_item(&mut self, item: &mut Delivery) {
+        match item {
+            Delivery::Event(event) => self.translate_event(event),
+            Delivery::Batch(batch) => {
+                let author = batch.proof().filter(|_| batch.is_history()).map(|proof| proof.author);
+                self.translate_message(batch.group(), batch.id(), author, batch.names_mut());
+            }
+            Delivery::Transitional(_) | Delivery::Sides(_) => {}
+        }
+    }
+
+    fn translate_event(&mut self, event: &mut Event) {
         match event {
-            Event::Message(message) => self.translate_message(message),
+            Event::Message(Message { group, id, from, clock, proof, caught_up, .. }) => {
+                let author = proof.as_ref().filter(|_| *caught_up).map(|proof| proof.author);
+                self.translate_message(*group, *id, author, (from, clock));
+            }
             Event::Joined { group, view } => {
                 self.note_view(*group, view.members.clone());
                 self.translate_view(view);
@@ -102,24 +117,28 @@ impl UserNames {
         }
     }
 
-    fn translate_message(&self, message: &mut Message) {
-        if message.caught_up
-            && let Some(proof) = &message.proof
-        {
-            message.from = self.of(message.from, Some(proof.author));
+    /// Translates the names in a message. `author` has signed it, if it is history.
+    fn translate_message(
+        &self,
+        group: GroupName,
+        id: MessageId,
+        author: Option<UserKey>,
+        (from, clock): (&mut UserName, &mut VectorClock),
+    ) {
+        if author.is_some() {
+            *from = self.of(*from, author);
         }
-        let Some(marked) = self.marked.get(&message.group) else { return };
+        let Some(marked) = self.marked.get(&group) else { return };
         // The author of an earlier message may be another user who had the name before. Its signature tells.
-        let members = self.views.get(&message.group).into_iter().flatten();
-        let sender = message.id.sender.incarnation;
-        if members.into_iter().any(|member| member.id.incarnation == sender) {
-            marked.translate(&mut message.from);
+        let members = self.views.get(&group).into_iter().flatten();
+        if members.into_iter().any(|member| member.id.incarnation == id.sender.incarnation) {
+            marked.translate(from);
         }
-        let translated = message.clock.iter().map(|(mut name, count)| {
+        let translated = clock.iter().map(|(mut name, count)| {
             marked.translate(&mut name);
             (name, count)
         });
-        message.clock = translated.collect();
+        *clock = translated.collect();
     }
 }
 

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use super::deliveries::Deliveries;
 use super::history::proofs::{MessageProof, MessageProofs};
+use super::history::store::StoredBatch;
 use super::outbox::Queued;
-use super::{Event, HeldMessage, Message, MissingNumber, Received, VectorClock, WaitsFor};
+use super::{Batch, Delivery, HeldMessage, MissingNumber, Received, VectorClock, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, Rank, UserName, ViewId};
 use crate::base::limits::MEMBERS_MAX;
+use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::identity::{Author, AuthorProof};
 use crate::machine::Wakeup;
@@ -32,6 +34,8 @@ pub(crate) struct ActiveView {
     counts: RankClock,
     group: GroupId,
     proofs: MessageProofs,
+    /// The other members that have not shown that they read batches.
+    unbatched: Vec<Rank>,
 }
 
 /// The first message in the queue, which waits.
@@ -64,7 +68,7 @@ impl ActiveView {
                 multicast.set_rtt(rank, rtt.smoothed, rtt.variation);
             }
         }
-        Some(ActiveView {
+        let mut live = ActiveView {
             view: view.id,
             multicast,
             names: view.members.iter().map(|member| member.name).collect(),
@@ -74,7 +78,25 @@ impl ActiveView {
             counts: view.members.iter().map(|_| 0).collect(),
             group,
             proofs: MessageProofs::default(),
-        })
+            unbatched: (0..view.members.len()).filter(|&rank| rank != me).collect(),
+        };
+        for node in view.members.iter().map(|member| member.id.incarnation) {
+            mesh.buffer(node).into_iter().for_each(|bytes| live.handle_buffer(node, bytes));
+        }
+        Some(live)
+    }
+
+    /// Handles a node's report of its receive buffer.
+    pub(crate) fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
+        if let Some(rank) = self.rank(node) {
+            self.multicast.set_buffer(rank, bytes as usize);
+            self.unbatched.retain(|&other| other != rank);
+        }
+    }
+
+    /// Whether all members read batches.
+    pub(super) fn has_batches(&self) -> bool {
+        self.unbatched.is_empty()
     }
 
     fn rank(&self, node: Incarnation) -> Option<Rank> {
@@ -96,13 +118,13 @@ impl ActiveView {
         self.multicast.can_send(len) && self.order.can_send()
     }
 
-    /// Sends a message, with this member's signature if there is one.
+    /// Sends a batch, with this member's signature if there is one.
     pub(crate) fn send(&mut self, now: Instant, queued: Queued, proof: Option<Box<AuthorProof>>) {
-        let Queued { count, sent_at, payload } = queued;
-        let OrderStamp { deps, proposal } = self.order.stamp();
-        self.multicast.send(now, Head { count, deps, proposal, sent_at, proof }, payload);
+        let Queued { count, sent_at, payloads } = queued;
+        let OrderStamp { deps, proposal } = self.order.stamp(payloads.len() as u64);
+        let head = Head { count, earlier: payloads.len() as u16 - 1, deps, proposal, sent_at, proof };
+        self.multicast.send(now, head, payloads.into_wire());
     }
-
     pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         self.order.write(out) || self.multicast.write(out)
     }
@@ -142,7 +164,7 @@ impl ActiveView {
             }
             let Some(ordered) = self.take() else { break false };
             last[ordered.sender] = ordered.index;
-            out.push(now, self.event(group, ordered));
+            out.push(now, Delivery::Batch(self.batch(group, ordered)));
         };
         let delivered = last.into_iter().enumerate().filter(|&(_, index)| index > 0);
         delivered.clone().for_each(|(sender, index)| self.multicast.delivered(now, sender, index));
@@ -172,16 +194,28 @@ impl ActiveView {
         self.order.accept(arrived);
     }
 
-    /// Ends the view and delivers what the cut still allows.
+    /// Ends the view and delivers what the cut still allows. `transitional` precedes the messages that are not uniform.
     ///
     /// Each message that the order then still holds back depends on one that no member has. All members discard the
     /// same ones.
-    pub(super) fn finish(&mut self, now: Instant, group: GroupName, cut: &PriorCut, out: &mut Deliveries) {
+    pub(super) fn finish(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        cut: &PriorCut,
+        mut transitional: Option<Delivery>,
+        out: &mut Deliveries,
+    ) {
         self.multicast.release(&cut.upto);
         self.order.finish();
-        self.deliver(now, group, usize::MAX, out);
+        while let Some(ordered) = self.take() {
+            if let Some(transitional) = transitional.take_if(|_| ordered.uniform != Some(true)) {
+                out.push(now, transitional);
+            }
+            out.push(now, Delivery::Batch(self.batch(group, ordered)));
+        }
+        transitional.into_iter().for_each(|transitional| out.push(now, transitional));
     }
-
     /// Returns a measure of the view's progress if anything waits for other members.
     ///
     /// Two equal results mean that nothing has moved.
@@ -267,24 +301,26 @@ impl ActiveView {
         WaitsFor::Message(self.names[of], number)
     }
 
-    fn event(&mut self, group: GroupName, ordered: Ordered) -> Event {
-        self.counts[ordered.sender] = ordered.count;
-        let MessageProof { proven, proof } = self.proofs.take(ordered.sender, ordered.index);
-        Event::Message(Message {
-            group,
-            view: self.view,
-            from: self.names[ordered.sender],
-            id: MessageId { sender: self.members[ordered.sender], count: ordered.count },
-            clock: VectorClock::new(self.names.clone(), ordered.clock),
-            position: ordered.position,
-            uniform: ordered.uniform,
-            placed: ordered.placed,
-            caught_up: false,
-            sent_at: ordered.sent_at,
-            payload: ordered.payload,
+    fn batch(&mut self, group: GroupName, ordered: Ordered) -> Batch {
+        let Ordered { earlier, sender, index, count, payload, mut clock, position, uniform, placed, sent_at } =
+            ordered;
+        self.counts[sender] = count;
+        let MessageProof { proven, proof } = self.proofs.take(sender, index);
+        let of_first = |number: u64| number.saturating_sub(earlier.into());
+        if let Some(own) = clock.get_mut(sender) {
+            *own = of_first(*own);
+        }
+        let stored = StoredBatch {
+            id: MessageId { sender: self.members[sender], count: of_first(count) },
+            from: self.names[sender],
+            clock: VectorClock::new(self.names.clone(), clock),
+            rank: sender as u8,
             proven,
             proof,
-        })
+            payloads: Payloads::from_wire(payload, earlier + 1),
+        };
+        let position = position.map(of_first);
+        Batch { stored, group, view: self.view, position, uniform, placed, caught_up: false, sent_at }
     }
 }
 

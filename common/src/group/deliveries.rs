@@ -8,9 +8,9 @@
 use std::collections::VecDeque;
 
 use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
-use super::history::store::{Former, History, StoredMessage};
-use super::unread::{Unread, size};
-use super::{Event, HeldMessage, Message, WaitsFor};
+use super::history::store::{Former, History};
+use super::unread::Unread;
+use super::{Batch, Delivery, Event, HeldMessage, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::STORE_MESSAGES;
 use crate::base::time::Instant;
@@ -48,7 +48,7 @@ pub(super) struct Deliveries {
 
 #[derive(Clone, Debug)]
 struct Item {
-    event: Event,
+    event: Delivery,
     /// The view that this event announces.
     begins: Option<Box<Beginning>>,
 }
@@ -104,16 +104,17 @@ impl Deliveries {
     }
 
     #[inline]
-    pub(super) fn poll_event(&mut self) -> Option<Event> {
+    pub(super) fn poll(&mut self, is_whole: bool) -> Option<Delivery> {
         let before = self.ready.size();
-        let event = self.ready.pop()?;
+        let event = self.ready.pop(is_whole)?;
         self.backlog = self.backlog.saturating_sub(before - self.ready.size());
         Some(event)
     }
 
     /// Appends an event.
     #[inline]
-    pub(super) fn push(&mut self, now: Instant, event: Event) {
+    pub(super) fn push(&mut self, now: Instant, event: impl Into<Delivery>) {
+        let event = event.into();
         match self.catch_up {
             Some(_) => self.wait(Item { event, begins: None }),
             None => self.pass(now, event),
@@ -121,7 +122,7 @@ impl Deliveries {
     }
 
     fn wait(&mut self, item: Item) {
-        self.waiting_size += size(&item.event);
+        self.waiting_size += item.event.fragments();
         self.waiting.push_back(item);
     }
 
@@ -129,8 +130,9 @@ impl Deliveries {
     ///
     /// It does not wait with the messages for the history, but keeps its order among views and other notices.
     pub(super) fn push_news(&mut self, now: Instant, event: Event) {
-        match self.waiting.iter().all(|item| matches!(item.event, Event::Message(_) | Event::Writable { .. }))
-        {
+        let is_traffic =
+            |item: &Item| matches!(item.event, Delivery::Batch(_) | Delivery::Event(Event::Writable { .. }));
+        match self.waiting.iter().all(is_traffic) {
             true => self.ready.push(event),
             false => self.push(now, event),
         }
@@ -147,7 +149,7 @@ impl Deliveries {
 
     /// Begins a view, which `event` announces.
     pub(super) fn begin(&mut self, now: Instant, event: Event, beginning: Beginning) {
-        self.wait(Item { event, begins: Some(Box::new(beginning)) });
+        self.wait(Item { event: event.into(), begins: Some(Box::new(beginning)) });
         self.backlog = self.size();
         self.pump(now);
     }
@@ -182,7 +184,8 @@ impl Deliveries {
         let (mut has_dropped, mut is_later_view) = (false, false);
         for Item { event, begins } in std::mem::take(&mut self.waiting) {
             is_later_view |= begins.is_some();
-            let Event::Message(Message { id, position: None, ref clock, .. }) = event else { continue };
+            let Delivery::Batch(Batch { ref stored, position: None, .. }) = event else { continue };
+            let (id, clock) = (stored.last(), &stored.clock);
             if id.sender != me {
                 has_dropped = true;
             } else if is_later_view || has_dropped && !clock.is_empty() {
@@ -230,14 +233,14 @@ impl Deliveries {
 
     /// Returns the delivered messages that wait behind the history being caught up.
     pub(super) fn held(&self) -> impl Iterator<Item = HeldMessage> {
-        self.waiting.iter().filter_map(|item| match item.event {
-            Event::Message(Message { id, from, .. }) => {
-                Some(HeldMessage { id, from, waits_for: WaitsFor::Past })
-            }
+        let batches = self.waiting.iter().filter_map(|item| match &item.event {
+            Delivery::Batch(batch) => Some(&batch.stored),
             _ => None,
+        });
+        batches.flat_map(|batch| {
+            batch.ids().map(|id| HeldMessage { id, from: batch.from, waits_for: WaitsFor::Past })
         })
     }
-
     /// Returns the member whose history keeps deliveries waiting, if it has not answered in time.
     pub(super) fn late_source(&self) -> Option<UserName> {
         self.catch_up.as_ref()?.late_source().filter(|_| !self.waiting.is_empty())
@@ -278,7 +281,7 @@ impl Deliveries {
                 has_caught_up = true;
             }
             let Some(Item { event, begins }) = self.waiting.pop_front() else { return has_caught_up };
-            self.waiting_size -= size(&event);
+            self.waiting_size -= event.fragments();
             match begins {
                 None => self.pass(now, event),
                 Some(beginning) => {
@@ -289,9 +292,9 @@ impl Deliveries {
         }
     }
 
-    fn pass(&mut self, now: Instant, event: Event) {
-        if let Event::Message(message) = &event {
-            self.history.push(now, StoredMessage::of(message));
+    fn pass(&mut self, now: Instant, event: Delivery) {
+        if let Delivery::Batch(batch) = &event {
+            self.history.push(now, batch.stored.clone());
         }
         self.ready.push(event);
     }
@@ -338,9 +341,9 @@ impl Deliveries {
             self.ready.push(Event::HistoryGap { group: self.group });
         }
         for entry in entries {
-            self.history.push(now, entry.clone());
+            self.history.push(now, entry.clone().into());
             if self.former.get(&entry.id.sender).is_none_or(|&known| known < entry.id.count) {
-                self.ready.push(Event::Message(entry.caught_up(self.group, view)));
+                self.ready.push(Delivery::Batch(Batch::history(entry, self.group, view)));
             }
         }
         let is_news =

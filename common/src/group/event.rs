@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use thiserror::Error;
 
-use super::Message;
+use super::{Batch, Message};
 use crate::base::id::{GroupName, MemberId, MessageId, UserName, ViewId};
 use crate::base::time::Instant;
 use crate::identity::UserKey;
@@ -207,6 +207,35 @@ pub enum Event {
         /// The receiver.
         to: UserName,
     },
+}
+
+/// An item in the queue between a group and its application.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Delivery {
+    /// Messages.
+    Batch(Batch),
+    /// Any other event.
+    Event(Event),
+    /// The view has lost members, and ends with messages that those may lack. These members continue together.
+    Transitional(Vec<UserName>),
+    /// The members of the view that the next event announces, by the view that they come from.
+    Sides(Vec<Vec<UserName>>),
+}
+
+impl Delivery {
+    /// Returns the room that the item takes in flow control.
+    pub fn fragments(&self) -> usize {
+        match self {
+            Delivery::Batch(batch) => batch.fragments(),
+            Delivery::Event(_) | Delivery::Transitional(_) | Delivery::Sides(_) => 1,
+        }
+    }
+}
+
+impl From<Event> for Delivery {
+    fn from(event: Event) -> Delivery {
+        Delivery::Event(event)
+    }
 }
 
 /// How this node reaches a member.

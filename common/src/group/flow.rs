@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::Group;
-use crate::base::id::ViewId;
+use crate::base::id::{Incarnation, ViewId};
 use crate::base::time::Instant;
 
 /// This member's messages that not all members hold yet.
@@ -34,7 +34,26 @@ impl Group {
 
     /// Takes back the messages that wait for room. Their numbers are lost, so this member must leave next.
     pub fn take_unsent(&mut self) -> Vec<Bytes> {
-        std::iter::from_fn(|| self.outbox.pop_if(|_| true)).map(|queued| queued.payload).collect()
+        self.outbox.clear().map(|(_, payload)| payload).collect()
+    }
+
+    /// Whether deliveries wait because the application has not read enough.
+    pub fn is_paused(&self) -> bool {
+        self.live.as_ref().is_some_and(|live| live.paused)
+    }
+
+    /// Shows the senders that the application is reading, although that makes no room yet.
+    pub fn note_reading(&mut self) {
+        if let Some(live) = self.live.as_mut().filter(|live| live.paused) {
+            live.multicast.note_reading();
+        }
+    }
+
+    /// Handles a node's report of its receive buffer.
+    pub fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
+        if let Some(live) = &mut self.live {
+            live.handle_buffer(node, bytes);
+        }
     }
 
     /// Sets how many polled fragments the application has not read, for the current view.

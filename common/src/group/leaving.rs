@@ -82,7 +82,7 @@ impl Group {
     pub(super) fn end_alone(&mut self, now: Instant, cut: &PriorCut) {
         let heard = self.live.as_ref().is_none_or(|live| live.multicast.is_all_stable());
         if let Some(live) = &mut self.live {
-            live.finish(now, self.name, cut, &mut self.deliveries);
+            live.finish(now, self.name, cut, None, &mut self.deliveries);
         }
         self.end(heard);
     }

@@ -6,10 +6,12 @@
 
 mod active_view;
 mod audit;
+mod batch;
 mod deliveries;
 mod event;
 mod flow;
 mod history;
+mod installing;
 mod leaving;
 mod message;
 mod notices;
@@ -23,17 +25,16 @@ mod vector_clock;
 
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::{DELIVERIES_MAX, PAYLOAD_MAX};
+use crate::base::limits::DELIVERIES_MAX;
 use crate::base::member::NodeContact;
+use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::identity::{Author, GroupKey, Member, UserSecret};
 use crate::machine::Wakeup;
 pub use crate::membership::Known;
-use crate::membership::{self, Context, EndingView, Installed, Membership, MembershipOutcome, digest};
+use crate::membership::{Context, EndingView, Membership, MembershipOutcome, digest};
 use crate::mesh::{Mesh, MeshEvent, Rtt};
 use crate::multicast::Counters;
 pub use crate::multicast::Spread;
@@ -41,13 +42,13 @@ use crate::order::Order;
 use crate::wire::membership::Refusal;
 use crate::wire::{Frame, Outgoing, Packer, Section};
 pub(crate) use active_view::ActiveView;
-use deliveries::{Beginning, Deliveries};
+pub use batch::Batch;
+use deliveries::Deliveries;
 pub use event::{
-    Cause, Event, HeldMessage, MemberStatus, MissingNumber, Reached, SendError, ViewInfo, ViewMember,
-    WaitsFor,
+    Cause, Delivery, Event, HeldMessage, MemberStatus, MissingNumber, Reached, SendError, ViewInfo,
+    ViewMember, WaitsFor,
 };
 pub use flow::Outstanding;
-use history::catch_up::Sources;
 use history::store::History;
 pub use history::store::{Former, StoredMessage};
 use leaving::Departure;
@@ -88,7 +89,8 @@ pub struct Group {
     live: Option<ActiveView>,
     stage: Departure,
     joined: bool,
-    count: u64,
+    /// Whether the application gets [`Delivery::Transitional`] and [`Delivery::Sides`].
+    shows_partitions: bool,
     outbox: Outbox,
     /// Signs this member's messages. `None` if datagrams are not protected.
     signer: Option<Signer>,
@@ -126,7 +128,7 @@ impl Group {
             live: None,
             stage: Departure::Member,
             joined: false,
-            count: 0,
+            shows_partitions: false,
             outbox: Outbox::default(),
             signer: None,
             deliveries: Deliveries::new(name, History::new(settings.history, settings.store, former)),
@@ -165,6 +167,11 @@ impl Group {
         self.membership.keep_secret(key);
     }
 
+    /// Returns the key of a secret group.
+    pub fn key(&self) -> Option<GroupKey> {
+        self.membership.key()
+    }
+
     /// Whether only nodes with a key take part.
     pub fn is_secret(&self) -> bool {
         self.membership.is_secret()
@@ -173,6 +180,21 @@ impl Group {
     /// Makes this node join only if another one is in the group. Otherwise [`Event::Refused`] follows.
     pub fn require_members(&mut self) {
         self.membership.require_members();
+    }
+
+    /// Makes this node wait for members until `at` before it founds the group.
+    pub fn found_after(&mut self, at: Instant) {
+        self.membership.found_after(at);
+    }
+
+    /// Whether this node still waits for members, and none has taken it in.
+    pub fn is_sought(&self) -> bool {
+        self.stage == Departure::Member && self.membership.is_seeking()
+    }
+
+    /// Reports transitional events and the sides of each view from now on.
+    pub fn show_partitions(&mut self) {
+        self.shows_partitions = true;
     }
 
     /// Signs this member's messages with the user's key from now on.
@@ -191,19 +213,16 @@ impl Group {
         self.membership.add_contact(now, node, addresses);
     }
 
-    /// Queues a message to the group. The next call to [`Group::pump`] sends it if the window has room.
-    pub fn send(&mut self, now: Instant, payload: Bytes) -> Result<MessageId, SendError> {
+    /// Queues messages, and returns the id of the last. The next call to [`Group::pump`] sends them if there is room.
+    pub fn send(&mut self, now: Instant, payloads: Payloads) -> Result<MessageId, SendError> {
         if self.stage != Departure::Member || !self.joined {
             return Err(SendError::NotAMember);
         }
-        if !self.outbox.has_room(payload.len()) {
+        if !self.outbox.has_room(payloads.size()) {
             self.pump(now);
         }
-        self.outbox.push(now, self.count + 1, payload, PAYLOAD_MAX)?;
-        self.count += 1;
-        Ok(MessageId { sender: self.membership.me().id, count: self.count })
+        Ok(MessageId { sender: self.membership.me().id, count: self.outbox.push(now, payloads)? })
     }
-
     /// Whether the stay is over. The group can be dropped once its events are taken.
     pub fn is_over(&self) -> bool {
         self.stage == Departure::Over && self.deliveries.is_empty()
@@ -214,16 +233,19 @@ impl Group {
         self.deliveries.has_event()
     }
 
-    /// Returns the next event for the application.
-    pub fn poll_event(&mut self) -> Option<Event> {
+    /// Returns the next item for the application: a whole batch, or else one message of it as an [`Event`].
+    #[inline]
+    pub fn poll(&mut self, is_whole: bool) -> Option<Delivery> {
         let backlog = self.deliveries.backlog();
-        let event = self.deliveries.poll_event();
+        let item = self.deliveries.poll(is_whole);
         if let Some(live) = self.live.as_mut().filter(|_| backlog > 0) {
             live.multicast.set_backlog(self.now, self.deliveries.backlog() as u64);
         }
-        event
+        if item.is_some() {
+            self.note_reading();
+        }
+        item
     }
-
     /// Returns how much waits for the application, in fragments.
     pub fn unread(&self) -> usize {
         self.deliveries.size()
@@ -292,7 +314,9 @@ impl Group {
             | Frame::GroupInfo(_)
             | Frame::PeerHint(_)
             | Frame::KeyProof(_)
-            | Frame::App(_) => return false,
+            | Frame::App(_)
+            | Frame::Buffer(_)
+            | Frame::Batch(_) => return false,
         }
         true
     }
@@ -346,9 +370,11 @@ impl Group {
             return;
         }
         loop {
-            while let Some(queued) = self.outbox.pop_if(|len| live.can_send(len)) {
+            while !self.outbox.is_empty() {
+                let is_whole = live.has_batches() && !self.signer.as_mut().is_some_and(|it| it.is_due(now));
+                let Some(queued) = self.outbox.pop_if(is_whole, |len| live.can_send(len)) else { break };
                 let signer = self.signer.as_mut();
-                let proof = signer.and_then(|signer| signer.sign(now, queued.count, &queued.payload));
+                let proof = signer.and_then(|signer| signer.sign(now, queued.count, &queued.payloads));
                 live.send(now, queued, proof);
             }
             if !live.deliver(now, self.name, self.deliveries_max, &mut self.deliveries) {
@@ -459,6 +485,11 @@ impl Group {
         members.filter(other).find(|member| member.name == name)
     }
 
+    /// Returns a member of the current view.
+    pub fn member(&self, id: MemberId) -> Option<&Member> {
+        self.membership.view()?.members.iter().find(|member| member.id == id)
+    }
+
     /// Returns the messages that are received but not delivered, and what they wait for.
     pub fn held(&self) -> Vec<HeldMessage> {
         let received = self.live.iter().flat_map(|live| live.held(&self.before));
@@ -513,59 +544,6 @@ impl Group {
             }
         }
         result
-    }
-
-    /// Ends one view and begins the next. Messages that the cut still allows come before the new view.
-    fn install(&mut self, now: Instant, mesh: &Mesh, installed: Installed) {
-        let view = &installed.view;
-        log::debug!("#{}: installing view {} of {}", self.name, view.id, membership::listed(&view.members));
-        let (mut former, mut ended) = (None, Vec::new());
-        if let Some(mut live) = self.live.take() {
-            if let Some(cut) = &installed.cut {
-                live.finish(now, self.name, cut, &mut self.deliveries);
-            }
-            ended.extend(live.known());
-            former = Some(live.view);
-            membership::note_delivered(&mut self.before, &ended, |_| true);
-            self.former_counters = self.former_counters.plus(live.multicast.counters());
-        }
-        if installed.out {
-            self.stage = Departure::Out(now);
-            self.deliveries.leave(ended);
-            return;
-        }
-        let (order, me) = (self.membership.order(), self.membership.me().id);
-        self.joined = true;
-        self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
-        if former.is_some() && !installed.merged {
-            let fresh = installed.view.members.iter().filter(|m| installed.joined.contains(&m.name));
-            membership::note(&mut self.before, fresh.map(|m| (m.id, 0)), |_| true);
-        }
-        self.before.retain(|&member, _| installed.view.contains(member));
-        let Some(view) = self.view() else { return };
-        let sources = Sources::new(self.id, &installed, former, me);
-        let cause = match () {
-            () if installed.merged => Cause::Merge,
-            () if !installed.lost.is_empty() => Cause::Suspected,
-            () if !installed.left.is_empty() => Cause::Leave,
-            () => Cause::Join,
-        };
-        let group = self.name;
-        for event in self.notices.installed(group, &installed) {
-            self.deliveries.push(now, event);
-        }
-        let (joined, left) = (installed.joined, installed.left);
-        let event = match former {
-            None => Event::Joined { group, view },
-            Some(_) => Event::View { group, view, joined, left, cause },
-        };
-        let view = installed.view;
-        self.deliveries.begin(now, event, Beginning { view, ended, sources });
-        if let Some(live) = &mut self.live {
-            live.multicast.carry(installed.backlogs.into_iter());
-            live.multicast.set_backlog(now, self.deliveries.backlog() as u64);
-        }
-        self.pump(now);
     }
 
     fn refused(&mut self, reason: Refusal) {

@@ -171,7 +171,8 @@ impl Group {
             Some(live) if live.multicast.is_frozen() => (self.membership.awaited(), None),
             Some(_) if source.is_some() => (Vec::new(), None),
             Some(live) if live.first().is_none() && !self.outbox.is_empty() => {
-                let late = self.outbox.next_len().map(|len| live.holding_back(len)).unwrap_or_default();
+                let len = self.outbox.next_len(live.has_batches());
+                let late = len.map(|len| live.holding_back(len)).unwrap_or_default();
                 (late, Some(WaitedFor::Room(live.multicast.own_progress())))
             }
             Some(live) => {

@@ -6,7 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::SendError;
-use crate::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
+use crate::base::limits::{PAYLOAD_MAX, QUEUE_BYTES, QUEUE_MESSAGES};
+use crate::base::payloads::{PayloadQueue, Payloads};
 use crate::base::time::Instant;
 
 /// Shortest time between two messages that carry their sending time.
@@ -14,69 +15,72 @@ use crate::base::time::Instant;
 /// Messages sent at a steady pace all carry it, while those of a burst hardly pay for it.
 const STAMP_EVERY: Duration = Duration::from_millis(1);
 
-/// A message that waits to enter the window.
+/// A batch that enters the window.
 #[derive(Clone, Debug)]
 pub(crate) struct Queued {
-    /// Sequence number among this node's messages in the group.
+    /// Sequence number of the last message among this node's messages in the group.
     pub(crate) count: u64,
-    /// When the application submitted the message, if the message shall carry this time.
+    /// When the application submitted the first message, if the batch shall carry this time.
     pub(super) sent_at: Option<Instant>,
-    pub(super) payload: Bytes,
+    pub(super) payloads: Payloads,
 }
 
-/// Queued messages with their numbers, in the order of sending.
+/// Queued messages, in the order of sending. They are numbered from 1.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outbox {
-    messages: VecDeque<Queued>,
-    bytes: usize,
+    messages: PayloadQueue,
+    /// Number of messages that were ever queued.
+    count: u64,
     /// Whether the application was refused and has not yet learned that there is room again.
     was_full: bool,
-    /// When the last message that carries its sending time was submitted.
+    /// The queued messages that carry their sending time, by number. Each begins a batch.
+    stamps: VecDeque<(u64, Instant)>,
+    /// When the last of these was submitted.
     stamped: Option<Instant>,
 }
 
 impl Outbox {
-    /// Queues a message of 1 to `longest` bytes.
-    pub(crate) fn push(
-        &mut self,
-        now: Instant,
-        count: u64,
-        payload: Bytes,
-        longest: usize,
-    ) -> Result<(), SendError> {
-        if payload.is_empty() || payload.len() > longest {
+    /// Queues messages of 1 to [`PAYLOAD_MAX`] bytes. Returns the number of the last one.
+    pub(crate) fn push(&mut self, now: Instant, payloads: Payloads) -> Result<u64, SendError> {
+        if !(1..=PAYLOAD_MAX).contains(&payloads.size()) {
             return Err(SendError::Size);
         }
-        if !self.has_room(payload.len()) {
+        if !self.has_room(payloads.size()) {
             self.was_full = true;
             return Err(SendError::Busy);
         }
-        self.bytes += payload.len();
-        let is_due = self.stamped.is_none_or(|last| now.since(last) >= STAMP_EVERY);
-        let sent_at = is_due.then_some(now);
-        self.stamped = sent_at.or(self.stamped);
-        self.messages.push_back(Queued { count, sent_at, payload });
-        Ok(())
+        if self.stamped.is_none_or(|last| now.since(last) >= STAMP_EVERY) {
+            self.stamped = Some(now);
+            self.stamps.push_back((self.count + 1, now));
+            self.messages.close();
+        }
+        self.count += payloads.len() as u64;
+        self.messages.append(payloads);
+        Ok(self.count)
     }
 
-    /// Whether a message of `len` bytes can be queued now.
+    /// Whether `len` bytes can be queued now.
     pub(crate) fn has_room(&self, len: usize) -> bool {
-        self.messages.len() < QUEUE_MESSAGES && self.bytes + len <= QUEUE_BYTES
+        self.messages.len() < QUEUE_MESSAGES && self.messages.size() + len <= QUEUE_BYTES
     }
 
-    /// Returns the next message if one of its length fits.
-    pub(crate) fn pop_if(&mut self, fits: impl FnOnce(usize) -> bool) -> Option<Queued> {
-        if !fits(self.messages.front()?.payload.len()) {
+    /// Returns the next batch, or else its first message, if one of its length fits.
+    pub(crate) fn pop_if(&mut self, is_whole: bool, fits: impl FnOnce(usize) -> bool) -> Option<Queued> {
+        if !fits(self.messages.next_size(is_whole)?) {
             return None;
         }
-        let queued = self.messages.pop_front()?;
-        self.bytes -= queued.payload.len();
-        Some(queued)
+        let payloads = self.messages.pop(is_whole)?;
+        let count = self.count - self.messages.len() as u64;
+        let sent_at = self.stamps.front().filter(|stamp| stamp.0 <= count).map(|stamp| stamp.1);
+        if sent_at.is_some() {
+            self.stamps.pop_front();
+        }
+        Some(Queued { count, sent_at, payloads })
     }
 
     /// Returns true once after the application was refused, as soon as half of the room is free.
     pub(crate) fn is_writable_again(&mut self) -> bool {
-        let room = self.messages.len() < QUEUE_MESSAGES / 2 && self.bytes <= QUEUE_BYTES / 2;
+        let room = self.messages.len() < QUEUE_MESSAGES / 2 && self.messages.size() <= QUEUE_BYTES / 2;
         room && std::mem::take(&mut self.was_full)
     }
 
@@ -88,15 +92,15 @@ impl Outbox {
         self.messages.len()
     }
 
-    /// Returns the length of the next message.
-    pub(super) fn next_len(&self) -> Option<usize> {
-        self.messages.front().map(|queued| queued.payload.len())
+    /// Returns the length of the next batch, or of its first message.
+    pub(super) fn next_len(&self, is_whole: bool) -> Option<usize> {
+        self.messages.next_size(is_whole)
     }
 
-    /// Drops all queued messages and returns their numbers.
-    pub(crate) fn clear(&mut self) -> impl Iterator<Item = u64> + use<> {
-        self.bytes = 0;
-        std::mem::take(&mut self.messages).into_iter().map(|queued| queued.count)
+    /// Takes all queued messages back, each with its number.
+    pub(crate) fn clear(&mut self) -> impl Iterator<Item = (u64, Bytes)> {
+        self.stamps.clear();
+        (self.count + 1 - self.messages.len() as u64..).zip(self.messages.drain())
     }
 }
 
@@ -108,8 +112,8 @@ mod tests {
     fn paced_messages_all_have_a_send_time_and_in_a_burst_one_per_millisecond_has() {
         let mut outbox = Outbox::default();
         let mut stamped = |micros: u64| {
-            outbox.push(Instant::from_micros(micros), 1, Bytes::from_static(b"x"), 1).unwrap();
-            outbox.pop_if(|_| true).unwrap().sent_at.map(Instant::as_micros)
+            outbox.push(Instant::from_micros(micros), Payloads::one("x".into())).unwrap();
+            outbox.pop_if(true, |_| true).unwrap().sent_at.map(Instant::as_micros)
         };
         for paced in [0, 1_000, 2_500, 4_000] {
             assert_eq!(stamped(paced), Some(paced));

@@ -127,7 +127,7 @@ mod tests {
 
     fn delivered(deliveries: &mut Deliveries) -> (Vec<(u64, u64)>, bool) {
         let (mut ids, mut has_gap) = (Vec::new(), false);
-        while let Some(event) = deliveries.poll_event() {
+        while let Some(crate::group::Delivery::Event(event)) = deliveries.poll(false) {
             match event {
                 Event::Message(message) if message.caught_up => {
                     ids.push((message.id.sender.incarnation.0, message.id.count));

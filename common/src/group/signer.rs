@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use crate::base::limits::SIGNATURES_AT_ONCE;
+use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::identity::{Author, AuthorProof, MessageHash, UserSecret};
 
@@ -29,10 +30,17 @@ impl Signer {
         Signer { secret, author, unsigned: None, budget: SIGNATURES_AT_ONCE, grown_at: now }
     }
 
-    /// Adds this member's next message. Returns the signature if the message shall carry one.
-    pub(super) fn sign(&mut self, now: Instant, count: u64, payload: &[u8]) -> Option<Box<AuthorProof>> {
-        let hash = self.unsigned.get_or_insert_with(|| MessageHash::new(&self.author, count));
-        hash.add(payload);
+    /// Whether the next message gets a signature. It then travels alone.
+    pub(super) fn is_due(&mut self, now: Instant) -> bool {
+        self.grow(now);
+        self.budget > 0
+    }
+
+    /// Adds this member's next messages, up to number `count`. Returns the signature if the last one shall carry one.
+    pub(super) fn sign(&mut self, now: Instant, count: u64, payloads: &Payloads) -> Option<Box<AuthorProof>> {
+        let first = count + 1 - payloads.len() as u64;
+        let hash = self.unsigned.get_or_insert_with(|| MessageHash::new(&self.author, first));
+        payloads.iter().for_each(|payload| hash.add(payload));
         let is_full = !hash.has_room();
         self.grow(now);
         if self.budget == 0 && !is_full {
@@ -63,7 +71,8 @@ mod tests {
         let mut signer = Signer::new(Instant::ZERO, UserSecret::from_bytes(&[1; 32]), author);
         let mut covered = |micros: u64, messages: std::ops::Range<u64>| -> Vec<u16> {
             let now = Instant::from_micros(micros);
-            messages.filter_map(|count| Some(signer.sign(now, count, b"text")?.messages)).collect()
+            let text = Payloads::one("text".into());
+            messages.filter_map(|count| Some(signer.sign(now, count, &text)?.messages)).collect()
         };
         assert_eq!(covered(0, 1..257), vec![1; 256], "each of those typed or pasted");
         assert_eq!(covered(9_999, 257..500), [0; 0]);

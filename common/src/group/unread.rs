@@ -8,22 +8,22 @@
 
 use std::collections::VecDeque;
 
-use super::Event;
+use super::{Delivery, Event};
 use crate::base::id::UserName;
-use crate::base::limits::{FRAGMENT_MAX, NEWS_MAX};
+use crate::base::limits::NEWS_MAX;
 
 /// The queue of unread events.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unread {
-    events: VecDeque<Event>,
+    items: VecDeque<Delivery>,
     size: usize,
-    /// Number of events other than messages.
+    /// Number of items other than messages.
     news: usize,
 }
 
 impl Unread {
     pub(super) fn is_empty(&self) -> bool {
-        self.events.is_empty()
+        self.items.is_empty()
     }
 
     /// Returns the size of the queue in fragments.
@@ -31,70 +31,65 @@ impl Unread {
         self.size
     }
 
-    #[inline]
-    pub(super) fn push(&mut self, event: Event) {
-        // A message takes the short way: events are large, and each copy costs a burst about one percent.
-        if is_message(&event) {
-            self.append(event);
-        } else {
-            self.push_news(event);
+    pub(super) fn push(&mut self, item: impl Into<Delivery>) {
+        let mut item = item.into();
+        if !is_message(&item) {
+            if self.news >= NEWS_MAX {
+                self.outdate(&mut item);
+            }
+            self.news += 1;
         }
+        self.size += item.fragments();
+        self.items.push_back(item);
     }
 
+    /// Takes the next item. Unless it `is_whole`, only the first message of a batch is taken.
     #[inline]
-    fn append(&mut self, event: Event) {
-        self.size += size(&event);
-        self.events.push_back(event);
-    }
-
-    fn push_news(&mut self, mut event: Event) {
-        if self.news >= NEWS_MAX {
-            self.outdate(&mut event);
+    pub(super) fn pop(&mut self, is_whole: bool) -> Option<Delivery> {
+        if let Some(Delivery::Batch(batch)) = self.items.front_mut().filter(|_| !is_whole) {
+            self.size -= batch.fragments();
+            let message = batch.next();
+            match batch.len() {
+                0 => _ = self.items.pop_front(),
+                _ => self.size += batch.fragments(),
+            }
+            return message.map(|message| Event::Message(message).into());
         }
-        self.news += 1;
-        self.append(event);
+        let item = self.items.pop_front()?;
+        self.forget(&item);
+        Some(item)
     }
 
-    #[inline]
-    pub(super) fn pop(&mut self) -> Option<Event> {
-        let event = self.events.pop_front()?;
-        self.forget(&event);
-        Some(event)
+    fn forget(&mut self, item: &Delivery) {
+        self.size -= item.fragments();
+        self.news -= usize::from(!is_message(item));
     }
 
-    fn forget(&mut self, event: &Event) {
-        self.size -= size(event);
-        self.news -= usize::from(!is_message(event));
-    }
-
-    /// Removes the events that a new one outdates because it says the same or more.
+    /// Removes the items that a new one outdates because it says the same or more.
     ///
-    /// Events before the last message stay as they are.
-    fn outdate(&mut self, new: &mut Event) {
-        let is_fixed = |event: &Event| is_message(event) || matches!(event, Event::Joined { .. });
-        let first = self.events.iter().rposition(is_fixed).map_or(0, |last| last + 1);
-        let news = self.events.split_off(first);
+    /// Items before the last message stay as they are.
+    fn outdate(&mut self, new: &mut Delivery) {
+        let is_fixed =
+            |item: &Delivery| is_message(item) || matches!(item, Delivery::Event(Event::Joined { .. }));
+        let first = self.items.iter().rposition(is_fixed).map_or(0, |last| last + 1);
+        let news = self.items.split_off(first);
         let mut kept = VecDeque::new();
         for old in news.into_iter().rev() {
-            match is_outdated(&old, new) {
+            let is_replaced = match (&old, &mut *new) {
+                (Delivery::Event(old), Delivery::Event(new)) => is_outdated(old, new),
+                (old, new) => std::mem::discriminant(old) == std::mem::discriminant(new),
+            };
+            match is_replaced {
                 true => self.forget(&old),
                 false => kept.push_front(old),
             }
         }
-        self.events.append(&mut kept);
+        self.items.append(&mut kept);
     }
 }
 
-fn is_message(event: &Event) -> bool {
-    matches!(event, Event::Message(_))
-}
-
-/// Returns the room that an event takes, in fragments.
-pub(super) fn size(event: &Event) -> usize {
-    match event {
-        Event::Message(message) => message.payload.len().div_ceil(FRAGMENT_MAX).max(1),
-        _ => 1,
-    }
+fn is_message(item: &Delivery) -> bool {
+    matches!(item, Delivery::Batch(_))
 }
 
 /// Whether the new event makes the old one unnecessary. A new view takes over what the old one says.
@@ -140,7 +135,7 @@ mod tests {
 
     use super::*;
     use crate::base::id::{Incarnation, MemberId, MessageId, ViewId};
-    use crate::group::{Cause, Message, VectorClock, ViewInfo, ViewMember};
+    use crate::group::{Batch, Cause, StoredMessage, ViewInfo, ViewMember};
     use crate::order::Order;
 
     fn id(n: u64) -> MemberId {
@@ -169,26 +164,13 @@ mod tests {
         Event::Back { group: "g".parse().unwrap(), member: user(n) }
     }
 
-    fn message(len: usize) -> Event {
-        Event::Message(Message {
-            group: "g".parse().unwrap(),
-            view: ViewId { number: 1, coordinator: id(1) },
-            from: user(1),
-            id: MessageId { sender: id(1), count: 1 },
-            clock: VectorClock::default(),
-            position: None,
-            uniform: None,
-            placed: None,
-            caught_up: false,
-            sent_at: None,
-            payload: Bytes::from(vec![0; len]),
-            proven: true,
-            proof: None,
-        })
+    fn message(len: usize) -> Batch {
+        let id = MessageId { sender: id(1), count: 1 };
+        let message = StoredMessage::direct(id, user(1), Bytes::from(vec![0; len]));
+        Batch::history(message, "g".parse().unwrap(), ViewId { number: 1, coordinator: id.sender })
     }
-
-    fn all(unread: &mut Unread) -> Vec<Event> {
-        std::iter::from_fn(|| unread.pop()).collect()
+    fn all(unread: &mut Unread) -> Vec<Delivery> {
+        std::iter::from_fn(|| unread.pop(true)).collect()
     }
 
     /// Creates a full queue of notices that no later event outdates, because a message follows each.
@@ -196,7 +178,7 @@ mod tests {
         let mut unread = Unread::default();
         for _ in 0..NEWS_MAX {
             unread.push(suspected(9));
-            unread.push(message(1));
+            unread.push(Delivery::Batch(message(1)));
         }
         unread
     }
@@ -204,7 +186,8 @@ mod tests {
     #[test]
     fn a_queue_that_is_read_keeps_every_event_as_it_is() {
         let mut unread = Unread::default();
-        let events = [suspected(2), view(2, &[1], &[], &[2], Cause::Suspected), back(2), message(3_000)];
+        let events = [suspected(2), view(2, &[1], &[], &[2], Cause::Suspected), back(2)];
+        let events = [&events.map(Delivery::Event)[..], &[Delivery::Batch(message(3_000))]].concat();
         events.iter().for_each(|event| unread.push(event.clone()));
         assert_eq!(unread.size(), 3 + 3, "a message of three fragments");
         assert_eq!(all(&mut unread), events);
@@ -221,7 +204,7 @@ mod tests {
         unread.push(back(2));
         unread.push(view(5, &[1, 3, 2], &[2], &[], Cause::Merge));
         let events = all(&mut unread).split_off(2 * NEWS_MAX);
-        assert_eq!(events, [back(2), view(5, &[1, 3, 2], &[2], &[2], Cause::Merge)]);
+        assert_eq!(events, [back(2), view(5, &[1, 3, 2], &[2], &[2], Cause::Merge)].map(Delivery::Event));
     }
 
     #[test]
@@ -232,6 +215,8 @@ mod tests {
             let guest = 100 + n;
             unread.push(view(2 * n, &[1, 2, guest], &[guest], &[], Cause::Join));
             unread.push(suspected(guest));
+            unread.push(Delivery::Transitional(vec![user(1), user(2)]));
+            unread.push(Delivery::Sides(vec![vec![user(guest)]]));
             unread.push(suspected(2));
             unread.push(view(2 * n + 1, &[1, 2], &[], &[guest], Cause::Suspected));
             unread.push(back(2));

@@ -23,6 +23,14 @@ impl VectorClock {
         VectorClock { members, counts }
     }
 
+    /// Advances to the next message of the sender with this rank.
+    #[inline]
+    pub(super) fn tick(&mut self, rank: usize) {
+        if let Some(count) = self.counts.get_mut(rank) {
+            *count += 1;
+        }
+    }
+
     /// Whether the clock has no entries.
     pub fn is_empty(&self) -> bool {
         self.counts.is_empty()

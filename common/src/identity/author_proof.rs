@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Signature, UserKey, UserSecret};
 use crate::base::id::{GroupId, MemberId, UserName};
+use crate::base::limits::BATCH_MESSAGES;
 
 /// Purpose of the signatures under messages.
 const PURPOSE: &str = "messages";
@@ -60,9 +61,9 @@ impl MessageHash {
         self.messages = self.messages.saturating_add(1);
     }
 
-    /// Whether another message can be added.
+    /// Whether another batch of messages can be added.
     pub fn has_room(&self) -> bool {
-        self.messages < u16::MAX
+        usize::from(u16::MAX - self.messages) >= BATCH_MESSAGES
     }
 
     /// Signs the messages as their author.

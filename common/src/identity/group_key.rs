@@ -8,13 +8,22 @@ use serde::{Deserialize, Serialize};
 use crate::base::id::{GroupId, GroupName, Incarnation};
 use crate::base::order::Order;
 
-/// The key of a secret group. All members have it, and invitations carry it.
+/// The key of a closed group, which the programs call secret. Only nodes that have it can join, or see the group.
+///
+/// Make one with `GroupKey::from_bytes(decury::random_bytes()?)`, and give its bytes to all members.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct GroupKey([u8; 32]);
 
 /// The proof that a node knows the key of a group. It is worth nothing to other nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyProof([u8; 32]);
+
+impl KeyProof {
+    #[cfg(feature = "io")]
+    pub(crate) fn to_bytes(self) -> [u8; 32] {
+        self.0
+    }
+}
 
 impl GroupKey {
     /// Creates the key from 32 random bytes.

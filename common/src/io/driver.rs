@@ -75,6 +75,12 @@ impl Driver {
         self.udp.as_ref().map_or(0, Udp::receive_buffer)
     }
 
+    /// Returns the part of the UDP receive buffer that datagrams can fill, for `Endpoint::set_receive_buffer`.
+    pub fn usable_receive_buffer(&self) -> usize {
+        // The system's own bookkeeping takes up to half.
+        self.receive_buffer() / 2
+    }
+
     /// Returns the UDP socket's counters.
     pub fn udp_stats(&self) -> UdpStats {
         self.udp.as_ref().map(Udp::stats).unwrap_or_default()

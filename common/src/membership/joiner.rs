@@ -5,12 +5,25 @@ use std::time::Duration;
 
 use super::{Context, Installed, Membership, MembershipOutcome, REQUEST_REPEAT, View};
 use crate::base::id::{Incarnation, ViewId};
+use crate::base::time::Instant;
 use crate::wire::Frame;
 use crate::wire::membership::{Digest, JoinRequest, Refusal};
 
 impl Membership {
+    /// Makes this joining node wait for members until `at` before it founds the group.
+    pub fn found_after(&mut self, at: Instant) {
+        self.found_at = Some(at);
+    }
+
+    /// Whether this node waits for members in that way, and none has begun to take it in.
+    pub fn is_seeking(&self) -> bool {
+        self.found_at.is_some() && self.view.is_none() && self.change.is_none()
+    }
+
     pub(super) fn advance_joiner(&mut self, cx: &mut Context<'_>) {
-        if self.finds_no_member(cx) {
+        if let Some(at) = self.found_at.filter(|&at| cx.now < at) {
+            self.check_by(at, "membership: found the group");
+        } else if self.finds_no_member(cx) {
             match self.may_found {
                 true => self.found(),
                 false => self.outcomes.push(MembershipOutcome::Refused(Refusal::NotHere)),

@@ -25,6 +25,11 @@ impl Membership {
         self.key_holders = Some(KeyHolders { key, proven: BTreeSet::new() });
     }
 
+    /// Returns the key of a secret group.
+    pub fn key(&self) -> Option<GroupKey> {
+        self.key_holders.as_ref().map(|holders| holders.key)
+    }
+
     /// Whether only nodes with a key take part.
     pub fn is_secret(&self) -> bool {
         self.key_holders.is_some()

@@ -178,6 +178,8 @@ pub struct Membership {
     bulk: BulkTransfer,
     /// Whether this node, while joining, may found the group.
     may_found: bool,
+    /// Until when it waits for members before that, if it has no one to ask who they are.
+    found_at: Option<Instant>,
     leaving: bool,
     /// Whether the view must be replaced even if its members stay the same.
     needs_renewal: bool,
@@ -226,6 +228,7 @@ impl Membership {
             bulk: BulkTransfer::new(me.id.join, suspect_after),
             me,
             may_found: true,
+            found_at: None,
             leaving: false,
             needs_renewal: false,
             joining_since: now,

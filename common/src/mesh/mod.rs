@@ -336,6 +336,16 @@ impl Mesh {
         self.peers.get(&node)?.rtt
     }
 
+    /// Returns the size of this peer's receive buffer, if it reports that.
+    pub fn buffer(&self, node: Incarnation) -> Option<u32> {
+        self.peers.get(&node)?.buffer
+    }
+
+    /// Notes the size of this peer's receive buffer. Returns whether that is news.
+    pub fn set_buffer(&mut self, node: Incarnation, bytes: u32) -> bool {
+        self.peers.get_mut(&node).is_some_and(|peer| peer.buffer.replace(bytes) != Some(bytes))
+    }
+
     /// Returns the offset of this peer's clock, while it is known.
     pub fn clock(&self, now: Instant, node: Incarnation) -> Option<ClockOffset> {
         self.peers.get(&node)?.clock.best(now)

@@ -73,6 +73,8 @@ pub(super) struct Peer {
     /// Whether there has been no proof for so long that other relays are preferred.
     pub(super) doubted: bool,
     pub(super) rtt: Option<Rtt>,
+    /// The size of its receive buffer, if it reports that.
+    pub(super) buffer: Option<u32>,
     /// Measurements of its clock.
     pub(super) clock: ClockFilter,
     /// The number of its newest heartbeat, and when that arrived.
@@ -126,6 +128,7 @@ impl Peer {
             has_ended: false,
             doubted: false,
             rtt: None,
+            buffer: None,
             clock: ClockFilter::default(),
             newest: None,
             sent: [Instant::ZERO; SENT_MAX],

@@ -6,13 +6,15 @@
 
 use std::time::Duration;
 
-use super::timing::{ACK_DELAY, NEWS_DELAY};
+use super::timing::{ACK_DELAY, NEWS_DELAY, QUIET_DELAY};
 use crate::base::id::Rank;
 use crate::base::limits::WINDOW_SLOTS;
 use crate::base::time::Instant;
 
 /// Number of fragments from one peer after which its acknowledgement is sent at once.
 const AT_ONCE_AFTER: usize = WINDOW_SLOTS / 4;
+/// Number of fragments from all peers after which the others get the news sooner.
+const BUSY_AFTER: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 struct Due {
@@ -31,11 +33,13 @@ pub(super) struct AckSchedule {
     dues: Vec<Due>,
     /// Whether every member has a deadline already, so that further news change nothing.
     all_due: bool,
+    /// Fragments since all members last got the shorter deadline.
+    fragments: usize,
 }
 
 impl AckSchedule {
     pub(super) fn new(me: Rank, members: usize) -> AckSchedule {
-        AckSchedule { me, dues: vec![Due::default(); members], all_due: false }
+        AckSchedule { me, dues: vec![Due::default(); members], all_due: false, fragments: 0 }
     }
 
     /// Handles a new fragment. `gap` says whether it opens or closes a gap.
@@ -47,8 +51,10 @@ impl AckSchedule {
         if gap || due.fragments >= AT_ONCE_AFTER {
             due.at = Some(now);
         }
-        if !self.all_due {
-            (0..self.dues.len()).for_each(|rank| self.within(now, rank, NEWS_DELAY));
+        self.fragments = (self.fragments + 1) % BUSY_AFTER;
+        if !self.all_due || self.fragments == 0 || gap {
+            let delay = if self.fragments == 0 || gap { NEWS_DELAY } else { QUIET_DELAY };
+            (0..self.dues.len()).for_each(|rank| self.within(now, rank, delay));
             self.all_due = true;
         }
     }
@@ -118,7 +124,7 @@ mod tests {
         schedule.received(now, 1, 1, false);
         schedule.received(now + Duration::from_micros(500), 1, 1, false);
         assert_eq!(schedule.deadline(1), Some(now + ACK_DELAY));
-        assert_eq!(schedule.deadline(2), Some(now + NEWS_DELAY));
+        assert_eq!(schedule.deadline(2), Some(now + QUIET_DELAY));
         assert_eq!(schedule.deadline(0), None);
         assert!(schedule.may_piggyback(2) && !schedule.is_due(now, 2));
         schedule.written(1);
@@ -128,6 +134,7 @@ mod tests {
             schedule.received(now, 1, 1, false);
         }
         assert!(schedule.is_due(now, 1));
+        assert_eq!(schedule.deadline(2), Some(now + NEWS_DELAY));
         schedule.received(now, 2, 2, true);
         assert!(schedule.is_due(now, 2));
     }

@@ -1,6 +1,6 @@
 //! Flow control: who keeps this member from sending, whether they move, and how much room it gives them.
 
-use super::{Multicast, fragments};
+use super::{Multicast, credit, fragments};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 
@@ -28,9 +28,23 @@ impl Multicast {
 
     /// Returns the number of this member's messages that not every member is known to hold.
     pub fn unconfirmed(&self) -> usize {
-        let slots =
-            (self.send.stable() + 1..=self.send.last()).filter_map(|seq| self.windows[self.me].get(seq));
-        slots.filter(|slot| slot.last).count()
+        (self.windows[self.me].prefix().messages - self.send.stable_messages()) as usize
+    }
+
+    /// Sets the size of a member's receive buffer, which all its peers share.
+    pub fn set_buffer(&mut self, rank: Rank, bytes: usize) {
+        let credit = credit(bytes, self.peers.len());
+        if let Some(peer) = self.peers.get_mut(rank) {
+            peer.flight.set_credit(credit);
+        }
+    }
+
+    /// Notes that the application is reading, although that makes no room yet.
+    ///
+    /// A slow reader needs long for a whole batch, and the senders would take it for a stuck one. So the next receive
+    /// vector counts one more unread fragment, and the one after it shows that as progress.
+    pub fn note_reading(&mut self) {
+        self.peers.iter_mut().for_each(|peer| peer.is_reading = true);
     }
 
     /// Sets how many delivered fragments the application has not read. Unlike the backlog, they only slow the others.

@@ -27,7 +27,7 @@ pub(super) const fn count(len: usize) -> u64 {
 /// Splits a message without copying any byte.
 pub(super) fn split(head: Head, mut payload: Bytes) -> impl Iterator<Item = Slot> {
     let mut room = FRAGMENT_MAX - head_room(head.deps.len(), head.proof.is_some());
-    let mut head = Some(head);
+    let mut head = Some(Box::new(head));
     let mut ended = false;
     std::iter::from_fn(move || {
         if ended {
@@ -47,7 +47,7 @@ pub(super) fn split(head: Head, mut payload: Bytes) -> impl Iterator<Item = Slot
 pub(super) fn join<'a>(fragments: impl Iterator<Item = &'a Slot> + Clone) -> Option<(Head, Bytes)> {
     let mut rest = fragments.clone();
     let first = rest.next()?;
-    let head = first.head.clone()?;
+    let head = first.head.as_deref()?.clone();
     if first.last {
         return rest.next().is_none().then(|| (head, first.payload.clone()));
     }
@@ -87,6 +87,7 @@ mod tests {
     fn head(deps: usize) -> Head {
         Head {
             count: u64::MAX,
+            earlier: 0,
             deps: (0..deps).map(|_| (u8::MAX, u64::MAX)).collect(),
             proposal: u64::MAX,
             sent_at: Some(Instant::from_micros(u64::MAX)),
@@ -112,7 +113,16 @@ mod tests {
     #[test]
     fn invalid_fragments_are_not_joined() {
         let part = |head: bool, last: bool, len: usize| Slot {
-            head: head.then(|| Head { count: 1, deps: Deps::new(), proposal: 0, sent_at: None, proof: None }),
+            head: head
+                .then_some(Head {
+                    count: 1,
+                    earlier: 0,
+                    deps: Deps::new(),
+                    proposal: 0,
+                    sent_at: None,
+                    proof: None,
+                })
+                .map(Box::new),
             last,
             is_repair: false,
             payload: vec![0; len].into(),

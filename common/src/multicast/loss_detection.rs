@@ -133,6 +133,12 @@ impl Flight {
         self.runs.iter().find(|run| run.lost).map(|run| run.first)
     }
 
+    /// Returns how many bytes of the new fragments up to `end` may leave now, if those are full.
+    pub(super) fn sendable(&self, end: u64) -> usize {
+        let waiting = (end + 1).saturating_sub(self.unsent) * crate::base::limits::FRAGMENT_MAX as u64;
+        waiting.min(self.congestion.limit().saturating_sub(self.under_way)) as usize
+    }
+
     fn has_room(&self) -> bool {
         self.under_way < if self.suspected { 1 } else { self.congestion.limit() }
     }

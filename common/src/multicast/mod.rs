@@ -1,6 +1,6 @@
 //! Reliable multicast in one view: every member receives what one member sends, or the view changes.
 //!
-//! A message is split into fragments with consecutive `seq`, and each fragment is sent once to every other member.
+//! A message, or a batch of short ones, is split into fragments with consecutive `seq`, and each fragment is sent once to every other member.
 //! The receivers report what they hold of every sender (the receive vector). These vectors determine which fragments
 //! the sender must repeat, which ones another holder can repair, which ones are *stable*, and how much a sender may
 //! have in flight. A fragment is stable when all members hold it. It is then forgotten once it is delivered here as
@@ -61,12 +61,12 @@ use crate::wire::multicast::{Acks, DataFrame, Head, PacketNumber, RepairRequest}
 /// How long the highest packet number counts. A forged one may be too high for any later packet to exceed it.
 const PACKET_HOLDS: Duration = Duration::from_secs(1);
 
-/// A complete message, the next one of its sender.
+/// A complete message or batch, the next one of its sender.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Arrived {
     /// The sender's rank.
     pub sender: Rank,
-    /// Sequence number among the sender's messages in this view, starting at 1.
+    /// Sequence number of the last message among the sender's messages in this view, starting at 1.
     pub index: u64,
     /// The message's header.
     pub head: Head,
@@ -135,6 +135,9 @@ struct Receiver {
     request: Option<RepairRequest>,
     /// The peer's highest packet number, and when it arrived.
     newest: Option<(u64, Instant)>,
+    /// Whether the peer must learn of [`Multicast::note_reading`], and whether the last receive vector has shown it.
+    is_reading: bool,
+    has_shown_reading: bool,
 }
 
 /// The reliable multicast of one view.
@@ -149,7 +152,8 @@ pub struct Multicast {
     /// The watches by sender. This member's own entry is unused.
     watches: Vec<GapWatch>,
     send: SendWindow,
-    blocks: Blocks,
+    /// Memory for the parts of longer messages, and for whole ones.
+    blocks: [Blocks; 2],
     stability: StabilityMatrix,
     /// Fragments of former views that wait for the application.
     backlog: u64,
@@ -168,6 +172,8 @@ impl Multicast {
             repairs: RepairQueue::default(),
             request: None,
             newest: None,
+            is_reading: false,
+            has_shown_reading: false,
         };
         peer.flight.set_credit(credit(RECEIVE_BUFFER, members));
         Multicast {
@@ -177,7 +183,7 @@ impl Multicast {
             windows: (0..members).map(ReceiveWindow::new).collect(),
             watches: vec![GapWatch::default(); members],
             send: SendWindow::default(),
-            blocks: Blocks::default(),
+            blocks: Default::default(),
             stability: StabilityMatrix::new(me, members),
             backlog: 0,
             withheld: 0,
@@ -292,10 +298,10 @@ impl Multicast {
         }
         let blocks = &mut self.blocks;
         let slot = || {
+            // The fragments of a longer message are freed early, and must not keep blocks alive that history holds.
             let is_whole = data.head.is_some() && data.last;
-            let payload =
-                if is_whole { blocks.copy(data.payload) } else { Bytes::copy_from_slice(data.payload) };
-            Slot { head: data.head.clone(), last: data.last, is_repair, payload }
+            let payload = blocks[usize::from(is_whole)].copy(data.payload);
+            Slot { head: data.head.clone().map(Box::new), last: data.last, is_repair, payload }
         };
         match self.windows[sender].accept(data.seq, data.payload.len(), slot) {
             accepted @ (Accepted::New | Accepted::Gap) => {

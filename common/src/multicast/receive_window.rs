@@ -3,6 +3,7 @@
 //! This member's own stream has a receive window too.
 
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 use super::Arrived;
 use super::fragments;
@@ -11,8 +12,9 @@ use super::ring::{Ring, Slot};
 use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::limits::{FRAGMENT_MAX, FRAGMENTS_MAX, RING_SLOTS};
+use crate::base::payloads::Payloads;
 use crate::wire::membership::Holding;
-use crate::wire::multicast::Ack;
+use crate::wire::multicast::{Ack, Head};
 
 /// The number of messages whose ends are remembered, if every member holds them.
 const ENDS: usize = 64;
@@ -28,13 +30,13 @@ pub(super) enum Accepted {
 }
 
 /// A whole message beyond the contiguous prefix.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct WholeMessage {
     /// Its first and its last fragment.
     pub(super) first: u64,
     pub(super) last: u64,
-    /// Its sequence number among the sender's messages in the group.
-    pub(super) count: u64,
+    /// The sequence numbers among the sender's messages in the group: more than one for a batch.
+    pub(super) counts: RangeInclusive<u64>,
 }
 
 /// The whole messages in the contiguous prefix.
@@ -66,12 +68,12 @@ pub(super) struct ReceiveWindow {
     handed: u64,
     /// Number of messages handed out.
     index: u64,
-    /// Last fragments of the messages that were handed out but that the application has not taken yet.
-    waiting: VecDeque<u64>,
+    /// The batches that were handed out and that the application has not taken yet: last index and last fragment.
+    waiting: VecDeque<(u64, u64)>,
     /// Last fragment of the last message that the application has taken.
     delivered: u64,
-    /// The latest messages that were handed out, newest first: the sender's count and the last fragment of each.
-    ends: VecDeque<(u64, u64)>,
+    /// The latest messages that were handed out, newest first: the sender's counts and the last fragment of each batch.
+    ends: VecDeque<(RangeInclusive<u64>, u64)>,
     /// Highest fragment that is accepted.
     limit: u64,
     /// Number of fragment sequences that did not form a message.
@@ -166,8 +168,8 @@ impl ReceiveWindow {
         self.contiguous = self.beyond.take_from(seq + 1).unwrap_or(seq);
         for seq in from..=self.contiguous {
             if self.ends_message(self.whole + 1, seq) {
-                let head = self.ring.get(self.whole + 1).and_then(|slot| slot.head.as_ref());
-                self.prefix.messages += 1;
+                let head = self.ring.get(self.whole + 1).and_then(|slot| slot.head.as_deref());
+                self.prefix.messages += head.map_or(1, Head::messages);
                 self.prefix.count = head.map_or(self.prefix.count, |head| head.count);
                 self.whole = seq;
             }
@@ -192,10 +194,10 @@ impl ReceiveWindow {
             }
             self.handed = last;
             let message = fragments::join((first..=last).filter_map(|seq| self.ring.get(seq)));
-            if let Some((head, payload)) = message {
-                self.index += 1;
-                self.waiting.push_back(last);
-                self.note_end(head.count, last);
+            if let Some((head, payload)) = message.filter(|(head, payload)| is_sound(head, payload)) {
+                self.index += head.messages();
+                self.waiting.push_back((self.index, last));
+                self.note_end(head.counts(), last);
                 let is_repair = |seq| self.ring.get(seq).is_some_and(|slot| slot.is_repair);
                 let is_repair = (first..=last).any(is_repair);
                 return Some(Arrived { sender: self.sender, index: self.index, head, payload, is_repair });
@@ -209,7 +211,7 @@ impl ReceiveWindow {
     fn skip(&mut self, last: u64) {
         self.malformed += 1;
         match self.waiting.back_mut() {
-            Some(end) => *end = last,
+            Some((_, end)) => *end = last,
             None => self.delivered = last,
         }
     }
@@ -217,25 +219,25 @@ impl ReceiveWindow {
     /// Marks the messages up to number `index` as taken by the application. Returns whether this changes anything.
     pub(super) fn deliver(&mut self, index: u64) -> bool {
         let before = self.delivered;
-        while self.index - (self.waiting.len() as u64) < index {
-            let Some(end) = self.waiting.pop_front() else { break };
+        while let Some(&(_, end)) = self.waiting.front().filter(|(last, _)| *last <= index) {
+            self.waiting.pop_front();
             self.delivered = end;
         }
         self.delivered > before
     }
 
     /// Remembers where a message ends. Those that some member may lack are all remembered, and the latest others.
-    fn note_end(&mut self, count: u64, last: u64) {
+    fn note_end(&mut self, counts: RangeInclusive<u64>, last: u64) {
         let floor = self.ring.floor();
         while self.ends.len() >= ENDS && self.ends.back().is_some_and(|end| end.1 <= floor) {
             self.ends.pop_back();
         }
-        self.ends.push_front((count, last));
+        self.ends.push_front((counts, last));
     }
 
     /// Returns the last fragment of one of the latest messages, by the sender's count.
     pub(super) fn end(&self, count: u64) -> Option<u64> {
-        self.ends.iter().find(|end| end.0 == count).map(|end| end.1)
+        self.ends.iter().find(|end| end.0.contains(&count)).map(|end| end.1)
     }
 
     /// Forgets the delivered fragments up to `stable`, which every member holds.
@@ -270,9 +272,9 @@ impl ReceiveWindow {
 
     pub(super) fn holding(&self) -> Holding {
         let (mut messages, mut ends) = (Ranges::default(), Vec::new());
-        for WholeMessage { first, last, count } in self.whole_beyond() {
+        for WholeMessage { first, last, counts } in self.whole_beyond() {
             messages.insert_range(first, last);
-            ends.push((last, count));
+            ends.push((last, *counts.end()));
         }
         let count_at = |end| ends.iter().find(|&&(seq, _)| seq == end).map_or(0, |&(_, count)| count);
         Holding {
@@ -290,9 +292,9 @@ impl ReceiveWindow {
             let mut start = None;
             (first..=last).filter_map(move |seq| {
                 let slot = self.ring.get(seq)?;
-                start = slot.head.as_ref().map(|head| (seq, head.count)).or(start);
-                let (first, count) = start.take_if(|_| slot.last)?;
-                Some(WholeMessage { first, last: seq, count })
+                start = slot.head.as_deref().map(|head| (seq, head.counts())).or(start.take());
+                let (first, counts) = start.take_if(|_| slot.last)?;
+                Some(WholeMessage { first, last: seq, counts })
             })
         })
     }
@@ -300,7 +302,7 @@ impl ReceiveWindow {
     /// Returns the sender's counts of the whole messages in the contiguous prefix that were not handed out.
     pub(super) fn unread(&self) -> impl Iterator<Item = u64> + '_ {
         let slots = (self.handed + 1..=self.whole).filter_map(|seq| self.ring.get(seq));
-        slots.filter_map(|slot| slot.head.as_ref()).map(|head| head.count)
+        slots.filter_map(|slot| slot.head.as_deref()).flat_map(Head::counts)
     }
 
     /// Returns the whole messages in the contiguous prefix.
@@ -312,4 +314,9 @@ impl ReceiveWindow {
     pub(super) fn capacity(&self) -> usize {
         self.ring.capacity()
     }
+}
+
+/// Whether a batch has the messages that its head announces.
+fn is_sound(head: &Head, payload: &[u8]) -> bool {
+    head.count >= u64::from(head.earlier) && Payloads::is_valid(payload, head.earlier + 1)
 }

@@ -8,7 +8,7 @@ use crate::wire::multicast::Head;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Slot {
     /// The message's head, present in its first fragment only.
-    pub(super) head: Option<Head>,
+    pub(super) head: Option<Box<Head>>,
     /// Whether this is the message's last fragment.
     pub(super) last: bool,
     /// Whether another member has sent it in the sender's place.
@@ -18,7 +18,7 @@ pub(super) struct Slot {
 }
 
 /// Largest number of slots that an empty ring keeps. A larger ring frees its memory.
-const KEPT_SLOTS: usize = 128;
+const KEPT_SLOTS: usize = 512;
 const FIRST_SLOTS: usize = 16;
 
 /// Slots for the numbers above `floor`.

@@ -1,5 +1,7 @@
 //! Limits how much this member may have in flight.
 
+use std::collections::VecDeque;
+
 use super::fragments;
 use crate::base::limits::{WINDOW_BYTES, WINDOW_SLOTS};
 
@@ -11,6 +13,9 @@ pub(super) struct SendWindow {
     stable: u64,
     /// Payload bytes above `stable`.
     bytes: usize,
+    /// The batches that are not stable: the last fragment, and the number of messages.
+    batches: VecDeque<(u64, u64)>,
+    stable_messages: u64,
 }
 
 impl SendWindow {
@@ -20,6 +25,15 @@ impl SendWindow {
 
     pub(super) fn stable(&self) -> u64 {
         self.stable
+    }
+
+    pub(super) fn stable_messages(&self) -> u64 {
+        self.stable_messages
+    }
+
+    /// Notes that the last fragment ends a batch of this many messages.
+    pub(super) fn end_batch(&mut self, messages: u64) {
+        self.batches.push_back((self.last, messages));
     }
 
     pub(super) fn is_all_stable(&self) -> bool {
@@ -44,6 +58,10 @@ impl SendWindow {
         for seq in self.stable + 1..=stable {
             self.bytes = self.bytes.saturating_sub(len(seq));
             self.stable = seq;
+        }
+        while let Some(&(_, messages)) = self.batches.front().filter(|(last, _)| *last <= stable) {
+            self.stable_messages += messages;
+            self.batches.pop_front();
         }
     }
 }

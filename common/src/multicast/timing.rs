@@ -8,6 +8,8 @@ use crate::mesh::Rtt;
 pub(super) const ACK_DELAY: Duration = Duration::from_millis(2);
 /// The same for the other members, which learn from it which fragments are stable and who could repair.
 pub(super) const NEWS_DELAY: Duration = Duration::from_millis(10);
+/// The same while little is sent. In a group of ten, these datagrams would be most of all.
+pub(super) const QUIET_DELAY: Duration = Duration::from_millis(100);
 
 /// The estimate before any measurement.
 const UNMEASURED: Rtt = Rtt { smoothed: Duration::from_millis(50), variation: Duration::from_millis(25) };

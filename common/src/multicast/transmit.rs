@@ -8,7 +8,7 @@ use super::ring::Slot;
 use super::stability::credit;
 use super::{Multicast, MulticastPhase};
 use crate::base::id::Rank;
-use crate::base::limits::{FRAGMENT_MAX, PAYLOAD_MAX};
+use crate::base::limits::PAYLOAD_MAX;
 use crate::base::time::Instant;
 use crate::wire::multicast::{Ack, Acks, DataFrame, Head, Newest};
 use crate::wire::{Frame, Outgoing};
@@ -27,7 +27,7 @@ impl Multicast {
         self.phase == MulticastPhase::Live && len <= PAYLOAD_MAX && self.send.fits(len, credit)
     }
 
-    /// Sends a message to all members, this one included.
+    /// Sends a message or a batch to all members, this one included.
     ///
     /// The caller must check [`Multicast::can_send`] before. A message that does not fit is a caller's error and is
     /// not sent.
@@ -37,13 +37,13 @@ impl Multicast {
         if !fits {
             return;
         }
-        let is_short = payload.len() <= FRAGMENT_MAX;
-        let payload = if is_short { self.blocks.copy(&payload) } else { payload };
+        let messages = head.messages();
         for slot in fragments::split(head, payload) {
             let len = slot.payload.len();
             let seq = self.send.push(len);
             self.windows[self.me].accept(seq, len, || slot);
         }
+        self.send.end_batch(messages);
         self.update_stability(now, self.me);
     }
 
@@ -64,11 +64,15 @@ impl Multicast {
             return false;
         }
         self.peers[out.to].flight.end_packet();
-        self.write_acks(out)
+        let is_full = self.write_acks(out)
             || self.write_request(out)
             || self.resend_lost(out)
             || self.write_new(out)
-            || self.resend_requested(out)
+            || self.resend_requested(out);
+        if is_full {
+            out.packer.expect(self.peers[out.to].flight.sendable(self.send.last()));
+        }
+        is_full
     }
 
     /// Writes the receive vector if it is due. Like the functions below, returns true if something urgent did not
@@ -87,12 +91,11 @@ impl Multicast {
         if !due && !carried {
             return false;
         }
+        let shows_reading = peer.is_reading && !peer.has_shown_reading;
+        let withheld = self.withheld + u64::from(shows_reading);
         let of = self.windows.iter().map(|window| {
             let ack = window.ack();
-            Ack {
-                undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(self.withheld),
-                ..ack
-            }
+            Ack { undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(withheld), ..ack }
         });
         let newest = self.peers[to].newest.map(|(number, at)| Newest {
             number,
@@ -102,6 +105,8 @@ impl Multicast {
         let written = out.push(&Frame::Acks(acks));
         if written {
             self.acks.written(to);
+            let peer = &mut self.peers[to];
+            (peer.has_shown_reading, peer.is_reading) = (shows_reading, peer.is_reading && !shows_reading);
         }
         due && !written
     }
@@ -163,6 +168,6 @@ pub(super) fn wire_bytes(slot: &Slot) -> u64 {
 }
 
 pub(super) fn frame(sender: Rank, seq: u64, slot: &Slot) -> Frame<'_> {
-    let (head, last, payload) = (slot.head.clone(), slot.last, &slot.payload[..]);
+    let (head, last, payload) = (slot.head.as_deref().cloned(), slot.last, &slot.payload[..]);
     Frame::Data(DataFrame { sender: sender as u8, seq, head, last, payload })
 }

@@ -19,7 +19,8 @@ impl Multicast {
     pub fn beyond_gaps(&self) -> impl Iterator<Item = MessageBehindGap> + '_ {
         self.windows.iter().enumerate().flat_map(|(sender, window)| {
             let lacks = window.prefix().messages + 1;
-            window.whole_beyond().map(move |whole| MessageBehindGap { sender, count: whole.count, lacks })
+            let counts = window.whole_beyond().flat_map(|whole| whole.counts);
+            counts.map(move |count| MessageBehindGap { sender, count, lacks })
         })
     }
 

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use mio::Token;
 
-use super::peers::NamedPeers;
-use super::queues::QueuedEndpoint;
-use super::shared::SharedNode;
+use super::GroupError;
+use super::queues::Queues;
+use super::shared::{SharedNode, State};
 use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
 use crate::endpoint::ForeignDatagram;
@@ -24,14 +24,15 @@ use crate::machine::Wakeup;
 const LOCAL_NETWORK: Token = Token(3);
 /// The time between two checks of the machine's addresses.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
+/// Rounds of sending and delivering in one turn. Each can make room for the other.
+const ROUNDS: usize = 4;
 /// The shortest time between two warnings about nodes of another version.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// The sockets and lookups of the thread.
+/// The sockets of the thread.
 pub(super) struct Background {
     driver: Driver,
     bound: SocketAddr,
-    peers: NamedPeers,
     local: Option<LocalNetwork>,
     check_at: Instant,
     warn_at: Instant,
@@ -40,18 +41,12 @@ pub(super) struct Background {
 }
 
 impl Background {
-    pub(super) fn new(
-        driver: Driver,
-        bound: SocketAddr,
-        is_ephemeral: bool,
-        peers: NamedPeers,
-    ) -> Background {
+    pub(super) fn new(driver: Driver, bound: SocketAddr, is_ephemeral: bool) -> Background {
         Background {
             check_at: driver.now() + CHECK_EVERY,
             warn_at: Instant::ZERO,
             driver,
             bound,
-            peers,
             local: None,
             is_ephemeral,
         }
@@ -70,10 +65,10 @@ impl Background {
                 Ok(ended) => ended.map_err(|error| error.to_string()),
                 Err(panic) => Err(format!("its thread has panicked: {}", panic_text(&*panic))),
             };
-            shared.end(ended.clone());
-            if let Err(reason) = ended {
+            if let Err(reason) = &ended {
                 log::error!("the node has stopped: {reason}");
             }
+            shared.end(ended.map_or_else(GroupError::Failed, |()| GroupError::Closed));
         })
     }
 
@@ -82,26 +77,26 @@ impl Background {
         self.driver.stay_awake();
         loop {
             self.driver.wait(wakeup)?;
+            shared.set_coming(true);
             let mut state = shared.lock();
             if shared.is_poisoned() {
                 return Err(io::Error::other("a call has panicked"));
             }
-            self.turn(&mut state.node);
-            if state.node.is_closed() {
-                self.announce_end(&mut state.node);
+            self.receive(&mut state);
+            shared.set_coming(false);
+            self.exchange(&mut state.queues);
+            if state.queues.is_closed() {
+                self.announce_end(&mut state.queues);
                 return Ok(());
             }
             let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
-            let own = Wakeup::earliest(self.peers.poll_timeout(), Some(check));
-            wakeup = Wakeup::earliest(state.node.poll_timeout(), own);
-            state.wakes_at = wakeup.map(|wakeup| wakeup.at);
-            drop(state);
-            shared.notify();
+            let own = Wakeup::earliest(state.peers.poll_timeout(), Some(check));
+            wakeup = Wakeup::earliest(state.queues.poll_timeout(), own);
+            SharedNode::unlock(state);
         }
     }
-
-    /// Receives, passes on what the application has queued, and sends.
-    fn turn(&mut self, node: &mut QueuedEndpoint) {
+    /// Handles datagrams, deadlines and lookups.
+    fn receive(&mut self, State { queues: node, peers, .. }: &mut State) {
         self.driver.receive(&mut node.endpoint);
         let (now, is_readable) = (self.driver.now(), self.driver.has_event(LOCAL_NETWORK));
         if let Some(local) = &mut self.local
@@ -112,6 +107,7 @@ impl Background {
         if self.check_at <= now {
             self.check_at = now + CHECK_EVERY;
             node.endpoint.set_addresses(dialable(self.bound, &[]));
+            node.tidy();
         }
         if let Some(ForeignDatagram { from, version: Some(version) }) = node.endpoint.take_foreign()
             && self.warn_at <= now
@@ -119,9 +115,7 @@ impl Background {
             self.warn_at = now + WARN_EVERY;
             log::warn!("{from} {version}");
         }
-        self.peers.advance(now, &mut node.endpoint);
-        node.advance(now);
-        self.driver.transmit(&mut node.endpoint);
+        peers.advance(now, &mut node.endpoint);
         while let Some(local) = &mut self.local
             && let Some(bytes) = node.endpoint.poll_announcement(now)
         {
@@ -131,8 +125,21 @@ impl Background {
         }
     }
 
+    /// Sends what the application has queued, and delivers.
+    fn exchange(&mut self, node: &mut Queues) {
+        let now = self.driver.now();
+        for _ in 0..ROUNDS {
+            node.pass_on(now);
+            self.driver.transmit(&mut node.endpoint);
+            if !node.collect(now) {
+                return;
+            }
+        }
+        self.driver.stay_awake();
+    }
+
     /// Tells the peers that this node is gone for good, so that it takes none of their room.
-    fn announce_end(&mut self, node: &mut QueuedEndpoint) {
+    fn announce_end(&mut self, node: &mut Queues) {
         if self.is_ephemeral {
             node.endpoint.close_conversations();
             for _ in 0..PEERS_MAX.div_ceil(UDP_TRANSMITS_PER_TURN) {
@@ -142,7 +149,7 @@ impl Background {
     }
 }
 
-fn panic_text(panic: &(dyn Any + Send)) -> &str {
+pub(super) fn panic_text(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("without a message")
 }

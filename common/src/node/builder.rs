@@ -2,13 +2,13 @@
 
 use std::io;
 use std::net::{Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
 use super::background::Background;
-use super::limits::patience;
-use super::peers::{NamedPeers, on_this_machine};
-use super::queues::QueuedEndpoint;
+use super::limits::{INBOX_FRAGMENTS, patience};
+use super::peers::NamedPeers;
+use super::queues::Queues;
 use super::shared::SharedNode;
 use super::{Error, Node, Running};
 use crate::base::id::UserName;
@@ -104,8 +104,10 @@ impl NodeBuilder {
         config.addresses = dialable(bound, &[]);
         config.suspect_after = self.suspect_after.unwrap_or(config.suspect_after);
         config.limits = self.limits;
+        config.deliveries -= INBOX_FRAGMENTS;
         let (now, patience) = (driver.now(), patience(config.suspect_after));
         let mut endpoint = Endpoint::new(config, now);
+        endpoint.set_receive_buffer(driver.usable_receive_buffer());
         let mut peers = NamedPeers::new(bound, Resolver::asking(self.look_up, driver.waker()));
         for peer in &self.peers {
             peers.add(now, &mut endpoint, peer)?;
@@ -113,13 +115,15 @@ impl NodeBuilder {
         if self.discover {
             endpoint.start_announcing(now);
         }
-        let shared = Arc::new(SharedNode::new(QueuedEndpoint::new(now, endpoint, patience), &driver));
-        let mut background = Background::new(driver, bound, asked.port() == 0, peers);
+        let queues = Queues::new(endpoint, patience);
+        let inbox = queues.inbox.clone();
+        let shared = Arc::new(SharedNode::new(queues, peers, &driver));
+        let mut background = Background::new(driver, bound, asked.port() == 0);
         if self.discover {
             background.discover();
         }
         let thread = Mutex::new(Some(background.spawn(shared.clone())?));
-        Ok(Node(Arc::new(Running { shared, address: on_this_machine(bound), thread })))
+        Ok(Node(Arc::new(Running { shared, inbox, joined: RwLock::default(), name, bound, thread })))
     }
 
     /// Binds the socket to the first of the host's addresses that this machine has. Returns it, and the bound address.

@@ -1,10 +1,11 @@
 //! Errors of a [`Node`](super::Node), each with what to do about it.
 
-use std::io;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 
 use thiserror::Error;
 
+use super::GroupError;
 use crate::base::id::{BadName, GroupName};
 use crate::base::limits::MESSAGE_MAX;
 use crate::endpoint::JoinError;
@@ -62,8 +63,20 @@ pub enum Error {
     Entropy(#[from] NoEntropy),
 }
 
-impl Error {
-    pub(super) fn closed() -> Error {
-        Error::Stopped("it was closed".to_owned())
+/// Lets `?` pass on the errors of a [`Group`](super::Group). Those without a variant here become [`Error::System`].
+impl From<GroupError> for Error {
+    fn from(error: GroupError) -> Error {
+        let kind = match error {
+            GroupError::Size(len) => return Error::Size(len),
+            GroupError::Left(group) => return Error::NotAMember(group),
+            GroupError::Closed => return Error::Stopped("it was closed".to_owned()),
+            GroupError::Failed(reason) => return Error::Stopped(reason),
+            GroupError::Unread(_) => ErrorKind::WouldBlock,
+            GroupError::Stuck { .. } | GroupError::TimedOut(_) => ErrorKind::TimedOut,
+            GroupError::NoSuchMember { .. } | GroupError::Refused { .. } | GroupError::Removed { .. } => {
+                ErrorKind::Other
+            }
+        };
+        Error::System(io::Error::new(kind, error))
     }
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::base::id::GroupName;
 
-/// Messages that [`Node::send`](super::Node::send) has accepted, and that may not have reached their group.
+/// Messages that a node has accepted, and that may not have reached their group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GivenUp {
@@ -15,7 +15,16 @@ pub struct GivenUp {
     /// The last messages, which no member has, in the order of sending.
     pub unsent: Vec<Bytes>,
     /// The number of messages before these that were sent, but that some members may lack.
+    ///
+    /// It includes the messages to single members that these have not confirmed.
     pub unconfirmed: usize,
+}
+
+impl GivenUp {
+    /// Whether all messages have reached the members that remain.
+    pub fn is_empty(&self) -> bool {
+        self.unsent.is_empty() && self.unconfirmed == 0
+    }
 }
 
 impl fmt::Display for GivenUp {

@@ -2,12 +2,21 @@
 
 use std::time::Duration;
 
+use crate::base::limits::DELIVERIES_MAX;
+
+/// Size of the messages in an outbox from which it takes no more than 256, in bytes.
+pub(super) const OUTBOX_BYTES: usize = 128 * 1024;
+/// Fragments of one group that usually wait in an inbox. As many again wait in the endpoint.
+pub(super) const INBOX_FRAGMENTS: usize = DELIVERIES_MAX / 2;
 /// Size of the unread events that a node sets aside so that sending can continue, in bytes.
 pub(super) const INBOX_BYTES: usize = 64 * 1024 * 1024;
-/// The size that an event counts besides its payload, in bytes.
+/// The size that an event or a batch counts besides its payload, in bytes.
 pub(super) const EVENT_BYTES: usize = 512;
 /// Events in the channel of `into_channel`, which allocates its room at once.
 pub(super) const CHANNEL_EVENTS: usize = 1 << 20;
+/// Requests under way at a replica, and bytes of their commands, from which it takes no more.
+pub(super) const OPEN_REQUESTS: usize = 65_536;
+pub(super) const OPEN_BYTES: usize = 16 * 1024 * 1024;
 
 /// Time without progress after which the members may be waiting for this node. It is more than a heartbeat.
 pub(super) const STALL: Duration = Duration::from_millis(200);

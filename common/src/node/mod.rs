@@ -1,45 +1,61 @@
 //! A node with its own thread and socket: the simple way to use the library.
 //!
-//! The thread runs an [`Endpoint`](crate::endpoint::Endpoint). Every call locks it briefly, so a [`Node`] can be cloned
-//! and used from many threads.
+//! The thread runs an [`Endpoint`]. The application talks to it through `queues`, so a [`Node`] and its
+//! [`Group`]s can be cloned and used from many threads and tasks.
 
 mod background;
 mod builder;
+mod call;
 mod error;
 mod given_up;
-mod inbox;
+mod group;
+mod group_error;
+mod group_event;
+mod group_options;
 mod limits;
-mod outbox;
 mod peers;
 mod queues;
-mod readers;
+mod replica;
 mod shared;
 
+use std::future::poll_fn;
 use std::net::SocketAddr;
-use std::ops::ControlFlow;
 use std::sync::mpsc::{Receiver, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use bytes::Bytes;
 
 pub use builder::NodeBuilder;
+pub use call::{Call, TimedOut};
 pub use error::Error;
 pub use given_up::GivenUp;
+pub use group::Group;
+pub use group_error::{GroupError, TrySendError};
+pub use group_event::{Direct, GroupEvent, ViewChange};
+pub use group_options::GroupOptions;
+pub use replica::{Replica, ReplicaError, ReplicaOptions};
 
 use crate::base::id::{GroupName, UserName};
 use crate::base::limits::MESSAGE_MAX;
-use crate::endpoint::Event;
+use crate::base::time::Instant;
+use crate::endpoint::{Endpoint, Event, Opening, Stats};
+use crate::io::dialable;
 use crate::order::Order;
+use call::{block_on, call};
 use limits::CHANNEL_EVENTS;
-use readers::BlockedSender;
+use peers::on_this_machine;
+use queues::{Attempt, Awaits, Inbox, Outbox, Shared};
 use shared::SharedNode;
 
-/// A running node, which joins groups, sends messages and receives events.
+/// A running node: one name, one UDP socket and one thread, for any number of groups.
 ///
-/// Clones are handles to the same node. When the last one is dropped, the node leaves its groups in the background,
-/// after the messages that it has accepted. Call [`Node::close`] before the program ends: it waits for that.
+/// [`Node::open`] joins a group and returns its handle, which also works in async code. [`Node::join`] is the short way
+/// for programs with one loop: the node itself then sends, and returns the events of all such groups.
+///
+/// Clones are handles to the same node. When the last one and all its [`Group`]s are dropped, the node leaves its groups
+/// in the background, after the messages that it has accepted. Call [`Node::close`] before the program ends: it waits for that.
 ///
 /// ```no_run
 /// use decury::{Event, Node, Order};
@@ -62,10 +78,12 @@ use shared::SharedNode;
 ///
 /// | | |
 /// |---|---|
+/// | members of a group | 10 |
+/// | groups of a node | 64 |
 /// | a message | 1 to 65,536 bytes |
-/// | messages that wait to be sent | at most 512 for each group; then [`Node::send`] waits |
-/// | unread events before the senders wait | 1,024 for each group, and 1,536 for each sender; a message counts once for each 1,100 bytes |
-/// | further unread events, while no thread reads and messages wait | 64 MiB; an event counts 512 bytes and its payload |
+/// | messages that wait to be sent | about 512 for each group, or 160 KiB if that is more; then sending waits |
+/// | unread events before the senders wait | 1,024 for each group, and 1,536 for each sender, counted in fragments of 1,100 bytes; short messages that are sent together share fragments |
+/// | further unread events, while no one reads and messages wait | 64 MiB; an event or a batch counts 512 bytes and its payload |
 /// | *patience*: time without progress before the node gives up | twice [`suspect_after`](NodeBuilder::suspect_after) and three seconds, within 7 to 60 seconds |
 ///
 /// If the node's thread fails, all calls that wait and all later ones return [`Error::Stopped`].
@@ -76,7 +94,11 @@ pub struct Node(Arc<Running>);
 #[derive(Debug)]
 struct Running {
     shared: Arc<SharedNode>,
-    address: SocketAddr,
+    /// The events of the groups without a handle, and their outboxes.
+    inbox: Shared<Inbox>,
+    joined: RwLock<Vec<(GroupName, Shared<Outbox>)>>,
+    name: UserName,
+    bound: SocketAddr,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -92,11 +114,53 @@ impl Node {
         NodeBuilder::new(name)
     }
 
+    /// Returns the name under which other members see this node.
+    pub fn name(&self) -> UserName {
+        self.0.name
+    }
+
     /// Returns the address of the node's UDP socket. Other nodes on this machine can use it as a peer.
     ///
     /// If the socket is bound to all addresses, this is `127.0.0.1` with its port.
     pub fn address(&self) -> SocketAddr {
-        self.0.address
+        on_this_machine(self.0.bound)
+    }
+
+    /// Returns the addresses at which other machines can reach the node, the most useful first.
+    pub fn addresses(&self) -> Vec<SocketAddr> {
+        dialable(self.0.bound, &[]).to_vec()
+    }
+
+    /// Looks for another node at `HOST:PORT`, like [`NodeBuilder::peer`]. Groups that meet in this way merge.
+    pub fn add_peer(&self, address: &str) -> Result<(), Error> {
+        self.0.shared.change(|state, now| state.peers.add(now, &mut state.queues.endpoint, address))
+    }
+
+    /// Returns the counters since the start.
+    pub fn stats(&self) -> Stats {
+        self.0.shared.lock().queues.endpoint.stats()
+    }
+
+    /// Joins a group, and returns its handle. [`GroupEvent::View`] follows with the first view.
+    ///
+    /// `options` are [`GroupOptions`], or just an [`Order`]. If no peer is in the group, the node founds it after about a
+    /// second. A group with the same name but another order or key is another group.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Join`] if the node is in a group with this name, or is still leaving it. [`Group::shutdown`] waits for that.
+    pub fn open(&self, group: &str, options: impl Into<GroupOptions>) -> Result<Group, Error> {
+        let (group, options) = (parse(group)?, options.into());
+        let audience = Some(options.audience()?);
+        let queues =
+            self.0.shared.change(|state, now| state.queues.open(now, group, options.opening, audience))?;
+        Ok(Group::new(self.clone(), group, queues))
+    }
+
+    /// Lends the node's state machine to a part that finds peers for it.
+    #[doc(hidden)]
+    pub fn with_endpoint<T>(&self, work: impl FnOnce(&mut Endpoint, Instant) -> T) -> Result<T, Error> {
+        self.0.shared.change(|state, now| Ok(work(&mut state.queues.endpoint, now)))
     }
 
     /// Joins a group. [`Event::Joined`] follows with the first view.
@@ -104,10 +168,14 @@ impl Node {
     /// If no peer is in the group, the node founds it after about a second. A group with the same name but another
     /// order is another group.
     pub fn join(&self, group: &str, order: Order) -> Result<GroupName, Error> {
-        let group: GroupName =
-            group.parse().map_err(|reason| Error::Name { name: group.to_owned(), reason })?;
-        self.0.shared.change(|node, now| node.join(now, group, order))?;
-        Ok(group)
+        let group = parse(group)?;
+        self.0.shared.change(|state, now| {
+            let (outbox, _) = state.queues.open(now, group, Opening::new(order), None)?;
+            let mut joined = self.0.joined.write().unwrap_or_else(PoisonError::into_inner);
+            joined.retain(|(_, outbox)| outbox.lock().check_open().is_ok());
+            joined.push((group, outbox));
+            Ok(group)
+        })
     }
 
     /// Leaves a group, once all members hold the messages sent to it. [`Event::Left`] follows.
@@ -115,7 +183,19 @@ impl Node {
     /// That takes as long as a slow member needs. If the group makes no progress for the node's [patience](Node#limits),
     /// the remaining messages are given up, and the event is not `clean`.
     pub fn leave(&self, group: GroupName) -> Result<(), Error> {
-        self.0.shared.change(|node, now| node.leave(now, group))
+        self.0.shared.change(|state, _| {
+            state.queues.check_open()?;
+            let outbox = self.outbox(group).ok_or(Error::NotAMember(group))?;
+            let mut outbox = outbox.lock();
+            outbox.check_open().map_err(|_| Error::NotAMember(group))?;
+            outbox.leave();
+            Ok(())
+        })
+    }
+
+    fn outbox(&self, group: GroupName) -> Option<Shared<Outbox>> {
+        let joined = self.0.joined.read().unwrap_or_else(PoisonError::into_inner);
+        joined.iter().find(|(name, _)| *name == group).map(|(_, outbox)| outbox.clone())
     }
 
     /// Sends a message to a group. This node delivers it too.
@@ -140,44 +220,39 @@ impl Node {
         if message.is_empty() || message.len() > MESSAGE_MAX {
             return Err(Error::Size(message.len()));
         }
-        let mut since = None;
-        self.0.shared.wait_for(|node, now| {
-            if node.send(now, group, &message)? {
-                return Ok(ControlFlow::Break(()));
+        let sent = self.outbox(group).map(|outbox| {
+            let (mut attempt, is_sole) =
+                (Attempt::new(&outbox, Awaits::Room), || Arc::strong_count(&self.0) == 1);
+            call(|cx| self.0.shared.poll_attempt(&mut attempt, cx, is_sole, |it| it.push(&[&message]))).wait()
+        });
+        match sent {
+            Some(Ok(_)) => Ok(()),
+            None | Some(Err(GroupError::Left(_) | GroupError::Refused { .. })) => {
+                self.0.shared.change(|state, _| Ok(state.queues.check_open()?))?;
+                Err(Error::NotAMember(group))
             }
-            let (thread, is_sole) = (thread::current().id(), Arc::strong_count(&self.0) == 1);
-            let sender = BlockedSender { thread, is_sole, since: *since.get_or_insert(now) };
-            node.unblock(now, group, &sender).map(ControlFlow::Continue)
-        })
+            Some(Err(error)) => Err(error.into()),
+        }
     }
 
     /// Returns the names of a group's members. Empty while the group is being joined, and once the node has stopped.
     pub fn members(&self, group: GroupName) -> Vec<UserName> {
-        let view = self.0.shared.change(|node, _| Ok(node.endpoint.view(group))).ok().flatten();
+        let view = self.0.shared.change(|state, _| Ok(state.queues.endpoint.view(group))).ok().flatten();
         view.map(|view| view.names().collect()).unwrap_or_default()
     }
 
     /// Waits for the next event.
     ///
     /// Read events steadily: if too many are unread, the senders in the group have to wait.
+    #[inline]
     pub fn next_event(&self) -> Result<Event, Error> {
-        loop {
-            if let Some(event) = self.next_event_within(Duration::MAX)? {
-                return Ok(event);
-            }
-        }
+        Ok(call(|cx| self.0.shared.poll_event(&self.0.inbox, cx)).wait()?)
     }
 
     /// Waits for the next event, but no longer than this. Returns `None` if there is none.
     pub fn next_event_within(&self, time: Duration) -> Result<Option<Event>, Error> {
-        let (thread, mut deadline) = (thread::current().id(), None);
-        self.0.shared.wait_for(|node, now| {
-            let (event, waited) = (node.poll_event(now), deadline.is_some());
-            let left = deadline.get_or_insert(now + time).since(now);
-            let waits = event.is_none() && !left.is_zero();
-            node.readers.note(now, thread, waited, waits);
-            Ok(if waits { ControlFlow::Continue(left) } else { ControlFlow::Break(event) })
-        })
+        let next = poll_fn(|cx| self.0.shared.poll_event(&self.0.inbox, cx));
+        Ok(block_on(next, time).transpose()?)
     }
 
     /// Sends all further events to a channel that holds this many, and 1,048,576 at most.
@@ -230,4 +305,8 @@ impl Node {
         _ = thread.take().map(JoinHandle::join);
         self.0.shared.outcome()
     }
+}
+
+fn parse(group: &str) -> Result<GroupName, Error> {
+    group.parse().map_err(|reason| Error::Name { name: group.to_owned(), reason })
 }

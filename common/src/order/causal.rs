@@ -18,17 +18,24 @@ use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 use crate::multicast::Arrived;
-use crate::wire::multicast::Deps;
+use crate::wire::multicast::{Deps, Head};
 
-/// A message that is not delivered yet.
+/// A batch that is not delivered yet. The numbers are those of its last message.
 #[derive(Clone, Debug)]
 struct HeldBack {
+    earlier: u16,
     index: u64,
     count: u64,
     payload: Bytes,
     sent_at: Option<Instant>,
     /// The sender's clock, its own entry included.
     clock: RankClock,
+}
+
+impl HeldBack {
+    fn first(&self) -> u64 {
+        self.index - u64::from(self.earlier)
+    }
 }
 
 /// The state of one sender's messages.
@@ -70,8 +77,8 @@ impl Causal {
         self.refused += rank_clock::apply(rank, &mut sender.clock, &head.deps);
         sender.clock[rank] = index;
         let clock = sender.clock.clone();
-        let (count, sent_at) = (head.count, head.sent_at);
-        sender.queue.push_back(HeldBack { index, count, payload, sent_at, clock });
+        let Head { count, earlier, sent_at, .. } = head;
+        sender.queue.push_back(HeldBack { earlier, index, count, payload, sent_at, clock });
     }
 
     pub(super) fn poll_deliver(&mut self) -> Option<Ordered> {
@@ -81,9 +88,11 @@ impl Causal {
             lacking(rank, &next.clock, delivered).is_none().then_some(rank)
         };
         let rank = self.senders.iter().enumerate().find_map(ready)?;
-        let HeldBack { index, count, payload, sent_at, clock } = self.senders[rank].queue.pop_front()?;
+        let HeldBack { earlier, index, count, payload, sent_at, clock } =
+            self.senders[rank].queue.pop_front()?;
         self.delivered[rank] = index;
         Some(Ordered {
+            earlier,
             sender: rank,
             index,
             count,
@@ -106,13 +115,15 @@ impl Causal {
             .iter()
             .enumerate()
             .flat_map(|(rank, sender)| sender.queue.iter().map(move |pending| (rank, pending)));
-        all.filter_map(|(sender, pending)| {
-            let before = (sender, pending.index - 1);
+        let held = all.filter_map(|(sender, pending)| {
+            let before = (sender, pending.first() - 1);
             let behind = (before.1 > self.delivered[sender]).then_some(before);
             let waits_for = lacking(sender, &pending.clock, &self.delivered).or(behind)?;
             let waits_for = Awaited::Message(waits_for.0, waits_for.1);
-            Some(OrderedLater { sender, index: pending.index, count: pending.count, waits_for })
-        })
+            let last = OrderedLater { sender, index: pending.index, count: pending.count, waits_for };
+            Some(last.with_earlier(pending.earlier))
+        });
+        held.flatten()
     }
 
     pub(super) fn refused(&self) -> u64 {
@@ -122,7 +133,7 @@ impl Causal {
     /// Checks the invariants of `docs/ordering.md`.
     pub(super) fn audit(&self, trend: &mut Trend) -> Audited {
         for (rank, sender) in self.senders.iter().enumerate() {
-            let next = sender.queue.front().map_or(sender.clock[rank] + 1, |next| next.index);
+            let next = sender.queue.front().map_or(sender.clock[rank] + 1, HeldBack::first);
             holds(
                 next == self.delivered[rank] + 1,
                 "a member has delivered exactly the messages up to its clock",

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use super::{Ordered, RankClock};
 use crate::multicast::Arrived;
+use crate::wire::multicast::Head;
 
 /// The queue of a `fifo` view, which never holds a message back.
 #[derive(Clone, Debug, Default)]
@@ -20,8 +21,9 @@ impl Fifo {
 
     pub(super) fn poll_deliver(&mut self) -> Option<Ordered> {
         let Arrived { sender, index, head, payload, .. } = self.ready.pop_front()?;
-        let (count, sent_at) = (head.count, head.sent_at);
+        let Head { count, earlier, sent_at, .. } = head;
         Some(Ordered {
+            earlier,
             sender,
             index,
             count,

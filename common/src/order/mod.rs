@@ -35,9 +35,11 @@ use crate::multicast::Arrived;
 use crate::wire::multicast::Deps;
 use crate::wire::{Frame, Outgoing};
 
-/// A message that is delivered now.
+/// A message or a batch that is delivered now. The numbers are those of its last message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ordered {
+    /// Number of messages before the last one.
+    pub earlier: u16,
     /// The sender's rank.
     pub sender: Rank,
     /// Sequence number among the sender's messages in this view, starting at 1.
@@ -82,6 +84,14 @@ pub struct OrderedLater {
     pub count: u64,
     /// The input that the message's delivery is waiting for.
     pub waits_for: Awaited,
+}
+
+impl OrderedLater {
+    /// Lists the messages of a batch that ends with this one. The later ones wait for the same input.
+    fn with_earlier(self, earlier: u16) -> impl Iterator<Item = OrderedLater> {
+        let back = move |by| OrderedLater { index: self.index - by, count: self.count - by, ..self };
+        (0..=u64::from(earlier)).rev().map(back)
+    }
 }
 
 /// The input that a held message is waiting for.
@@ -164,14 +174,14 @@ impl DeliveryOrder {
         }
     }
 
-    /// Returns the order's part of this member's next message.
+    /// Returns the order's part of this member's next batch, which has this many messages.
     ///
-    /// Must be called exactly once for each message sent, in the order of sending.
-    pub fn stamp(&mut self) -> OrderStamp {
+    /// Must be called exactly once for each batch sent, in the order of sending.
+    pub fn stamp(&mut self, messages: u64) -> OrderStamp {
         match &mut self.rule {
             OrderRule::Fifo(_) => OrderStamp::default(),
             OrderRule::Causal(causal) => OrderStamp { deps: causal.stamp(), proposal: 0 },
-            OrderRule::Total(total) => total.stamp(),
+            OrderRule::Total(total) => total.stamp(messages),
         }
     }
 

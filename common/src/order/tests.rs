@@ -5,6 +5,7 @@ use crate::wire::multicast::Head;
 fn message(sender: Rank, index: u64, deps: &[(u8, u64)]) -> Arrived {
     let head = Head {
         count: 100 + index,
+        earlier: 0,
         deps: deps.iter().copied().collect(),
         proposal: 0,
         sent_at: None,
@@ -24,7 +25,7 @@ fn causal(me: Rank, members: usize) -> DeliveryOrder {
 #[test]
 fn fifo_holds_nothing_back() {
     let mut order = DeliveryOrder::new(Order::Fifo, 0, 2, 0);
-    assert!(order.stamp().deps.is_empty());
+    assert!(order.stamp(1).deps.is_empty());
     order.accept(message(1, 1, &[(0, 9)]));
     let delivered = order.poll_deliver().unwrap();
     assert_eq!((delivered.sender, delivered.index, delivered.count), (1, 1, 101));
@@ -37,13 +38,13 @@ fn fifo_holds_nothing_back() {
 fn an_answer_is_held_until_its_question_arrives() {
     let (mut asker, mut answerer, mut third) = (causal(0, 3), causal(1, 3), causal(2, 3));
     let mut question = message(0, 1, &[]);
-    question.head.deps = asker.stamp().deps;
+    question.head.deps = asker.stamp(1).deps;
     answerer.accept(question.clone());
     assert_eq!(drain(&mut answerer), [(0, 1)]);
     let mut answer = message(1, 1, &[]);
-    answer.head.deps = answerer.stamp().deps;
+    answer.head.deps = answerer.stamp(1).deps;
     assert_eq!(answer.head.deps[..], [(0, 1)]);
-    assert!(answerer.stamp().deps.is_empty(), "the message carries only changed entries");
+    assert!(answerer.stamp(1).deps.is_empty(), "the message carries only changed entries");
 
     third.accept(answer);
     third.accept(message(1, 2, &[]));
@@ -62,10 +63,10 @@ fn an_answer_is_held_until_its_question_arrives() {
 #[test]
 fn own_messages_are_delivered_at_once_and_are_no_dependencies() {
     let mut order = causal(0, 2);
-    assert!(order.stamp().deps.is_empty());
+    assert!(order.stamp(1).deps.is_empty());
     order.accept(message(0, 1, &[]));
     assert_eq!(drain(&mut order), [(0, 1)]);
-    assert!(order.stamp().deps.is_empty());
+    assert!(order.stamp(1).deps.is_empty());
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn random_run(seed: u64, members: usize, steps: usize) {
             left -= 1;
             sent[member] += 1;
             let mut arrived = message(member, sent[member], &[]);
-            arrived.head.deps = orders[member].stamp().deps;
+            arrived.head.deps = orders[member].stamp(1).deps;
             let mut before = now[member].clone();
             before[member] = sent[member];
             past[member].push(before);

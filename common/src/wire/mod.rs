@@ -32,7 +32,10 @@ pub const VERSION: u8 = 3;
 /// The additions to this format that a node understands.
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION;
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION.with(BATCHES);
+
+/// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
+pub const BATCHES: Capabilities = Capabilities::numbered(1);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -102,6 +105,12 @@ pub enum Frame<'a> {
     /// Application: a datagram that may be lost.
     #[serde(borrow)]
     App(application::AppDatagram<'a>),
+    /// Mesh: the bytes that the sender's socket holds for all its peers. It also shows that the sender reads batches.
+    Buffer(u32),
+    /// Multicast: the next frame begins a batch that has this many messages before its last one.
+    ///
+    /// Only [`Packer`] and [`Unpacker`] see it. For all others it is [`Head::earlier`](multicast::Head::earlier).
+    Batch(u16),
 }
 
 /// Encodes bytes in one piece. Serde itself encodes a slice item by item, with the same result.

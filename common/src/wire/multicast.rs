@@ -1,5 +1,7 @@
 //! Frames of the reliable multicast. All belong to the view that their section names.
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Serialize};
 
 use crate::base::limits::{ACK_RANGES_MAX, MEMBERS_MAX, REQUEST_RANGES_MAX};
@@ -23,23 +25,38 @@ pub struct DataFrame<'a> {
     pub payload: &'a [u8],
 }
 
-/// A message's header.
+/// The header of a message, or of a batch of messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
-    /// Sequence number among the sender's messages in the group, starting at 1.
+    /// Sequence number of the last message among the sender's messages in the group, starting at 1.
     pub count: u64,
+    /// Number of messages in the batch before that one. A [`Frame::Batch`](super::Frame::Batch) carries it.
+    #[serde(skip)]
+    pub earlier: u16,
     /// Number of each member's messages that the sender had delivered.
     ///
     /// Contains only the entries that changed since the sender's previous message in this view. Empty in `fifo`.
     pub deps: Deps,
     /// The counter that the sender proposes for the message's priority; 0 in `fifo` and `causal`.
     pub proposal: u64,
-    /// When the application submitted the message, by the sender's clock.
+    /// When the application submitted the first message, by the sender's clock.
     ///
     /// Few of the messages sent in quick succession carry it.
     pub sent_at: Option<Instant>,
     /// The sender's signature under this message and maybe some before it.
     pub proof: Option<Box<AuthorProof>>,
+}
+
+impl Head {
+    /// Returns the number of messages.
+    pub fn messages(&self) -> u64 {
+        u64::from(self.earlier) + 1
+    }
+
+    /// Returns the sequence numbers of the messages.
+    pub fn counts(&self) -> RangeInclusive<u64> {
+        self.count.saturating_sub(self.earlier.into())..=self.count
+    }
 }
 
 /// Entries of a vector clock: a member's rank and the number of its messages in this view.

@@ -2,9 +2,10 @@
 
 use std::net::SocketAddr;
 
+use super::multicast::DataFrame;
 use super::{DecodeError, Frame, Section, VERSION};
 use crate::base::id::Incarnation;
-use crate::base::limits::{CHANNEL_OVERHEAD, DATAGRAM_MAX, HOPS_MAX};
+use crate::base::limits::{BATCH_MESSAGES, CHANNEL_OVERHEAD, DATAGRAM_MAX, HOPS_MAX};
 use crate::base::version::OtherVersion;
 use crate::machine::Transmit;
 
@@ -129,8 +130,8 @@ impl Header {
 
 /// Size of a datagram without its seal.
 const SIZE: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD;
-/// Largest number of datagrams that leave together. More would hardly save time.
-const TOGETHER_MAX: usize = 16;
+/// Largest number of datagrams that leave together. One system call takes little more.
+const TOGETHER_MAX: usize = 48;
 /// Largest part of a datagram that may be padded, so that further datagrams can leave with it.
 const PADDING_MAX: usize = SIZE / 8;
 /// Size of the cipher's blocks. An incomplete block takes it as long as ten complete ones.
@@ -150,13 +151,17 @@ pub struct Packer {
     len: usize,
     /// Length of the longest datagram before the current one.
     longest: usize,
+    /// Bytes that are expected to follow, and bytes of padding in datagrams that were far from full.
+    expected: usize,
+    wasted: usize,
     section: Option<Section>,
 }
 
 impl Packer {
     /// Creates an empty datagram with this header.
     pub fn new(header: Header) -> Packer {
-        Packer { header, bytes: Vec::new(), start: 0, len: Header::LEN, longest: 0, section: None }
+        let (bytes, len) = (Vec::new(), Header::LEN);
+        Packer { header, bytes, start: 0, len, longest: 0, expected: 0, wasted: 0, section: None }
     }
 
     /// Number of bytes left for frames in the current datagram.
@@ -174,18 +179,26 @@ impl Packer {
         self.start > 0 || !self.is_empty()
     }
 
+    /// Notes that about this many bytes follow the current datagram at once.
+    pub fn expect(&mut self, bytes: usize) {
+        self.expected = bytes;
+    }
+
     /// Begins another datagram that leaves together with the ones before.
     ///
     /// The network takes several datagrams at once if only the last one is shorter than the others. So the current one
-    /// is padded. Returns false if that would waste too much of it, or if there are enough datagrams.
+    /// is padded. Returns false if that would waste too much of it and of all together, or if there are enough datagrams.
     #[must_use]
     pub fn begin_next(&mut self) -> bool {
         let next = self.start + DATAGRAM_MAX;
-        if self.room() > PADDING_MAX || next == TOGETHER_MAX * DATAGRAM_MAX {
+        let all = (next + std::mem::take(&mut self.expected)).min(TOGETHER_MAX * DATAGRAM_MAX);
+        let wasted = self.wasted + if self.room() > PADDING_MAX { self.room() } else { 0 };
+        if self.is_empty() || wasted > all / 8 || next == TOGETHER_MAX * DATAGRAM_MAX {
             return false;
         }
+        self.wasted = wasted;
         self.bytes[self.start + self.len..].fill(PADDING);
-        self.bytes.reserve(TOGETHER_MAX * DATAGRAM_MAX - next);
+        self.bytes.reserve(all - next);
         self.longest = self.longest.max(self.len);
         (self.start, self.len, self.section) = (next, Header::LEN, None);
         true
@@ -193,6 +206,21 @@ impl Packer {
 
     /// Adds a frame that belongs to no group. If it does not fit, adds nothing and returns false.
     pub fn push(&mut self, frame: &Frame<'_>) -> bool {
+        let before = self.len;
+        let is_announced = match frame {
+            Frame::Data(DataFrame { head: Some(head), .. }) if head.earlier > 0 => {
+                self.encode(&Frame::Batch(head.earlier))
+            }
+            _ => true,
+        };
+        let fits = is_announced && self.encode(frame);
+        if !fits {
+            self.len = before;
+        }
+        fits
+    }
+
+    fn encode(&mut self, frame: &Frame<'_>) -> bool {
         if self.bytes.len() == self.start {
             self.bytes.resize(self.start + DATAGRAM_MAX, 0);
             self.bytes[self.start..][..Header::LEN].copy_from_slice(&self.header.encode(DatagramKind::Plain));
@@ -290,12 +318,20 @@ impl<'a> Unpacker<'a> {
 
     /// Returns the next frame. A section applies to the frames after it and is not returned.
     pub fn next_frame(&mut self) -> Result<Option<(Option<Section>, Frame<'a>)>, DecodeError> {
+        let mut earlier = 0;
         while self.rest.first().is_some_and(|&first| first != PADDING) {
             let (frame, rest) = postcard::take_from_bytes(self.rest).map_err(|_| DecodeError::Frame)?;
             self.rest = rest;
             match frame {
                 Frame::Section(section) => self.section = Some(section),
-                frame => return Ok(Some((self.section, frame))),
+                Frame::Batch(messages) if usize::from(messages) < BATCH_MESSAGES => earlier = messages,
+                Frame::Batch(_) => return Err(DecodeError::Frame),
+                mut frame => {
+                    if let Frame::Data(DataFrame { head: Some(head), .. }) = &mut frame {
+                        head.earlier = earlier;
+                    }
+                    return Ok(Some((self.section, frame)));
+                }
             }
         }
         Ok(None)

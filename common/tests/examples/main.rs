@@ -26,12 +26,33 @@ struct Example {
 
 impl Drop for Example {
     fn drop(&mut self) {
-        _ = self.child.kill();
-        _ = self.child.wait();
+        self.kill();
     }
 }
 
 impl Example {
+    fn kill(&mut self) {
+        _ = self.child.kill();
+        _ = self.child.wait();
+    }
+
+    fn signal(&self, name: &str) {
+        let mut kill = Command::new("sh");
+        assert!(kill.arg("-c").arg(format!("kill -{name} {}", self.child.id())).status().unwrap().success());
+    }
+
+    /// Types a line until the answer has this text. A busy machine may need more time than a replica waits.
+    fn ask(&mut self, line: &str, answer: &str) {
+        for _ in 0..5 {
+            self.type_line(line);
+            self.until("");
+            if self.seen.last().unwrap().contains(answer) {
+                return;
+            }
+        }
+        panic!("no {answer:?} in {:?}", self.seen.last());
+    }
+
     fn start(name: &str, arguments: &[&str]) -> Example {
         let test = std::env::current_exe().unwrap();
         let program: PathBuf = test.ancestors().nth(2).unwrap().join("examples").join(name);
@@ -119,29 +140,53 @@ fn chat_carries_lines_both_ways_and_ends_with_its_input() {
     ann.until_line(|line| line == "here now: ann");
 }
 
+/// Returns a function that starts the voter with a number, which knows the addresses of all three.
+fn voters(example: &str) -> impl Fn(usize) -> Example {
+    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+    let at = sockets.map(|socket| socket.local_addr().unwrap().to_string());
+    move |n| Example::start(example, &[["ann", "bob", "cid"][n], &at[n], &at[(n + 1) % 3], &at[(n + 2) % 3]])
+}
+
 #[test]
-fn every_member_has_the_same_map_also_after_a_crash() {
-    let at = free_address();
-    let start = |name, peer: &[&str]| {
-        Example::start(
-            "replicated_map",
-            &[&[name, if name == "ann" { &*at } else { "127.0.0.1:0" }], peer].concat(),
-        )
+fn a_large_map_outlasts_a_crash_and_restart_of_each_member() {
+    let start = voters("replicated_map");
+    let mut members = Vec::from([0, 1, 2].map(&start));
+    for key in 0..10 {
+        members[0].ask(&format!("{key}={}", "x".repeat(50_000)), " replaces ");
+    }
+    members.iter_mut().for_each(|member| member.ask("0", "0 is xxx"));
+    for n in 0..3 {
+        members[n].kill();
+        members[(n + 1) % 3].ask(&format!("crashed={n}"), " replaces ");
+        members[n] = start(n);
+        members[n].ask("crashed", &format!("crashed is {n}"));
+        members[n].ask("9", "9 is xxx");
+    }
+    members.into_iter().for_each(Example::finish);
+}
+
+#[test]
+fn a_lock_passes_on_with_a_larger_token_when_its_holder_is_paused_or_killed() {
+    let mut members = Vec::from([0, 1, 2].map(voters("lock")));
+    let holder = |members: &[Example], token| {
+        let (deadline, works) = (Instant::now() + 2 * PATIENCE, format!("works with token {token}"));
+        let is_holder = |member: &Example| member.lines.try_iter().any(|line| line.ends_with(&works));
+        loop {
+            if let Some(holder) = members.iter().position(is_holder) {
+                return holder;
+            }
+            assert!(Instant::now() < deadline, "no one {works}");
+            thread::sleep(Duration::from_millis(20));
+        }
     };
-    let mut ann = start("ann", &[]);
-    ann.type_line("colour=red");
-    ann.until(r#"{"colour": "red"}"#);
-    let mut bob = start("bob", &[&at]);
-    bob.until(r#"{"colour": "red"}"#);
-    let mut cid = start("cid", &[&at]);
-    cid.until(r#"{"colour": "red"}"#);
-    bob.type_line("size=3");
-    [&mut ann, &mut bob, &mut cid]
-        .into_iter()
-        .for_each(|member| member.until(r#"{"colour": "red", "size": "3"}"#));
-    drop(ann);
-    cid.type_line("colour=");
-    [&mut bob, &mut cid].into_iter().for_each(|member| member.until(r#"{"size": "3"}"#));
+    let first = holder(&members, 1);
+    members[first].signal("STOP");
+    let second = holder(&members, 2);
+    members[first].signal("CONT");
+    members[first].until("has lost the lock");
+    drop(members.remove(second));
+    holder(&members, 3);
+    assert_ne!(first, second);
 }
 
 #[test]
@@ -155,11 +200,18 @@ fn a_loop_of_ones_own_needs_only_a_socket() {
 }
 
 #[test]
-fn tasks_of_tokio_await_messages() {
+fn a_service_under_tokio_answers_every_question_although_a_member_is_killed() {
     let mut ann = Example::start("with_tokio", &["ann"]);
     ann.until("you are ann, at ");
     let at = ann.seen.last().unwrap().rsplit(':').next().unwrap().to_owned();
     let mut bob = Example::start("with_tokio", &["bob", &format!("127.0.0.1:{at}")]);
-    ann.until("bob: tick");
-    bob.until("ann: tick");
+    bob.until("says ann");
+    ann.until("says bob");
+    bob.kill();
+    for number in 1..ann.seen.len() + 30 {
+        let answer = format!("{number} squared is {},", number * number);
+        if !ann.seen.iter().any(|line| line.starts_with(&answer)) {
+            ann.until_line(|line| line.starts_with(&answer));
+        }
+    }
 }

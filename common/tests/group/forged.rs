@@ -138,7 +138,14 @@ fn after_a_forged_message_number_merged_sides_still_exchange_their_messages() {
         net.node(3).send(now, lobby, Bytes::from_static(text.as_bytes())).unwrap();
         net.run_for(ms(100));
     };
-    let head = Head { count: u64::MAX, deps: Default::default(), proposal: 0, sent_at: None, proof: None };
+    let head = Head {
+        count: u64::MAX,
+        earlier: 0,
+        deps: Default::default(),
+        proposal: 0,
+        sent_at: None,
+        proof: None,
+    };
     let data = DataFrame { sender: 2, seq: 1, head: Some(head), last: true, payload: b"forged" };
     let view = Some(view(&net));
     forge(&mut net, 3, 1, view, &[Frame::Data(data)]);

@@ -88,7 +88,7 @@ fn a_reader_on_another_thread_slows_the_sender() {
     thread::scope(|scope| {
         scope.spawn(|| {
             for _ in 0..ALL {
-                sender.send(group, "x").unwrap();
+                sender.send(group, vec![b'x'; 1_090]).unwrap();
                 sent.fetch_add(1, Ordering::Relaxed);
             }
         });
@@ -101,6 +101,7 @@ fn a_reader_on_another_thread_slows_the_sender() {
             next_text(&node);
             most = most.max(sent.load(Ordering::Relaxed) - read);
         }
-        assert!(most <= 1_024 + 1_536 + 512 + 2, "{most}");
+        // Each limit may be exceeded by one batch.
+        assert!(most <= 1_024 + 1_536 + 512 + 5 * 15, "{most}");
     });
 }

@@ -4,11 +4,16 @@
 
 mod ending;
 mod flow;
+mod groups;
+mod replicas;
 
 use std::net::UdpSocket;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Wake};
 use std::time::{Duration, Instant};
 
-use decury::{Cause, Error, Event, GroupName, Node, Order};
+use decury::{Cause, Error, Event, GroupError, GroupName, Node, Order};
 
 const PATIENCE: Duration = Duration::from_secs(20);
 
@@ -165,35 +170,35 @@ fn extreme_arguments_work() {
     [ann, bob, cid].into_iter().for_each(|node| assert_eq!(node.shutdown().unwrap(), []));
 }
 
-/// A payload that panics on the thread that lets go of it.
+/// A waker that panics on the thread that wakes it.
 struct Bomb;
 
-impl AsRef<[u8]> for Bomb {
-    fn as_ref(&self) -> &[u8] {
-        b"boom"
-    }
-}
-
-impl Drop for Bomb {
-    fn drop(&mut self) {
-        panic!("a bomb");
+impl Wake for Bomb {
+    fn wake(self: Arc<Self>) {
+        assert_ne!(std::thread::current().name(), Some("decury"), "a bomb");
     }
 }
 
 #[test]
 fn a_panic_of_the_nodes_thread_ends_all_waits() {
-    // While the node waits for this silent peer, messages stay in its queue, and then its own thread sends them.
+    // While the node waits for this silent peer, its groups have no events.
     let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
     let node = Node::builder("ann").bind("127.0.0.1:0").peer(&silent.local_addr().unwrap().to_string());
     let node = node.start().unwrap();
+    let mined = node.open("mined", Order::Causal).unwrap();
+    assert!(pin!(mined.next()).poll(&mut Context::from_waker(&Arc::new(Bomb).into())).is_pending());
     let group = node.join("lobby", Order::Causal).unwrap();
-    node.send(group, bytes::Bytes::from_owner(Bomb)).unwrap();
     let events = node.clone().into_channel(10).unwrap();
     let errors = std::thread::scope(|scope| {
         let sender = scope.spawn(|| std::iter::repeat_with(|| node.send(group, "x")).find_map(Result::err));
-        [node.next_event().unwrap_err(), sender.join().unwrap().unwrap()]
+        [
+            std::iter::repeat_with(|| node.next_event()).find_map(Result::err).unwrap(),
+            sender.join().unwrap().unwrap(),
+        ]
     });
-    assert_eq!((events.iter().count(), node.members(group)), (0, Vec::new()));
+    events.iter().for_each(drop);
+    assert_eq!(node.members(group), []);
+    assert!(matches!(mined.next().wait(), Err(GroupError::Failed(_))));
     for error in errors.into_iter().chain([node.shutdown().unwrap_err()]) {
         assert!(matches!(&error, Error::Stopped(reason) if reason.contains("panicked")), "{error}");
     }

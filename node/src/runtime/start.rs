@@ -91,7 +91,8 @@ fn start(
     let FrontEndHandles { output, input, edited_terminal } =
         front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
     let files = UserFiles::start(driver.waker())?;
-    let session = Session::new(config, restored, driver.now());
+    let mut session = Session::new(config, restored, driver.now());
+    session.set_receive_buffer(driver.usable_receive_buffer());
     Ok(Runtime {
         program: args.program,
         driver,

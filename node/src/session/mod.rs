@@ -234,6 +234,11 @@ impl Session {
         self.settle(now);
     }
 
+    /// Tells the peers how many bytes the socket's receive buffer holds.
+    pub fn set_receive_buffer(&mut self, bytes: usize) {
+        self.core.endpoint.set_receive_buffer(bytes);
+    }
+
     /// Notes the address of the tracker in this process, if one runs. It stores nothing while this node is away.
     pub fn set_own_tracker(&mut self, address: Option<SocketAddr>) {
         self.keep_checks.own_tracker = address;

@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 use clap::Parser;
 use decury_tests::sim::panics;
 use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
-use decury_tests::sim::report;
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
+use decury_tests::sim::{replica, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -42,6 +42,9 @@ struct SwarmArgs {
     /// Continue after a violation, and list the seeds of all violations.
     #[arg(long)]
     keep_going: bool,
+    /// Simulate replicated state machines, and check that their use is linearizable.
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin"])]
+    replicas: bool,
     /// Run the plan in this file once, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
@@ -125,15 +128,20 @@ impl Swarm {
     fn work(&self) {
         while let Some(seed) = self.next_seed() {
             let pinned = self.pinned.as_deref().and_then(|text| PinnedPlan::parse(text).ok());
-            let plan = pinned.map_or_else(|| Plan::from_seed(seed), |pinned| pinned.plan);
+            let drawn = || (!self.args.replicas).then(|| Plan::from_seed(seed));
+            let plan = pinned.map(|pinned| pinned.plan).or_else(drawn);
             let print = self.args.trace && !self.args.shrink;
-            let outcome = if print { run::run_printed(&plan) } else { run::run(&plan) };
+            let outcome = match &plan {
+                Some(plan) if print => run::run_printed(plan),
+                Some(plan) => run::run(plan),
+                None => replica::run(seed, print),
+            };
             self.done.fetch_add(1, Ordering::Relaxed);
             self.turns.fetch_add(outcome.figures.turns, Ordering::Relaxed);
             self.datagrams.fetch_add(outcome.figures.sent, Ordering::Relaxed);
             self.delivered.fetch_add(outcome.delivered, Ordering::Relaxed);
             self.virtual_seconds.fetch_add(outcome.ended.as_micros() / 1_000_000, Ordering::Relaxed);
-            self.judge(&plan, &outcome);
+            self.judge(seed, plan.as_ref(), &outcome);
         }
     }
 
@@ -144,14 +152,17 @@ impl Swarm {
         go.then(|| self.args.seed.wrapping_add(number))
     }
 
-    fn judge(&self, plan: &Plan, outcome: &RunOutcome) {
+    fn judge(&self, seed: u64, plan: Option<&Plan>, outcome: &RunOutcome) {
         let Some(violation) = &outcome.violation else { return };
         let mut failed = self.failed.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
         if !self.args.keep_going {
             self.stop.store(true, Ordering::Relaxed);
         }
-        self.print_outcome(plan, outcome, failed.is_empty());
-        failed.push((plan.seed, violation.to_string()));
+        match plan {
+            Some(plan) => self.print_outcome(plan, outcome, failed.is_empty()),
+            None => println!("{}\n", report::replay(&format!("--replicas --seed {seed} --runs 1"))),
+        }
+        failed.push((plan.map_or(seed, |plan| plan.seed), violation.to_string()));
     }
 
     fn print_outcome(&self, plan: &Plan, outcome: &RunOutcome, is_first: bool) {

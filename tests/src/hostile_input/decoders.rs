@@ -8,6 +8,7 @@ use std::str::FromStr;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::payloads::Payloads;
 use decury::endpoint::{StoredMessage, VectorClock};
 use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
@@ -25,6 +26,9 @@ use decury_tracker::protocol::stream;
 pub(super) fn frames(bytes: &[u8]) {
     let mut frames = Unpacker::of(bytes);
     while let Ok(Some(_)) = frames.next_frame() {}
+    if let Some((&len @ 2.., batch)) = bytes.split_first() {
+        assert!(!Payloads::is_valid(batch, len.into()) || batch.len() >= 3 * usize::from(len));
+    }
     if let Ok(message) = BulkMessage::decode(bytes) {
         assert_eq!(BulkMessage::decode(&message.encode()).ok(), Some(message));
     }
@@ -37,6 +41,12 @@ pub(super) fn letter(bytes: &[u8]) {
     if let Some(messages) = StoredMessage::decode_all(bytes) {
         let encoded: Vec<u8> = messages.iter().flat_map(StoredMessage::encode).collect();
         assert_eq!(StoredMessage::decode_all(&encoded), Some(messages));
+    }
+}
+
+pub(super) fn replica_note(bytes: &[u8]) {
+    if let Some(note) = decury::replica::Note::decode(bytes) {
+        assert_eq!(decury::replica::Note::decode(&note.encode()), Some(note));
     }
 }
 

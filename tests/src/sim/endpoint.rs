@@ -100,6 +100,7 @@ impl EndpointHost {
         };
         let mut endpoint = Endpoint::new(config, boot.now);
         endpoint.limit_capabilities(boot.capabilities);
+        endpoint.set_receive_buffer([32, 208, 208, 1_024, 4_096][(boot.seed / 4 % 5) as usize] * 1_024);
         EndpointHost {
             endpoint,
             incarnation: boot.incarnation(),
@@ -308,12 +309,13 @@ impl HostProgram for EndpointHost {
                     context.record(HostEvent::PrivateSent { to, id, payload });
                 }
             }
-            UserCommand::Send { group, payload } => {
+            UserCommand::Send { group, payloads } => {
                 if let Some(seat) = self.seats.get_mut(&group)
                     && seat.state == HostState::In
                 {
-                    seat.outbox.push_back(payload);
-                    if seat.outbox.len() == 1 {
+                    let was_flushed = seat.outbox.is_empty();
+                    seat.outbox.extend(payloads);
+                    if was_flushed {
                         self.flush(group, context);
                     }
                 }

@@ -3,6 +3,8 @@
 //! The sender is free to choose which frames share a datagram. So a run in which one frame of a datagram is lost or
 //! late is one that the network alone could have produced, had the frames been packed differently.
 
+use std::collections::BTreeMap;
+
 use decury::base::id::{Incarnation, ViewId};
 use decury::wire::membership::{BulkFragment, BulkKind, BulkMessage, Holding};
 use decury::wire::multicast::{Ack, Span};
@@ -66,11 +68,11 @@ impl FrameKind {
     /// Returns the kind of a frame.
     pub fn of(frame: &Frame<'_>) -> FrameKind {
         match frame {
-            Frame::Hello(_) => FrameKind::Hello,
+            Frame::Hello(_) | Frame::Buffer(_) => FrameKind::Hello,
             Frame::Ping(_) => FrameKind::Ping,
             Frame::Links(_) => FrameKind::Links,
             Frame::Beacon(_) => FrameKind::Beacon,
-            Frame::Data(_) => FrameKind::Data,
+            Frame::Data(_) | Frame::Batch(_) => FrameKind::Data,
             Frame::PacketNumber(_) => FrameKind::PacketNumber,
             Frame::Acks(_) => FrameKind::Acks,
             Frame::RepairRequest(_) => FrameKind::RepairRequest,
@@ -155,13 +157,31 @@ pub fn is_heartbeat(bytes: &[u8]) -> bool {
     while let Ok(Some((_, frame))) = frames.next_frame() {
         let is_usual = matches!(
             frame,
-            Frame::Hello(_) | Frame::Ping(_) | Frame::Links(_) | Frame::Beacon(_) | Frame::Acks(_)
+            Frame::Hello(_)
+                | Frame::Buffer(_)
+                | Frame::Ping(_)
+                | Frame::Links(_)
+                | Frame::Beacon(_)
+                | Frame::Acks(_)
         );
         if !is_usual {
             return false;
         }
     }
     true
+}
+
+/// Whether a datagram has a frame that release 0.1.0 does not know, and is for one of these programs.
+///
+/// Each comes with whether it has handshakes. Without them, its peers cannot know that it ignores their buffers.
+pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> bool {
+    let Ok((header, mut frames)) = Unpacker::new(bytes) else { return false };
+    let Some(&is_sealed) = header.to.and_then(|to| first_release.get(&to)) else { return false };
+    std::iter::from_fn(|| frames.next_frame().ok()?).any(|(_, frame)| match frame {
+        Frame::Data(data) => data.head.is_some_and(|head| head.earlier > 0),
+        Frame::Buffer(_) => is_sealed,
+        _ => false,
+    })
 }
 
 /// Describes a datagram briefly for traces.
@@ -219,7 +239,8 @@ fn describe_frame(frame: &Frame<'_>) -> String {
         Frame::Data(data) => {
             let head = data.head.as_ref().map_or_else(String::new, |head| {
                 let deps: Vec<String> = head.deps.iter().map(|(rank, n)| format!("r{rank}:{n}")).collect();
-                format!(" m{}{{{}}}", head.count, deps.join(","))
+                let batch = if head.earlier > 0 { format!("-{}", head.earlier) } else { String::new() };
+                format!(" m{}{batch}{{{}}}", head.count, deps.join(","))
             });
             format!("data r{}#{}{head}{}", data.sender, data.seq, if data.last { "" } else { "…" })
         }

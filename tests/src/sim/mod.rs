@@ -14,6 +14,7 @@
 //! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
+//! - [`replica`]: runs of their own for replicated state machines.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
 //! - [`scripted_world`]: a world for scripted scenarios that read like prose.
 //!
@@ -41,6 +42,7 @@ pub mod payload;
 pub mod plan;
 pub mod program;
 mod queue;
+pub mod replica;
 pub mod report;
 pub mod run;
 #[cfg(test)]

@@ -38,12 +38,12 @@ pub enum UserCommand {
     Quit,
     /// Lists the existing groups.
     List,
-    /// Sends a message to a group.
+    /// Sends messages to a group, in one turn.
     Send {
         /// The group.
         group: GroupName,
-        /// The message's content.
-        payload: Bytes,
+        /// The messages' contents.
+        payloads: Vec<Bytes>,
     },
     /// Sends a private message.
     Say {

@@ -92,8 +92,13 @@ pub(crate) fn run_traced(plan: &Plan, starter: &Starter, keep: usize) -> (RunOut
     conduct(plan, starter, world)
 }
 
-fn conduct(plan: &Plan, starter: &Starter, mut world: World) -> (RunOutcome, World) {
-    let panicked = catch_unwind(AssertUnwindSafe(|| SimRun::new(plan, starter, &mut world).all())).err();
+fn conduct(plan: &Plan, starter: &Starter, world: World) -> (RunOutcome, World) {
+    conduct_with(world, |world| SimRun::new(plan, starter, world).all())
+}
+
+/// Lets `run` use a world. A panic counts as a violation.
+pub(super) fn conduct_with(mut world: World, run: impl FnOnce(&mut World)) -> (RunOutcome, World) {
+    let panicked = catch_unwind(AssertUnwindSafe(|| run(&mut world))).err();
     let panicked = panicked.map(|payload| {
         let text = payload.downcast_ref::<String>().cloned();
         text.or_else(|| payload.downcast_ref::<&str>().map(|&text| text.to_owned())).unwrap_or_default()
@@ -217,8 +222,9 @@ impl SimRun<'_> {
             Step::Quit(host) => world.quit(*host),
             Step::Leave(host, group) => world.leave(*host, self.plan.groups[*group].0),
             Step::Send(host, group, count, size) => {
-                for _ in 0..*count {
-                    world.send(*host, self.plan.groups[*group].0, *size);
+                let (turns, together) = if (count + size) % 2 == 0 { (1, *count) } else { (*count, 1) };
+                for _ in 0..turns {
+                    world.send_together(*host, self.plan.groups[*group].0, together, *size);
                 }
             }
             Step::Say(host, to, count, size) => {

@@ -1,5 +1,8 @@
 //! Everything between the hosts: datagrams and connections on their way.
 
+use std::collections::BTreeMap;
+
+use decury::base::id::Incarnation;
 use decury::base::limits::DATAGRAM_MAX;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
@@ -47,6 +50,8 @@ pub(super) struct Wire {
     pub(super) figures: RunCost,
     pub(super) forger: Option<Forger>,
     pub(super) adversary: Option<Adversary>,
+    /// The programs that stand for release 0.1.0, and whether their peers can know that from a handshake.
+    pub(super) first_release: BTreeMap<Incarnation, bool>,
     tcp: Tcp,
 }
 
@@ -54,7 +59,7 @@ impl Wire {
     pub(super) fn new(rng: Rng) -> Wire {
         let tcp = Tcp::new(rng.clone().fork());
         let (network, queue, figures) = (Network::new(rng), SimQueue::new(), RunCost::default());
-        Wire { network, queue, figures, forger: None, adversary: None, tcp }
+        Wire { network, queue, figures, forger: None, adversary: None, first_release: BTreeMap::new(), tcp }
     }
 
     /// Sends datagrams on that a rule has held back.
@@ -178,8 +183,13 @@ impl Wire {
             history.violate(Violation { at: now, promise: "datagrams fit", what });
         }
         let Some(to) = HostId::at(transmit.to) else { return };
-        let is_watched = history.trace.is_some() || self.network.inspects(from, to);
+        let is_mixed = !self.first_release.is_empty() && !history.is_excused();
+        let is_watched = is_mixed || history.trace.is_some() || self.network.inspects(from, to);
         let plain = endpoint.filter(|_| is_watched).and_then(|endpoint| endpoint.reveal(bytes));
+        if is_mixed && super::frames::is_too_new(plain.as_deref().unwrap_or(bytes), &self.first_release) {
+            let what = format!("{from} sends a frame that its receiver, of release 0.1.0, cannot read");
+            history.violate(Violation { at: now, promise: "capabilities", what });
+        }
         if let Some((trace, plain)) = history.trace.as_mut().zip(plain.as_ref()) {
             trace.reveal(bytes, plain);
         }

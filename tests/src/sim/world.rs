@@ -189,6 +189,9 @@ impl World {
             Some(Disk::Node(disk)) => Some(HostEvent::Restored { former: disk.restored().former }),
             Some(Disk::Tracker(_)) | None => None,
         };
+        self.wire
+            .first_release
+            .extend(host.habits.is_of_first_release.then_some((incarnation, self.is_sealed)));
         host.program = Some((host.starter)(boot));
         host.last_audit = LastAudit::default();
         host.boots += 1;
@@ -261,8 +264,14 @@ impl World {
     ///
     /// Does nothing if the host's user is not in the group.
     pub fn send(&mut self, host: HostId, group: GroupName, size: usize) {
-        self.payloads += 1;
-        self.command(host, UserCommand::Send { group, payload: payload(self.payloads, size) });
+        self.send_together(host, group, 1, size);
+    }
+
+    /// Sends `count` such messages in one turn, so that short ones travel in batches.
+    pub fn send_together(&mut self, host: HostId, group: GroupName, count: usize, size: usize) {
+        let payloads = (self.payloads + 1..).take(count).map(|serial| payload(serial, size)).collect();
+        self.payloads += count as u64;
+        self.command(host, UserCommand::Send { group, payloads });
     }
 
     /// Sends a private message of `size` bytes from one host's user to another's.

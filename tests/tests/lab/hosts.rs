@@ -155,7 +155,12 @@ impl TestLab {
 
     /// Starts a node of the library at its host, in the group `lobby`. Without a peer, it searches the local network.
     pub(crate) fn library_node(&self, name: &str, bind: &str, peer: Option<&str>) -> Process {
-        self.world.spawn(name, &mut self.at(name, crate::library_node::command(name, bind, peer)))
+        self.run(name, crate::library_node::command(name, bind, peer))
+    }
+
+    /// Starts any program at a host.
+    pub(crate) fn run(&self, name: &str, command: Command) -> Process {
+        self.world.spawn(name, &mut self.at(name, command))
     }
 
     /// Drops the packets that match a rule of nftables at a hook of a host.

@@ -16,6 +16,7 @@ mod capture;
 mod first_minute;
 mod hosts;
 mod interfaces;
+mod library;
 mod library_node;
 mod networks;
 mod partition;
@@ -25,10 +26,18 @@ use libtest_mimic::{Arguments, Trial};
 
 fn main() {
     library_node::run_if_asked();
+    library::run_if_asked();
     let one_network = trials(
         "lan",
-        &[address_change::ALL, capture::ALL, first_minute::ALL, partition::ALL, without_tracker::ALL]
-            .concat(),
+        &[
+            address_change::ALL,
+            capture::ALL,
+            first_minute::ALL,
+            library::ALL,
+            partition::ALL,
+            without_tracker::ALL,
+        ]
+        .concat(),
     );
     let networks =
         networks::ALL.iter().chain(interfaces::ALL).flat_map(|(network, tests)| trials(network, tests));

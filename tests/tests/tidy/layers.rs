@@ -27,19 +27,15 @@ const LAYERS: [Layers; 3] = [
             &["membership"],
             &["group"],
             &["endpoint"],
-            &["io"],
+            &["io", "replica", "chat"],
             &["node"],
         ],
         complete: true,
     },
-    Layers {
-        krate: "node",
-        rows: &[&["model"], &["tracker_client"], &["session", "store", "ui"], &["web"]],
-        complete: false,
-    },
+    Layers { krate: "node", rows: &[&["model"], &["session", "store", "ui"], &["web"]], complete: false },
     Layers {
         krate: "tracker",
-        rows: &[&["protocol", "store"], &["directory"], &["server"]],
+        rows: &[&["protocol", "store"], &["directory"], &["server"], &["client"], &["meeting"]],
         complete: false,
     },
 ];

@@ -9,7 +9,7 @@ use crate::rust;
 pub(crate) const CRATES: [&str; 6] = ["common", "cli", "node", "tracker", "tests", "xtask"];
 
 /// Crates that contain no state machine, only parts of the programs.
-const WITHOUT_ENGINES: [&str; 2] = ["cli", "xtask"];
+const WITHOUT_ENGINES: [&str; 3] = ["cli", "python", "xtask"];
 
 /// A text file of the project.
 pub(crate) struct SourceFile {
@@ -72,7 +72,7 @@ fn is_behind_edge(code: &str, module: &str) -> bool {
             line.split_whitespace().rev().collect::<Vec<_>>().starts_with(&[module, "mod"])
         })
     });
-    // Literals are emptied, so any `cfg(feature)` counts. The crates have no other feature.
+    // Literals are emptied, so any `cfg(feature)` counts. All features that hide modules add I/O.
     declaration.is_some_and(|line| line > 0 && lines[line - 1].starts_with("#[cfg(feature"))
 }
 

@@ -3,7 +3,6 @@
 use std::io;
 use std::net::SocketAddr;
 
-use decury_cli::platform;
 use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 use socket2::Type;
@@ -31,7 +30,8 @@ impl Acceptor {
     ) -> io::Result<Acceptor> {
         allow_descriptors(accepted_max);
         let socket = decury::io::bind(addr, Type::STREAM, |socket| {
-            socket.set_reuse_address(platform::REUSES_ADDRESS)
+            // A tracker can then restart at once. On Windows it can anyway, and the option would share the port.
+            socket.set_reuse_address(cfg!(unix))
         })?;
         socket.listen(LISTEN_BACKLOG)?;
         let mut listener = TcpListener::from_std(socket.into());
@@ -91,9 +91,10 @@ impl Acceptor {
 /// Raises this process's descriptor limit as far as this many connections need and the system allows.
 ///
 /// The usual limit of 1,024 is too low.
+#[cfg(feature = "io")]
 pub fn allow_descriptors(accepted_max: usize) {
     let needed = super::limits::OTHER_DESCRIPTORS.saturating_add(accepted_max as u64);
-    if let Some(limit) = platform::allow_descriptors(needed) {
+    if let Some(limit) = decury_cli::platform::allow_descriptors(needed) {
         log::warn!(
             "the system allows this process {limit} open files, but {accepted_max} connections need {needed}"
         );

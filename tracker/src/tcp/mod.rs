@@ -24,6 +24,7 @@ use mio::{Interest, Registry, Token};
 
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use acceptor::Acceptor;
+#[cfg(feature = "io")]
 pub use acceptor::allow_descriptors;
 use connection::{Connection, ConnectionPhase, ReadOutcome};
 use limits::{

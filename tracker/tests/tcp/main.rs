@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
+mod client;
 mod connections;
 mod descriptors;
+mod meeting;
 mod support;

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::base::id::{MemberId, MessageId, UserName};
+use super::Conversation;
+use crate::base::id::{GroupName, MemberId, MessageId, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Endpoint, SendError};
 
@@ -55,6 +56,20 @@ impl Endpoint {
         });
         let talking = || self.conversations.find(&self.mesh, &self.names, name);
         member.or_else(talking).or_else(|| self.find_peer(name))
+    }
+
+    /// Returns the node of a member of a group's current view.
+    #[doc(hidden)]
+    pub fn correspondent(&self, group: GroupName, member: MemberId) -> Option<Correspondent> {
+        let member = self.group(group)?.member(member)?;
+        let (name, addresses) = (self.names.of_member(member), member.addresses.clone());
+        Some(Correspondent { name, incarnation: member.id.incarnation, addresses })
+    }
+
+    /// Ends the conversation in which this message has arrived. Its sender learns which messages are unconfirmed.
+    #[doc(hidden)]
+    pub fn refuse_private(&mut self, id: MessageId) {
+        self.conversations.listening(id.sender).for_each(Conversation::close);
     }
 
     /// Whether private messages of this node wait for confirmation.

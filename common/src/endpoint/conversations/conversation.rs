@@ -12,7 +12,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::base::id::{GroupId, Incarnation, MemberId, MessageId, Rank, ViewId};
-use crate::base::limits::{DELIVERIES_MAX, PAYLOAD_MAX};
+use crate::base::limits::DELIVERIES_MAX;
+use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::group::{ActiveView, Event, Outbox, Received, SendError, Watchdog};
 use crate::identity::Member;
@@ -48,7 +49,6 @@ pub(super) struct Conversation {
     /// Whether the listener has acknowledged anything, and thus knows of the conversation.
     is_acknowledged: bool,
     open_at: Instant,
-    count: u64,
     outbox: Outbox,
     /// Count and last fragment of each message that was sent and is not confirmed.
     unconfirmed: VecDeque<(u64, u64)>,
@@ -100,7 +100,6 @@ impl Conversation {
             live,
             is_acknowledged: false,
             open_at: now,
-            count: 0,
             outbox: Outbox::default(),
             unconfirmed: VecDeque::new(),
             unaccepted: VecDeque::new(),
@@ -156,11 +155,10 @@ impl Conversation {
         if self.over || !self.is_speaker() {
             return Err(SendError::NotAMember);
         }
-        self.outbox.push(now, self.count + 1, payload, PAYLOAD_MAX)?;
-        self.count += 1;
+        let count = self.outbox.push(now, Payloads::one(payload))?;
         self.used_at = now;
         self.pump(now);
-        Ok(self.message(self.count))
+        Ok(self.message(count))
     }
 
     /// Handles a frame of this conversation from the other member.
@@ -199,7 +197,7 @@ impl Conversation {
 
     /// Sends and delivers all that can be sent and delivered.
     fn pump(&mut self, now: Instant) {
-        while let Some(queued) = self.outbox.pop_if(|len| self.live.can_send(len)) {
+        while let Some(queued) = self.outbox.pop_if(false, |len| self.live.can_send(len)) {
             let count = queued.count;
             self.live.send(now, queued, None);
             self.unconfirmed.push_back((count, self.live.multicast.sent()));
@@ -252,7 +250,7 @@ impl Conversation {
             return;
         }
         let counts = self.unconfirmed.drain(..).map(|(count, _)| count);
-        let counts: Vec<u64> = counts.chain(self.outbox.clear()).collect();
+        let counts: Vec<u64> = counts.chain(self.outbox.clear().map(|(count, _)| count)).collect();
         if !counts.is_empty() {
             let ids = counts.into_iter().map(|count| self.message(count)).collect();
             self.events.push_back(Event::Unconfirmed { to: self.peer().name, ids });

@@ -253,12 +253,14 @@ impl Conversations {
 
     /// Handles that the application has accepted this message for good.
     pub(super) fn accept(&mut self, now: Instant, id: MessageId) {
-        let is_its = |c: &&mut Conversation| {
-            c.section().view.is_some_and(|view| view.coordinator == id.sender) && !c.is_speaker()
-        };
-        self.of.values_mut().filter(is_its).for_each(|conversation| conversation.accept(now, id.count));
+        self.listening(id.sender).for_each(|conversation| conversation.accept(now, id.count));
     }
 
+    fn listening(&mut self, speaker: MemberId) -> impl Iterator<Item = &mut Conversation> {
+        self.of.values_mut().filter(move |c| {
+            c.section().view.is_some_and(|view| view.coordinator == speaker) && !c.is_speaker()
+        })
+    }
     /// Handles an event of the mesh.
     pub(super) fn handle_mesh(&mut self, now: Instant, event: MeshEvent) {
         let (node, suspected) = match event {

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::base::id::Rank;
+use crate::base::payloads::Payloads;
 use crate::identity::{Author, AuthorProof, MessageHash};
 use crate::multicast::Arrived;
 
@@ -36,8 +37,9 @@ impl MessageProofs {
     fn insert(&mut self, arrived: &mut Arrived, author: impl FnOnce() -> Author) {
         let proof = arrived.head.proof.take();
         let is_signed = |proof: &AuthorProof| {
-            let mut hash = MessageHash::new(&author(), arrived.head.count);
-            hash.add(&arrived.payload);
+            let mut hash = MessageHash::new(&author(), *arrived.head.counts().start());
+            let payloads = Payloads::from_wire(arrived.payload.clone(), arrived.head.earlier + 1);
+            payloads.iter().for_each(|payload| hash.add(payload));
             hash.is_signed(proof)
         };
         let proven = !arrived.is_repair || proof.as_deref().is_some_and(is_signed);

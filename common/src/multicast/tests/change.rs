@@ -18,6 +18,7 @@ const NOW: Instant = Instant::from_micros(1_000_000);
 fn give(multicast: &mut Multicast, sender: u8, seq: u64, text: &str) {
     let head = text.starts_with('^').then(|| Head {
         count: seq,
+        earlier: 0,
         deps: Deps::new(),
         proposal: 0,
         sent_at: None,

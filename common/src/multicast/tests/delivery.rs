@@ -164,7 +164,8 @@ fn nobody_repairs_for_a_sender_that_can_do_it_itself() {
 fn a_member_speaks_for_another_only_if_that_one_is_out_of_reach() {
     let mut net = MulticastNet::new(3, 3, CALM);
     let speak = |net: &mut MulticastNet| {
-        let head = Head { count: 1, deps: Deps::default(), proposal: 0, sent_at: None, proof: None };
+        let head =
+            Head { count: 1, earlier: 0, deps: Deps::default(), proposal: 0, sent_at: None, proof: None };
         let data = DataFrame { sender: 0, seq: 1, head: Some(head), last: true, payload: b"forged?" };
         let now = net.now;
         net.nodes[1].multicast.handle_data(now, 2, &data);

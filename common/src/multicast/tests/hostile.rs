@@ -13,7 +13,14 @@ use crate::wire::{Header, Outgoing, Packer};
 const NOW: Instant = Instant::from_micros(1_000_000);
 
 fn data(sender: u8, seq: u64, head: bool, last: bool, payload: &[u8]) -> DataFrame<'_> {
-    let head = head.then(|| Head { count: seq, deps: Deps::new(), proposal: 0, sent_at: None, proof: None });
+    let head = head.then(|| Head {
+        count: seq,
+        earlier: 0,
+        deps: Deps::new(),
+        proposal: 0,
+        sent_at: None,
+        proof: None,
+    });
     DataFrame { sender, seq, head, last, payload }
 }
 
@@ -174,7 +181,7 @@ fn torment(rng: &mut Rng, victim: &mut Multicast, now: Instant) {
             let _ = victim.can_send(100).then(|| {
                 victim.send(
                     now,
-                    Head { count: 1, deps: Deps::new(), proposal: 0, sent_at: None, proof: None },
+                    Head { count: 1, earlier: 0, deps: Deps::new(), proposal: 0, sent_at: None, proof: None },
                     Bytes::from_static(b"mine"),
                 );
             });

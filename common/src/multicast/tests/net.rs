@@ -136,7 +136,14 @@ impl MulticastNet {
             node.count += 1;
             node.multicast.send(
                 self.now,
-                Head { count: node.count, deps: Deps::new(), proposal: 0, sent_at: None, proof: None },
+                Head {
+                    count: node.count,
+                    earlier: 0,
+                    deps: Deps::new(),
+                    proposal: 0,
+                    sent_at: None,
+                    proof: None,
+                },
                 payload,
             );
         }

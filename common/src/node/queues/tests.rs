@@ -1,21 +1,25 @@
 //! Tests the queues in virtual time. Each node has one thread, which is its reader.
 
 use std::net::SocketAddr;
-use std::thread;
+use std::task::{Context, Poll};
 
 use super::*;
-use crate::base::limits::{DELIVERIES_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};
+use crate::base::limits::{DELIVERIES_MAX, FRAGMENT_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};
 use crate::endpoint::Config;
+use crate::node::call::unparker;
 use crate::node::limits::patience;
+use crate::order::Order;
 
 const ORDERS: [Order; 4] = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
 const STEP: Duration = Duration::from_millis(5);
 
 struct Net {
     now: Instant,
-    nodes: Vec<QueuedEndpoint>,
-    /// Since when each node's thread has been waiting to send.
-    blocked: Vec<Option<Instant>>,
+    nodes: Vec<Queues>,
+    outboxes: Vec<&'static Shared<Outbox>>,
+    /// Each node's call that sends, and the thread that makes the calls.
+    attempts: Vec<Attempt<'static>>,
+    thread: Waker,
 }
 
 fn lobby() -> GroupName {
@@ -26,21 +30,31 @@ fn address(n: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 1 + n as u16))
 }
 
+trait OrPending<T> {
+    fn or_pending(self, pending: T) -> T;
+}
+
+impl<T> OrPending<T> for Poll<T> {
+    fn or_pending(self, pending: T) -> T {
+        if let Poll::Ready(ready) = self { ready } else { pending }
+    }
+}
+
 impl Net {
     fn new(members: usize, order: Order) -> Net {
         let start = |n: usize| {
             let now = Instant::ZERO;
             let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
             config.addresses.push(address(n));
-            let mut node = QueuedEndpoint::new(now, Endpoint::new(config, now), patience(SUSPECT_AFTER));
+            let mut node = Queues::new(Endpoint::new(config, now), patience(SUSPECT_AFTER));
             node.endpoint.add_peer(now, address(0));
-            node.join(now, lobby(), order).unwrap();
-            node
+            let (outbox, _) = node.open(now, lobby(), Opening::new(order), None).unwrap();
+            (node, &*Box::leak(Box::new(outbox)))
         };
-        let nodes = (0..members).map(start).collect();
-        let mut net = Net { now: Instant::ZERO, nodes, blocked: vec![None; members] };
-        let is_in =
-            |node: &QueuedEndpoint| node.endpoint.view(lobby()).is_some_and(|v| v.members.len() == members);
+        let (nodes, outboxes): (_, Vec<_>) = (0..members).map(start).unzip();
+        let attempts = outboxes.iter().map(|outbox| Attempt::new(outbox, Awaits::Room)).collect();
+        let mut net = Net { now: Instant::ZERO, nodes, outboxes, attempts, thread: unparker() };
+        let is_in = |node: &Queues| node.endpoint.view(lobby()).is_some_and(|v| v.members.len() == members);
         while !net.nodes.iter().all(is_in) {
             net.step();
         }
@@ -52,7 +66,9 @@ impl Net {
         assert!(self.now < Instant::ZERO + Duration::from_secs(200), "it does not end");
         for from in 0..self.nodes.len() {
             self.nodes[from].endpoint.handle_timeout(self.now);
-            self.nodes[from].advance(self.now);
+            self.nodes[from].collect(self.now);
+            self.nodes[from].pass_on(self.now);
+            self.nodes[from].woken.clear();
             while let Some(mut transmit) = self.nodes[from].endpoint.poll_transmit(self.now) {
                 let Some(to) = self.nodes.get_mut(usize::from(transmit.to.port()) - 1) else { continue };
                 transmit
@@ -63,14 +79,15 @@ impl Net {
     }
 
     /// Sends as [`Node::send`](crate::Node::send) does. Returns false if the call is still waiting.
-    fn send(&mut self, n: usize, message: &Bytes) -> Result<bool, Error> {
-        if self.nodes[n].send(self.now, lobby(), message)? {
-            self.blocked[n] = None;
-            return Ok(true);
-        }
-        let since = *self.blocked[n].get_or_insert(self.now);
-        let sender = BlockedSender { thread: thread::current().id(), is_sole: true, since };
-        self.nodes[n].unblock(self.now, lobby(), &sender).map(|_| false)
+    fn send(&mut self, n: usize, message: &Bytes) -> Result<bool, GroupError> {
+        let cx = Context::from_waker(&self.thread);
+        let (sent, _) = self.attempts[n].poll(&cx, || true, |outbox| outbox.push(&[message]));
+        sent.map_ok(|_| true).or_pending(Ok(false))
+    }
+
+    fn next_event(&mut self, n: usize) -> Option<Event> {
+        self.nodes[n].collect(self.now);
+        self.nodes[n].inbox.lock().poll(&Context::from_waker(&self.thread)).map(Result::ok).or_pending(None)
     }
 
     fn send_all(&mut self, n: usize, count: usize, size: usize) {
@@ -82,7 +99,7 @@ impl Net {
     }
 
     fn read(&mut self, n: usize) -> Option<Bytes> {
-        std::iter::from_fn(|| self.nodes[n].poll_event(self.now)).find_map(|event| match event {
+        std::iter::from_fn(|| self.next_event(n)).find_map(|event| match event {
             Event::Message(message) => Some(message.payload),
             _ => None,
         })
@@ -95,27 +112,29 @@ impl Net {
 
 #[test]
 fn a_member_that_answers_slows_those_who_ask_and_sets_few_events_aside() {
-    const QUESTIONS: usize = 8_000;
+    const QUESTIONS: usize = 4_000;
     const ANSWERS: usize = 3;
+    // Each fills most of a fragment.
+    let [question, answer] = [b'?', b'!'].map(|byte| Bytes::from(vec![byte; FRAGMENT_MAX - 10]));
     for order in ORDERS {
         let mut net = Net::new(3, order);
         let (mut asked, mut owed, mut answered, mut most) = ([0; 2], 0, 0, 0);
         while answered < 2 * QUESTIONS * ANSWERS {
             for (n, asked) in asked.iter_mut().enumerate() {
-                while *asked < QUESTIONS && net.nodes[n].send(net.now, lobby(), &"?".into()).unwrap() {
+                while *asked < QUESTIONS && net.outboxes[n].lock().push(&[&question]).unwrap().is_some() {
                     *asked += 1;
                 }
             }
-            answered += net.read_all(0).iter().filter(|text| *text == "!").count();
+            answered += net.read_all(0).iter().filter(|text| **text == answer).count();
             net.read_all(1);
             loop {
-                while owed > 0 && net.send(2, &"!".into()).unwrap() {
+                while owed > 0 && net.send(2, &answer).unwrap() {
                     owed -= 1;
                 }
                 let Some(text) = (owed == 0).then(|| net.read(2)).flatten() else { break };
-                owed = if text == "?" { ANSWERS } else { 0 };
+                owed = if text == question { ANSWERS } else { 0 };
             }
-            most = most.max(owed.min(1) * net.nodes[2].inbox.fragments(lobby()));
+            most = most.max(owed.min(1) * net.nodes[2].inbox.lock().fragments(lobby()));
             net.step();
         }
         let in_flight = DELIVERIES_MAX + 2 * UNDELIVERED_MAX;
@@ -128,18 +147,15 @@ fn a_sender_without_a_reader_gives_up_on_a_member_that_never_reads_and_learns_it
     for order in ORDERS {
         let (mut net, mut sent) = (Net::new(2, order), 0);
         let error = loop {
-            match net.send(0, &"x".into()) {
+            match net.send(0, &vec![1; 100].into()) {
                 Ok(true) => sent += 1,
                 Ok(false) => net.step(),
                 Err(error) => break error,
             }
         };
-        assert!(matches!(&error, Error::System(error) if error.kind() == ErrorKind::TimedOut), "{error}");
+        assert!(matches!(error, GroupError::Stuck { .. }), "{error}");
         let named = Event::WaitingFor { group: lobby(), member: "user1".parse().unwrap() };
-        assert!(
-            std::iter::from_fn(|| net.nodes[0].poll_event(net.now)).any(|event| event == named),
-            "{order}"
-        );
+        assert!(std::iter::from_fn(|| net.next_event(0)).any(|event| event == named), "{order}");
         let mut received = 0;
         while received < sent {
             received += net.read_all(1).len();
@@ -153,11 +169,11 @@ fn a_sender_without_a_reader_gives_up_on_a_member_that_never_reads_and_learns_it
 #[test]
 fn closing_waits_for_a_slow_member_much_longer_than_the_patience() {
     for (order, count, size) in
-        [(Order::Fifo, 80, 60_000), (Order::Total, 80, 60_000), (Order::Causal, 2_590, 1)]
+        [(Order::Fifo, 80, 60_000), (Order::Total, 80, 60_000), (Order::Causal, 580, 5_000)]
     {
         let mut net = Net::new(2, order);
         net.send_all(0, count, size);
-        net.nodes[0].close(net.now);
+        net.nodes[0].close();
         let (began, mut received) = (net.now, 0);
         while !net.nodes[0].is_closed() {
             (0..200).for_each(|_| net.step());
@@ -174,7 +190,7 @@ fn closing_gives_up_on_a_member_that_never_reads_and_returns_exactly_what_it_lac
     for order in ORDERS {
         let mut net = Net::new(2, order);
         net.send_all(0, 100, 60_000);
-        net.nodes[0].close(net.now);
+        net.nodes[0].close();
         let began = net.now;
         while !net.nodes[0].is_closed() {
             net.step();
@@ -192,7 +208,7 @@ fn closing_outlasts_a_member_that_has_crashed() {
     let mut net = Net::new(3, Order::Total);
     net.nodes.pop();
     net.send_all(0, 100, 60_000);
-    net.nodes[0].close(net.now);
+    net.nodes[0].close();
     let mut received = 0;
     while !net.nodes[0].is_closed() {
         net.step();
@@ -206,7 +222,7 @@ fn leaving_needs_no_reader_and_says_whether_messages_were_given_up() {
     for is_read in [true, false] {
         let mut net = Net::new(2, Order::Causal);
         net.send_all(0, 200, 60_000);
-        net.nodes[0].leave(net.now, lobby()).unwrap();
+        net.outboxes[0].lock().leave();
         let mut received = 0;
         while net.nodes[1].endpoint.view(lobby()).unwrap().members.len() == 2 {
             net.step();
@@ -214,7 +230,7 @@ fn leaving_needs_no_reader_and_says_whether_messages_were_given_up() {
         }
         (0..10).for_each(|_| net.step());
         assert_eq!(received + net.read_all(1).len() == 200, is_read);
-        let last = std::iter::from_fn(|| net.nodes[0].poll_event(net.now)).last();
+        let last = std::iter::from_fn(|| net.next_event(0)).last();
         assert_eq!(last, Some(Event::Left { group: lobby(), clean: is_read }));
     }
 }

@@ -19,10 +19,12 @@ use crate::machine::Wakeup;
 use crate::wire::order::{Agreed, Decided, Decisions, Proposals};
 use crate::wire::{Frame, Outgoing};
 
-/// Longest time that a `Decided` frame waits for a datagram to ride on.
+/// Longest time that a `Decided` frame waits for a datagram to ride on, if it confirms the receiver's own decisions.
 const DECIDED_DELAY: Duration = Duration::from_millis(4);
-/// `safe`: shortest time between two `Decided` frames that each need their own datagram.
-const DECIDED_PAUSE: Duration = Duration::from_millis(2);
+/// The same for other members, which only learn from it what they may forget.
+const NEWS_DELAY: Duration = Duration::from_millis(100);
+/// `safe`: shortest time between two `Decided` frames that each need their own datagram, for each member beyond two.
+const DECIDED_PAUSE: Duration = Duration::from_micros(250);
 /// Timeout until round trips have been measured.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
 /// Shortest and longest wait before a repetition.
@@ -44,6 +46,8 @@ struct AnnouncedTo {
     timeout: Duration,
     /// Whether the peer needs a `Decided` frame.
     decided: bool,
+    /// Whether it repeats its decisions until that frame arrives.
+    is_waiting: bool,
     /// Latest time to send that frame.
     decided_at: Option<Instant>,
     /// When the last `Decided` frame was sent.
@@ -142,6 +146,7 @@ impl Announcer {
             proposals: Repeated::default(),
             timeout: FIRST_TIMEOUT,
             decided: false,
+            is_waiting: false,
             decided_at: None,
             decided_sent_at: None,
             overdue: OverdueDecisions::default(),
@@ -155,8 +160,9 @@ impl Announcer {
         }
     }
 
-    /// Notes that this member holds new decisions, which every peer must learn.
-    pub(super) fn hold_decisions(&mut self) {
+    /// Notes that this member holds new decisions of a sender, which every peer must learn.
+    pub(super) fn hold_decisions(&mut self, sender: Rank) {
+        self.peers[sender].is_waiting = true;
         self.peers.iter_mut().for_each(|peer| peer.decided = true);
     }
 
@@ -171,7 +177,7 @@ impl Announcer {
     pub(super) fn heard(&mut self, member: Rank, asks: bool) {
         if let Some(peer) = self.peers.get_mut(member) {
             peer.overdue.clear();
-            peer.decided |= asks;
+            (peer.decided, peer.is_waiting) = (peer.decided || asks, peer.is_waiting || asks);
         }
     }
 
@@ -258,16 +264,17 @@ impl Total {
     fn write_decided(&mut self, out: &mut Outgoing<'_>) -> bool {
         let (now, to) = (out.now, out.to);
         let ask = self.asks(now, to);
-        let uniform = self.uniform;
+        let pause = self.uniform.then(|| DECIDED_PAUSE * self.streams.len().saturating_sub(2) as u32);
         let peer = &mut self.announcer.peers[to];
         if !peer.decided && !ask {
             peer.decided_at = None;
             return false;
         }
-        let at = peer.decided_at.get_or_insert_with(|| match uniform {
-            true => peer.decided_sent_at.map_or(now, |sent| now.max(sent + DECIDED_PAUSE)),
-            false => now + DECIDED_DELAY,
-        });
+        let latest = match pause {
+            Some(pause) => peer.decided_sent_at.map_or(now, |sent| now.max(sent + pause)),
+            None => now + if peer.is_waiting { DECIDED_DELAY } else { NEWS_DELAY },
+        };
+        let at = peer.decided_at.insert(peer.decided_at.map_or(latest, |at| at.min(latest)));
         if out.packer.is_empty() && now < *at && !ask {
             return false;
         }
@@ -279,6 +286,7 @@ impl Total {
             peer.overdue.asked(now, peer.timeout);
         }
         (peer.decided, peer.decided_at, peer.decided_sent_at) = (false, None, Some(now));
+        peer.is_waiting = false;
         false
     }
 

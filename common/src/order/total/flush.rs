@@ -72,7 +72,7 @@ impl Total {
 /// Decides the priorities of one sender's messages that wait here.
 fn decisions(sender: Rank, known: &SenderTable, beyond: PriorityBase, stream: &Stream) -> PriorityRuns {
     let (finals, proposals) = (ranges(&known.finals), ranges(&known.proposals));
-    let first = stream.front().map_or(stream.accepted(), |pending| pending.index - 1);
+    let first = stream.front().map_or(stream.accepted(), |pending| pending.first() - 1);
     let mut decided = PriorityRuns::after(first);
     let mut previous: PriorityBase = find(&finals, first).unwrap_or_default();
     for UndecidedMessage { index, proposal, .. } in stream.pending() {

@@ -24,11 +24,16 @@ mod tests;
 
 pub(super) use flush::decide;
 
+use std::collections::VecDeque;
+
+use arrayvec::ArrayVec;
+
 use super::rank_clock::{self, RankClock};
 use super::{Awaited, OrderStamp, Ordered, OrderedLater, Placed};
 use crate::base::id::Rank;
-use crate::base::limits::WINDOW_SLOTS;
+use crate::base::limits::{MEMBERS_MAX, WINDOW_SLOTS};
 use crate::multicast::Arrived;
+use crate::wire::multicast::Head;
 use crate::wire::order::{Agreed, Decided, Decisions, Proposals};
 use announce::Announcer;
 use priorities::{PriorityBase, PriorityRun, PriorityRuns};
@@ -64,6 +69,8 @@ pub(super) struct Total {
     stamped: RankClock,
     /// Number of messages that this member has sent.
     sent: u64,
+    /// The last message of each of its batches whose final priority some member may lack.
+    unsettled: VecDeque<u64>,
     /// The sender to deliver from next, and its last message with the same final priority.
     next: Option<(Rank, u64)>,
     /// The priority with which those messages begin. Only the audit reads it.
@@ -96,6 +103,7 @@ impl Total {
             delivered: zero.clone(),
             stamped: zero,
             sent: 0,
+            unsettled: VecDeque::new(),
             next: None,
             passed: Priority::default(),
             frozen: false,
@@ -109,16 +117,24 @@ impl Total {
 
     /// Whether this member may send its next message.
     ///
-    /// The number of its messages whose final priority is not known to all members is limited.
+    /// The number of its batches whose final priority is not known to all members is limited.
     pub(super) fn can_send(&self) -> bool {
-        self.sent - self.streams[self.me].known_to_all() < WINDOW_SLOTS as u64
+        self.unsettled.len() < WINDOW_SLOTS || self.is_first_settled()
     }
 
-    /// Returns the order's part of this member's next message.
-    pub(super) fn stamp(&mut self) -> OrderStamp {
+    fn is_first_settled(&self) -> bool {
+        self.unsettled.front().is_some_and(|&last| last <= self.streams[self.me].known_to_all())
+    }
+
+    /// Returns the order's part of this member's next batch. All its messages share a priority.
+    pub(super) fn stamp(&mut self, messages: u64) -> OrderStamp {
         let deps = rank_clock::changes(self.me, &self.stamped, &self.delivered);
         self.stamped = self.delivered.clone();
-        self.sent += 1;
+        while self.is_first_settled() {
+            self.unsettled.pop_front();
+        }
+        self.sent += messages;
+        self.unsettled.push_back(self.sent);
         let counter = self.counter_for(self.me, 0);
         self.streams[self.me].mine.extend(self.sent, (counter, self.me));
         OrderStamp { deps, proposal: counter }
@@ -151,8 +167,8 @@ impl Total {
         self.refused += rank_clock::apply(sender, &mut stream.clock, &head.deps);
         stream.clock[sender] = index;
         let clock = stream.clock.clone();
-        let (count, sent_at) = (head.count, head.sent_at);
-        stream.accept(UndecidedMessage { index, count, payload, sent_at, clock, proposal });
+        let Head { count, earlier, sent_at, .. } = head;
+        stream.accept(UndecidedMessage { earlier, index, count, payload, sent_at, clock, proposal });
         if sender == self.me {
             self.decide_mine();
         } else if self.frozen {
@@ -189,12 +205,12 @@ impl Total {
         }
         let stream = &self.streams[self.me];
         let all = self.proposed.iter().enumerate().filter(|&(rank, _)| rank != self.me).map(|(_, runs)| runs);
-        let all: Vec<&PriorityRuns> = all.chain([&stream.mine]).collect();
-        let upto = all.iter().map(|runs| runs.upto()).min().unwrap_or(0).min(stream.accepted());
+        let all = all.chain(std::iter::once(&stream.mine));
+        let upto = all.clone().map(|runs| runs.upto()).min().unwrap_or(0).min(stream.accepted());
         let mut decided = Vec::new();
         let mut next = stream.finals.upto() + 1;
         while next <= upto {
-            let here: Vec<_> = all.iter().filter_map(|runs| runs.run(next)).collect();
+            let here: ArrayVec<_, MEMBERS_MAX> = all.clone().filter_map(|runs| runs.run(next)).collect();
             let last = here.iter().map(|run| run.last).min().unwrap_or(next).min(upto);
             let stamp = here.iter().map(|run| run.stamp).max().unwrap_or_default();
             decided.push((last, stamp));
@@ -210,7 +226,7 @@ impl Total {
         let upto = self.streams[self.me].finals.upto();
         self.streams[self.me].note_decided(self.me, upto);
         self.proposed.iter_mut().for_each(|runs| runs.forget(upto));
-        self.announcer.hold_decisions();
+        self.announcer.hold_decisions(self.me);
     }
 
     pub(super) fn handle_decisions(&mut self, from: Rank, decisions: &Decisions) {
@@ -229,7 +245,7 @@ impl Total {
         let upto = stream.finals.upto();
         stream.note_decided(self.me, upto);
         self.see(seen);
-        self.announcer.hold_decisions();
+        self.announcer.hold_decisions(from);
     }
 
     pub(super) fn handle_decided(&mut self, from: Rank, decided: &Decided) {
@@ -250,12 +266,24 @@ impl Total {
         }
         let rank = self.next_sender()?;
         let placed = self.streams[rank].front().map(|pending| self.placed(rank, pending.index));
-        let UndecidedMessage { index, count, payload, sent_at, clock, .. } = self.streams[rank].deliver()?;
+        let UndecidedMessage { earlier, index, count, payload, sent_at, clock, .. } =
+            self.streams[rank].deliver()?;
         let uniform = self.uniform.then(|| self.is_everywhere(rank, index));
         self.delivered[rank] = index;
-        self.position = self.position.saturating_add(1);
+        self.position = self.position.saturating_add(u64::from(earlier) + 1);
         let position = Some(self.position);
-        Some(Ordered { sender: rank, index, count, payload, clock, position, uniform, placed, sent_at })
+        Some(Ordered {
+            earlier,
+            sender: rank,
+            index,
+            count,
+            payload,
+            clock,
+            position,
+            uniform,
+            placed,
+            sent_at,
+        })
     }
 
     /// Returns the step that fixed the priority of a message that is delivered now.
@@ -347,14 +375,13 @@ impl Total {
         };
         let all = self.streams.iter().enumerate();
         let all = all.flat_map(|(rank, stream)| stream.pending().map(move |pending| (rank, pending)));
-        let held = all.map(|(sender, pending)| OrderedLater {
-            sender,
-            index: pending.index,
-            count: pending.count,
-            waits_for: match (sender, pending.index) == (rank, index) {
+        let held = all.flat_map(|(sender, pending)| {
+            let waits_for = match (sender, pending.index) == (rank, index) {
                 true => self.lacks(rank, index),
                 false => Awaited::Message(rank, index),
-            },
+            };
+            OrderedLater { sender, index: pending.index, count: pending.count, waits_for }
+                .with_earlier(pending.earlier)
         });
         held.collect()
     }

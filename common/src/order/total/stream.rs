@@ -9,9 +9,10 @@ use crate::base::id::Rank;
 use crate::base::time::Instant;
 use crate::order::rank_clock::{self, RankClock};
 
-/// A message that is not delivered yet.
+/// A batch that is not delivered yet. The numbers are those of its last message.
 #[derive(Clone, Debug)]
 pub(super) struct UndecidedMessage {
+    pub(super) earlier: u16,
     pub(super) index: u64,
     pub(super) count: u64,
     pub(super) payload: Bytes,
@@ -20,6 +21,12 @@ pub(super) struct UndecidedMessage {
     pub(super) clock: RankClock,
     /// The counter that its sender proposed.
     pub(super) proposal: u64,
+}
+
+impl UndecidedMessage {
+    pub(super) fn first(&self) -> u64 {
+        self.index - u64::from(self.earlier)
+    }
 }
 
 #[derive(Clone, Debug)]

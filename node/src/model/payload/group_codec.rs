@@ -5,26 +5,22 @@
 use bytes::{BufMut as _, Bytes, BytesMut};
 use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
+use decury::chat;
 
-use super::id_codec::{ID_LEN, put_id, read_id};
 use crate::model::file_offer::FileOffer;
 use crate::model::subscription::Subscription;
 use crate::model::text::Text;
 
-/// A text.
-const TEXT: u8 = 0;
-/// The id of the message that this one answers, then a text.
-const REPLY: u8 = 1;
-/// The offer of a file.
+/// The offer of a file. The kinds before it are those of [`chat`].
 const FILE: u8 = 2;
 /// A member's subscription to the group's messages while away, or nothing to end it.
 const SUBSCRIPTION: u8 = 3;
 
-const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
+const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a text.
 pub(crate) fn encode(text: &[u8]) -> Bytes {
-    with_kind(TEXT, text)
+    chat::text(text).into()
 }
 
 /// Encodes the offer of a file.
@@ -58,23 +54,21 @@ fn with_kind(kind: u8, content: &[u8]) -> Bytes {
 
 /// Encodes a text that answers another message.
 pub(crate) fn encode_reply(to: MessageId, text: &[u8]) -> Bytes {
-    let mut payload = BytesMut::with_capacity(1 + ID_LEN + text.len());
-    payload.put_u8(REPLY);
-    put_id(&mut payload, to);
-    payload.put_slice(text);
-    payload.freeze()
+    chat::reply(to, text).into()
 }
 
 /// Returns the text of a message, or in place of another kind, what it takes to see it.
 pub(crate) fn decode(payload: &Bytes) -> Text {
-    let reply_to = || read_id(payload.get(1..)?);
-    match (payload.first(), reply_to()) {
-        (Some(&(TEXT | FILE)), _) => Text::new(payload.slice(1..)),
-        (Some(&REPLY), Some(id)) => Text::new(payload.slice(1 + ID_LEN..)).answering(id),
-        (Some(&SUBSCRIPTION), _) if payload.len() == 1 => {
+    if let Some(line) = chat::read(payload) {
+        let text = Text::new(payload.slice_ref(line.bytes));
+        return line.reply_to.into_iter().fold(text, Text::answering);
+    }
+    match payload.first() {
+        Some(&FILE) => Text::new(payload.slice(1..)),
+        Some(&SUBSCRIPTION) if payload.len() == 1 => {
             Text::new(Bytes::from_static(b"(no longer gets these messages while away)"))
         }
-        (Some(&SUBSCRIPTION), _) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
+        Some(&SUBSCRIPTION) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
         _ => Text::new(Bytes::from_static(b"(a message that needs a newer version of this program)")),
     }
 }

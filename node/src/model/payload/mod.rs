@@ -1,5 +1,4 @@
 //! The bytes inside group messages, private messages and letters.
 
 pub(crate) mod group_codec;
-mod id_codec;
 pub mod private_codec;

@@ -6,7 +6,6 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
-use super::id_codec::{ID_LEN, put_id, read_id};
 use crate::model::subscription::Ticket;
 
 /// Payload with an id, followed by the text.
@@ -17,26 +16,26 @@ const OF_GROUP: u8 = 2;
 /// Messages before those of a group's letter, the last one of each sender.
 pub(crate) const BEFORE_MAX: usize = 16;
 /// The largest size of what precedes the messages in a group's letter.
-pub(crate) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * ID_LEN;
+pub(crate) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * MessageId::BYTES;
 
 /// Begins a letter that names the message before it. Other letters begin with a random key.
 const AFTER: &[u8] = b"after:";
 
-const _: () = assert!(1 + ID_LEN + MESSAGE_MAX <= PAYLOAD_MAX);
+const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a message's payload.
 pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
-    let mut payload = BytesMut::with_capacity(1 + ID_LEN + text.len());
+    let mut payload = BytesMut::with_capacity(1 + MessageId::BYTES + text.len());
     payload.put_u8(WITH_ID);
-    put_id(&mut payload, id);
+    payload.put_slice(&id.to_bytes());
     payload.put_slice(text);
     payload.freeze()
 }
 
 /// Decodes the id and the text of a payload. Returns `None` if it is malformed.
 pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
-    let (id, text) = payload.strip_prefix(&[WITH_ID])?.split_at_checked(ID_LEN)?;
-    (1..=MESSAGE_MAX).contains(&text.len()).then_some((read_id(id)?, payload.slice_ref(text)))
+    let (id, text) = payload.strip_prefix(&[WITH_ID])?.split_at_checked(MessageId::BYTES)?;
+    (1..=MESSAGE_MAX).contains(&text.len()).then_some((MessageId::from_bytes(id)?, payload.slice_ref(text)))
 }
 
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
@@ -44,24 +43,25 @@ pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
 /// That may change between two attempts to post the letter. Outside the seal, the parts of both attempts still fit.
 pub(crate) fn envelope(after: MessageId) -> BytesMut {
     let mut bytes = BytesMut::from(AFTER);
-    put_id(&mut bytes, after);
+    bytes.put_slice(&after.to_bytes());
     bytes
 }
 
 /// Splits a letter into the message that its envelope names, if it has one, and the sealed bytes.
 pub(crate) fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
-    let parts = letter.strip_prefix(AFTER).and_then(|rest| rest.split_at_checked(ID_LEN));
-    parts.map_or((None, letter), |(id, sealed)| (read_id(id), sealed))
+    let parts = letter.strip_prefix(AFTER).and_then(|rest| rest.split_at_checked(MessageId::BYTES));
+    parts.map_or((None, letter), |(id, sealed)| (MessageId::from_bytes(id), sealed))
 }
 
 /// Encodes a letter with messages of a group, and the last ones `before` them.
 pub(crate) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], messages: &[u8]) -> Vec<u8> {
     let before = &before[before.len().saturating_sub(BEFORE_MAX)..];
-    let mut payload = BytesMut::with_capacity(2 + ticket.len() + before.len() * ID_LEN + messages.len());
+    let mut payload =
+        BytesMut::with_capacity(2 + ticket.len() + before.len() * MessageId::BYTES + messages.len());
     payload.put_u8(OF_GROUP);
     payload.put_slice(&ticket);
     payload.put_u8(u8::try_from(before.len()).unwrap_or_default());
-    before.iter().for_each(|id| put_id(&mut payload, *id));
+    before.iter().for_each(|id| payload.put_slice(&id.to_bytes()));
     payload.put_slice(messages);
     payload.into()
 }
@@ -82,8 +82,8 @@ pub fn group_letter(payload: &[u8]) -> Option<GroupContent> {
     let [OF_GROUP, rest @ ..] = payload else { return None };
     let (&ticket, rest) = rest.split_first_chunk()?;
     let (&count, rest) = rest.split_first()?;
-    let (before, messages) = rest.split_at_checked(usize::from(count) * ID_LEN)?;
-    let before = before.chunks_exact(ID_LEN).filter_map(read_id);
+    let (before, messages) = rest.split_at_checked(usize::from(count) * MessageId::BYTES)?;
+    let before = before.chunks_exact(MessageId::BYTES).filter_map(MessageId::from_bytes);
     Some(GroupContent { ticket: Ticket(ticket), before: before.collect(), messages: messages.to_vec() })
 }
 

@@ -6,7 +6,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::{AccountNotice, ErrorCode, Notice};
 use crate::session::context::{Asker, Core, Part};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The deletion of the user's account.
 #[derive(Clone, Debug, Default)]

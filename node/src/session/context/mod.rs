@@ -30,8 +30,8 @@ use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::model::invitation::most_useful;
 use crate::model::{ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
-use crate::tracker_client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 pub use config::{SessionConfig, TrackerChoice};
+use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use figures::RunStatistics;
 use journal::Journal;
 use known_users::KnownUsers;

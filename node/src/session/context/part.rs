@@ -9,7 +9,7 @@ use decury::machine::Wakeup;
 use super::Core;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::{Chat, FileOffer};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// A part with deadlines or pending work. The session calls each method on all such parts.
 pub(crate) trait Part {

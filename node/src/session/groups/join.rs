@@ -24,7 +24,7 @@ use super::state::{GroupState, JoinIntent, Leave};
 use super::{Groups, select};
 use crate::model::{ErrorCode, JournalRecord, SessionEvent};
 use crate::session::context::{Core, Effect};
-use crate::tracker_client::QuestionFailure;
+use decury_tracker::client::QuestionFailure;
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
 const REFRESH_AFTER: Duration = Duration::from_secs(3);

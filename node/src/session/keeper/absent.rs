@@ -14,7 +14,7 @@ use decury_tracker::protocol::messages::FoundUser;
 
 use super::report::{MessageRange, STORED_MAX};
 use crate::model::payload::private_codec::GROUP_LETTER_HEAD;
-use crate::tracker_client::{LIVENESS_EVERY, has_answered};
+use decury_tracker::client::{LIVENESS_EVERY, has_answered};
 
 /// Time that each member gives those before it to store a message.
 const TURN: Duration = Duration::from_secs(5);

@@ -11,7 +11,7 @@ use decury::base::time::Instant;
 
 use crate::model::ErrorCode;
 use crate::session::context::{Answer, Asker, Core, Effect};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The reason why nothing would be stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -27,8 +27,8 @@ use crate::model::{
 };
 use crate::session::context::{Answer, Asker, Core, Label, Part};
 use crate::session::mail::Outbox;
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use kept_group::KeptGroup;
 use latest::LatestMessages;
 use report::KeeperReport;

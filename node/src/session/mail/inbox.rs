@@ -20,7 +20,7 @@ use super::pass::{MailPass, WholeLetter};
 use crate::model::payload::private_codec::{self, GroupContent};
 use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent, Text};
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// Time after which the mailbox is read again if a question about it has failed.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);

@@ -8,7 +8,7 @@ use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
 use crate::session::context::{Answer, Asker, Core, Effect, Label};
-use crate::tracker_client::{QuestionFailure, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 
 /// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group.
 #[derive(Clone, Debug, Default)]

@@ -23,7 +23,7 @@ use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::{MemberSummary, Notice, Obstacle};
 use crate::session::context::{Answer, Asker, Core, Effect, Part, Whereabouts};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 
 /// Additional time after the suspicion time until the user is informed.
 const GRACE: Duration = Duration::from_millis(250);

@@ -15,7 +15,7 @@ use crate::model::payload::private_codec;
 use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent, Text};
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
-use crate::tracker_client::QuestionFailure;
+use decury_tracker::client::QuestionFailure;
 
 impl PrivateMessages {
     /// Accepts all messages to a known user who is away. They wait on this node's disk.

@@ -30,7 +30,7 @@ use crate::model::payload::private_codec;
 use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent, Text};
 use crate::session::context::{Core, Effect, Part, Whereabouts};
 use crate::session::mail::Outbox;
-use crate::tracker_client::QuestionFailure;
+use decury_tracker::client::QuestionFailure;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.

@@ -9,7 +9,7 @@ use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
 use crate::model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
 use crate::session::context::{Answer, Asker, Core, Part};
-use crate::tracker_client::{QuestionFailure, Reply, TrackerQuestion};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The questions that a tracker is being asked, by the number of the request.
 #[derive(Clone, Debug, Default)]

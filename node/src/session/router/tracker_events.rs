@@ -12,7 +12,9 @@ use crate::session::account::sign_in;
 use crate::session::context::{Answer, Asker, Part, SessionPhase};
 use crate::session::groups::node_contact;
 use crate::session::queries::list_requests::emit_own_members;
-use crate::tracker_client::{ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion};
+use decury_tracker::client::{
+    ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion,
+};
 
 impl Session {
     pub(super) fn handle_tracker(&mut self, now: Instant, event: TrackerClientEvent) {

@@ -10,7 +10,7 @@ use super::{SECOND, code, is_stored, quit};
 use crate::model::{ErrorCode, SessionEvent};
 use crate::session::Session;
 use crate::session::context::Answer;
-use crate::tracker_client::{Reply, TrackerQuestion};
+use decury_tracker::client::{Reply, TrackerQuestion};
 
 /// Asks so many questions that the next ones fail at once.
 fn fill_queue(session: &mut Session, now: Instant) {

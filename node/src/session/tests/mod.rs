@@ -27,8 +27,8 @@ use std::time::Duration;
 use super::context::Label;
 use super::mail::outbox::seal;
 use crate::model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
-use crate::tracker_client::TrackerQuestion;
 use decury::base::id::MessageId;
+use decury_tracker::client::TrackerQuestion;
 use world::{SessionWorld, tracker_address};
 
 const SECOND: Duration = Duration::from_secs(1);

@@ -375,10 +375,10 @@ impl HostProgram for SessionHost {
                     self.type_line(TypedLine::Leave(group));
                 }
             }
-            UserCommand::Send { group, payload } => {
+            UserCommand::Send { group, payloads } => {
                 if self.intents.get(&group).is_some_and(|intent| intent.wanted && intent.member.is_some()) {
                     self.type_line(TypedLine::Switch(group));
-                    self.type_line(TypedLine::Say(payload));
+                    payloads.into_iter().for_each(|payload| self.type_line(TypedLine::Say(payload)));
                 }
             }
             UserCommand::Say { to, payload } => self.type_line(TypedLine::Write(to, payload)),

@@ -17,12 +17,12 @@ fn members(count: usize) -> Vec<Total> {
 
 /// Creates a member's next message, in the form in which it arrives.
 fn message(total: &mut Total) -> Arrived {
-    let OrderStamp { deps, proposal } = total.stamp();
+    let OrderStamp { deps, proposal } = total.stamp(1);
     let (sender, index) = (total.me, total.sent);
     Arrived {
         sender,
         index,
-        head: Head { count: index, deps, proposal, sent_at: None, proof: None },
+        head: Head { count: index, earlier: 0, deps, proposal, sent_at: None, proof: None },
         payload: Bytes::new(),
         is_repair: false,
     }

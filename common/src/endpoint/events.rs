@@ -1,0 +1,78 @@
+//! The events of all groups and conversations, for the application.
+
+use super::{Delivery, Endpoint, Event};
+use crate::base::id::{GroupId, GroupName};
+use crate::group::Group;
+
+impl Endpoint {
+    /// Returns the next event, a few from each group in turn.
+    ///
+    /// If too many events wait here, delivery pauses, and finally the senders pause too. So a slow application slows
+    /// its group down, but loses nothing.
+    pub fn poll_event(&mut self) -> Option<Event> {
+        self.pump_queued(self.now);
+        if let Some(event) = self.cursor.same_group().and_then(|id| self.poll_event_of(id)) {
+            return Some(event);
+        }
+        if let Some(group) = self.cancelled.pop() {
+            return Some(Event::Left { group, clean: true });
+        }
+        match self.cursor.prefers_private() {
+            true => self.poll_private().or_else(|| self.poll_group_event()),
+            false => self.poll_group_event().or_else(|| self.poll_private()),
+        }
+    }
+
+    /// Returns the next item of one group, with messages in their batches.
+    #[doc(hidden)]
+    pub fn poll_group(&mut self, group: GroupName) -> Option<Delivery> {
+        self.pump_queued(self.now);
+        if let Some(at) = self.cancelled.iter().position(|&cancelled| cancelled == group) {
+            self.cancelled.remove(at);
+            return Some(Event::Left { group, clean: true }.into());
+        }
+        let (id, is_paused) = self.group(group).map(|group| (group.id(), group.is_paused()))?;
+        let item = self.poll_of(id, true)?;
+        if is_paused {
+            self.schedule.handle_message(self.now);
+        }
+        Some(item)
+    }
+
+    /// Returns the next event of the private conversations.
+    #[doc(hidden)]
+    pub fn poll_private(&mut self) -> Option<Event> {
+        self.conversations.poll_event(&self.names)
+    }
+
+    /// Returns how much of a group waits for [`Endpoint::poll_event`], in fragments of 1,100 bytes.
+    ///
+    /// Short messages that were sent together share fragments. Any other event counts as one.
+    pub fn unread(&self, group: GroupName) -> usize {
+        self.group(group).map_or(0, Group::unread)
+    }
+
+    fn poll_group_event(&mut self) -> Option<Event> {
+        let id = self.cursor.next_group(&self.groups)?;
+        self.poll_event_of(id)
+    }
+
+    fn poll_event_of(&mut self, id: GroupId) -> Option<Event> {
+        loop {
+            if let Delivery::Event(event) = self.poll_of(id, false)? {
+                return Some(event);
+            }
+        }
+    }
+
+    #[inline]
+    fn poll_of(&mut self, id: GroupId, is_whole: bool) -> Option<Delivery> {
+        let group = self.groups.get_mut(&id)?;
+        let mut item = group.poll(is_whole)?;
+        self.names.translate_item(&mut item);
+        if group.is_over() {
+            self.drop_group(id);
+        }
+        Some(item)
+    }
+}

@@ -1,0 +1,89 @@
+//! The step from one view to the next, as the application sees it.
+
+use super::deliveries::Beginning;
+use super::history::catch_up::Sources;
+use super::{ActiveView, Cause, Delivery, Departure, Event, Group};
+use crate::base::id::{UserName, ViewId};
+use crate::base::time::Instant;
+use crate::membership::{self, Installed};
+use crate::mesh::Mesh;
+
+impl Group {
+    /// Ends one view and begins the next. Messages that the cut still allows come before the new view.
+    pub(super) fn install(&mut self, now: Instant, mesh: &Mesh, installed: Installed) {
+        let view = &installed.view;
+        log::debug!("#{}: installing view {} of {}", self.name, view.id, membership::listed(&view.members));
+        let (mut former, mut ended) = (None, Vec::new());
+        if let Some(mut live) = self.live.take() {
+            if let Some(cut) = &installed.cut {
+                let transitional = transitional(&installed, live.view).filter(|_| self.shows_partitions);
+                live.finish(now, self.name, cut, transitional, &mut self.deliveries);
+            }
+            ended.extend(live.known());
+            former = Some(live.view);
+            membership::note_delivered(&mut self.before, &ended, |_| true);
+            self.former_counters = self.former_counters.plus(live.multicast.counters());
+        }
+        if installed.out {
+            self.stage = Departure::Out(now);
+            self.deliveries.leave(ended);
+            return;
+        }
+        let (order, me) = (self.membership.order(), self.membership.me().id);
+        self.joined = true;
+        self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
+        if former.is_some() && !installed.merged {
+            let fresh = installed.view.members.iter().filter(|m| installed.joined.contains(&m.name));
+            membership::note(&mut self.before, fresh.map(|m| (m.id, 0)), |_| true);
+        }
+        self.before.retain(|&member, _| installed.view.contains(member));
+        let Some(view) = self.view() else { return };
+        let sources = Sources::new(self.id, &installed, former, me);
+        let cause = match () {
+            () if installed.merged => Cause::Merge,
+            () if !installed.lost.is_empty() => Cause::Suspected,
+            () if !installed.left.is_empty() => Cause::Leave,
+            () => Cause::Join,
+        };
+        let group = self.name;
+        for event in self.notices.installed(group, &installed) {
+            self.deliveries.push(now, event);
+        }
+        if self.shows_partitions {
+            self.deliveries.push(now, sides(&installed));
+        }
+        let (joined, left) = (installed.joined, installed.left);
+        let event = match former {
+            None => Event::Joined { group, view },
+            Some(_) => Event::View { group, view, joined, left, cause },
+        };
+        let view = installed.view;
+        self.deliveries.begin(now, event, Beginning { view, ended, sources });
+        if let Some(live) = &mut self.live {
+            live.multicast.carry(installed.backlogs.into_iter());
+            live.multicast.set_backlog(now, self.deliveries.backlog() as u64);
+        }
+        self.pump(now);
+    }
+}
+
+/// Returns the event that precedes the last messages of the view `former`, if members of it have missed its end.
+fn transitional(installed: &Installed, former: ViewId) -> Option<Delivery> {
+    let cut = installed.cut.as_ref()?;
+    (cut.holders.len() < cut.upto.len()).then(|| Delivery::Transitional(coming_from(installed, former)))
+}
+
+fn sides(installed: &Installed) -> Delivery {
+    let mut sides: Vec<Vec<UserName>> = Vec::new();
+    for side in installed.origins.iter().flatten().map(|&origin| coming_from(installed, origin)) {
+        if !sides.contains(&side) {
+            sides.push(side);
+        }
+    }
+    Delivery::Sides(sides)
+}
+
+fn coming_from(installed: &Installed, former: ViewId) -> Vec<UserName> {
+    let members = installed.view.members.iter().zip(&installed.origins);
+    members.filter(|(_, origin)| **origin == Some(former)).map(|(member, _)| member.name).collect()
+}

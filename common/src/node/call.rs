@@ -1,0 +1,93 @@
+//! Calls that wait: futures that need no runtime, and that a thread can also wait for.
+
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
+use std::thread::{self, Thread};
+use std::time::{Duration, Instant};
+use std::{fmt, future};
+
+use thiserror::Error;
+
+/// A call that may have to wait. Finish it with `.await` under any runtime, or block with [`wait`](Call::wait) or
+/// [`within`](Call::within).
+///
+/// Dropping a call loses nothing, so it can stand in a `select!`: an event stays in the queue, and a message is not sent.
+/// Only `shutdown` and [`Replica::submit`](crate::Replica::submit) begin at once, and go on without their call.
+#[must_use = "finish a call with `.await`, `.wait()` or `.within(time)`"]
+pub struct Call<F>(pub(super) F);
+
+/// The time that [`Call::within`] was given has passed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[error("the call has not finished within {0:?}")]
+#[non_exhaustive]
+pub struct TimedOut(pub Duration);
+
+impl<T, E: From<TimedOut>, F: Future<Output = Result<T, E>>> Call<F> {
+    /// Blocks this thread until the call has finished.
+    #[inline]
+    pub fn wait(self) -> Result<T, E> {
+        self.within(Duration::MAX)
+    }
+
+    /// Blocks this thread until the call has finished, but no longer than this. With zero, it tries once.
+    #[inline]
+    pub fn within(self, time: Duration) -> Result<T, E> {
+        block_on(self.0, time).unwrap_or_else(|| Err(TimedOut(time).into()))
+    }
+}
+
+impl<F: Future + Unpin> Future for Call<F> {
+    type Output = F::Output;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
+        Pin::new(&mut self.0).poll(cx)
+    }
+}
+
+impl<F> fmt::Debug for Call<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Call").finish_non_exhaustive()
+    }
+}
+
+/// Creates a call that polls this function.
+pub(super) fn call<T, P: FnMut(&mut Context<'_>) -> Poll<T>>(poll: P) -> Call<future::PollFn<P>> {
+    Call(future::poll_fn(poll))
+}
+
+struct Unpark(Thread);
+
+impl Wake for Unpark {
+    fn wake(self: Arc<Self>) {
+        self.0.unpark();
+    }
+}
+
+/// Returns a waker that ends this thread's `park`.
+pub(super) fn unparker() -> Waker {
+    Arc::new(Unpark(thread::current())).into()
+}
+
+thread_local! {
+    /// A thread always uses the same waker, by which the queues recognise it.
+    static WAKER: Waker = unparker();
+}
+
+/// Runs a future on this thread. Returns `None` if the time passes first. It reads the clock only if it must wait.
+#[inline]
+pub(super) fn block_on<F: Future>(future: F, time: Duration) -> Option<F::Output> {
+    let (mut future, mut since) = (pin!(future), None);
+    let mut run = |waker: &Waker| loop {
+        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(waker)) {
+            return Some(output);
+        }
+        match time {
+            Duration::MAX => thread::park(),
+            Duration::ZERO => return None,
+            _ => thread::park_timeout(time.checked_sub(since.get_or_insert_with(Instant::now).elapsed())?),
+        }
+    };
+    // The thread's own waker is gone while the thread ends.
+    WAKER.try_with(&mut run).unwrap_or_else(|_| run(&unparker()))
+}

@@ -1,0 +1,212 @@
+//! The handle of one group.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use futures_core::Stream;
+
+use super::call::{Call, call};
+use super::queues::{Attempt, Awaits, Inbox, Outbox, Shared, Whole};
+use super::{GivenUp, GroupError, GroupEvent, Node, TrySendError};
+use crate::base::id::{GroupName, MessageId, UserName};
+use crate::endpoint::ViewInfo;
+
+/// This node's membership in one group, with the group's own events.
+///
+/// Each call that may wait returns a [`Call`]: `.await` it under any runtime, or block with `.wait()` or `.within(time)`.
+///
+/// ```no_run
+/// use decury::{GroupEvent, Node, Order};
+///
+/// # fn main() -> Result<(), decury::Error> {
+/// let node = Node::builder("ann").bind("0.0.0.0:7401").peer("192.0.2.2:7401").start()?;
+/// let group = node.open("orders", Order::Total)?;
+/// group.send("hello").wait()?; // queued until the group is joined
+/// while let Ok(event) = group.next().wait() {
+///     if let GroupEvent::Message(message) = event {
+///         println!("{}: {}", message.from, message.text());
+///     }
+/// }
+/// # Ok(()) }
+/// ```
+///
+/// Clones share one queue of events, so each event goes to one of them. A handle keeps its node running. When the last
+/// one is dropped, the node leaves the group in the background, after the messages that it has accepted. Before the
+/// program ends, wait for that with [`Group::shutdown`].
+///
+/// **Every member must read its events**, also one that only sends: it delivers its own messages too. The slowest reader
+/// sets the group's pace. A message has 1 to 65,536 bytes, and [`Node`](Node#limits) lists the other limits.
+///
+/// The events are also a [`Stream`], which ends with the stay in the group. [`Group::next`] then says why.
+#[derive(Clone, Debug)]
+pub struct Group(Arc<Handle>);
+
+#[derive(Debug)]
+struct Handle {
+    node: Node,
+    name: GroupName,
+    outbox: Shared<Outbox>,
+    inbox: Shared<Inbox>,
+}
+
+impl Drop for Handle {
+    fn drop(&mut self) {
+        self.inbox.lock().abort(GroupError::Left(self.name));
+        self.leave();
+    }
+}
+
+impl Handle {
+    /// Starts to leave. A group that was never joined is left at once, so that it can be opened again.
+    fn leave(&self) {
+        self.outbox.lock().leave();
+        // An error means that the node has stopped.
+        _ = self.node.0.shared.change(|_, _| Ok(()));
+    }
+}
+
+impl Group {
+    pub(super) fn new(
+        node: Node,
+        name: GroupName,
+        (outbox, inbox): (Shared<Outbox>, Shared<Inbox>),
+    ) -> Group {
+        Group(Arc::new(Handle { node, name, outbox, inbox }))
+    }
+
+    /// Returns the group's name.
+    pub fn name(&self) -> GroupName {
+        self.0.name
+    }
+
+    /// Returns the current view, or `None` while joining and after the end. Unread events may still precede it.
+    pub fn view(&self) -> Option<ViewInfo> {
+        self.0.outbox.lock().view.clone()
+    }
+
+    /// Sends a message to all members, this one included. Returns its id as soon as it is queued.
+    ///
+    /// Messages wait in a queue while the group is being joined or is busy. If that is full, this call waits. Whoever
+    /// reads the events may also send: while no one reads, the node sets up to 64 MiB of events aside.
+    ///
+    /// # Errors
+    ///
+    /// [`GroupError::Size`], [`GroupError::Unread`] or [`GroupError::Stuck`], or the reason why the stay is over.
+    #[inline]
+    pub fn send<M: AsRef<[u8]> + Unpin>(
+        &self,
+        message: M,
+    ) -> Call<impl Future<Output = Result<MessageId, GroupError>> + Unpin> {
+        self.attempt(Awaits::Room, move |outbox| outbox.push(&[message.as_ref()]))
+    }
+
+    /// Sends all these messages or none, like [`Group::send`]. Returns the id of the last message sent so far.
+    ///
+    /// Each is a message of its own. Those of other members may be delivered between them.
+    pub fn send_all<M: AsRef<[u8]>>(
+        &self,
+        messages: &[M],
+    ) -> Call<impl Future<Output = Result<MessageId, GroupError>> + Unpin> {
+        self.attempt(Awaits::Room, move |outbox| outbox.push(messages))
+    }
+
+    /// Sends a message like [`Group::send`] if that needs no wait. Otherwise it gives the message back.
+    #[allow(clippy::result_large_err, reason = "the error is the caller's own message")]
+    pub fn try_send<M: AsRef<[u8]>>(&self, message: M) -> Result<MessageId, TrySendError<M>> {
+        let (bytes, mut outbox) = (message.as_ref(), self.0.outbox.lock());
+        let (sent, needs_turn) = (outbox.push(&[bytes]), outbox.take_needs_turn());
+        drop(outbox);
+        self.0.node.0.shared.wake_if(needs_turn);
+        match sent {
+            Ok(Some(id)) => Ok(id),
+            Ok(None) => Err(TrySendError::Full(message)),
+            Err(error) => Err(TrySendError::Failed(message, error)),
+        }
+    }
+
+    /// Sends a message to one member of the current view, which may be this one. It gets a [`GroupEvent::Direct`].
+    ///
+    /// While both stay in the group, such messages arrive once and in the order of sending. Otherwise
+    /// [`GroupEvent::Undelivered`] follows. They are no part of the group's order or history.
+    ///
+    /// All groups of two nodes share one line for them. So unread ones in one group can hold up those in another.
+    ///
+    /// # Errors
+    ///
+    /// [`GroupError::NoSuchMember`], and those of [`Group::send`].
+    pub fn send_to<M: AsRef<[u8]> + Unpin>(
+        &self,
+        member: UserName,
+        message: M,
+    ) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
+        self.attempt(Awaits::Room, move |outbox| outbox.push_direct(member, message.as_ref()))
+    }
+
+    /// Waits until all members that remain hold the messages sent so far, and have read those of [`Group::send_to`].
+    ///
+    /// # Errors
+    ///
+    /// As for [`Group::send`]. After [`GroupError::Stuck`], the messages are still on their way.
+    pub fn flush(&self) -> Call<impl Future<Output = Result<(), GroupError>> + Unpin> {
+        let mut upto = None;
+        self.attempt(Awaits::Members, move |outbox| outbox.flush(&mut upto))
+    }
+
+    /// Waits for the next event.
+    ///
+    /// # Errors
+    ///
+    /// After the last event, the reason why the stay is over, such as [`GroupError::Left`] or [`GroupError::Refused`].
+    #[inline]
+    pub fn next(&self) -> Call<impl Future<Output = Result<GroupEvent, GroupError>> + Unpin> {
+        call(|cx| self.0.node.0.shared.poll_event(&self.0.inbox, cx))
+    }
+
+    /// Waits for the next event like [`Group::next`], but returns messages as [`GroupEvent::Batch`], many at once.
+    ///
+    /// ```no_run
+    /// # fn read(group: decury::Group) -> Result<(), decury::GroupError> {
+    /// if let decury::GroupEvent::Batch(batch) = group.next_batch().wait()? {
+    ///     let bytes: usize = batch.payloads().map(|payload| payload.len()).sum();
+    ///     println!("{} sent {} messages with {bytes} bytes", batch.sender(), batch.len());
+    /// }
+    /// # Ok(()) }
+    /// ```
+    pub fn next_batch(&self) -> Call<impl Future<Output = Result<GroupEvent, GroupError>> + Unpin> {
+        call(|cx| self.0.node.0.shared.poll_event(&self.0.inbox, cx).map_ok(|Whole(event)| event))
+    }
+
+    /// Leaves the group once all members hold this one's messages. Returns those that it had to give up.
+    ///
+    /// That takes as long as a slow member needs. If the group makes no progress for the node's
+    /// [patience](Node#limits), the rest is given up. Leaving begins at once, also if the call is dropped. The remaining
+    /// events can still be read.
+    ///
+    /// # Errors
+    ///
+    /// [`GroupError::Failed`] if the node's thread has failed.
+    pub fn shutdown(&self) -> Call<impl Future<Output = Result<GivenUp, GroupError>> + Unpin> {
+        self.0.leave();
+        call(|cx| self.0.outbox.lock().poll_end(cx))
+    }
+
+    #[inline]
+    fn attempt<T>(
+        &self,
+        awaits: Awaits,
+        mut step: impl FnMut(&mut Outbox) -> Result<Option<T>, GroupError> + Unpin,
+    ) -> Call<impl Future<Output = Result<T, GroupError>> + Unpin> {
+        let mut attempt = Attempt::new(&self.0.outbox, awaits);
+        let is_sole = || Arc::strong_count(&self.0) == 1;
+        call(move |cx| self.0.node.0.shared.poll_attempt(&mut attempt, cx, is_sole, &mut step))
+    }
+}
+
+impl Stream for Group {
+    type Item = GroupEvent;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<GroupEvent>> {
+        self.0.node.0.shared.poll_event(&self.0.inbox, cx).map(Result::ok)
+    }
+}

@@ -1,0 +1,203 @@
+//! The endpoint with the application's queues around it.
+//!
+//! The application never waits for the endpoint: it puts messages into an [`Outbox`] and takes events from an [`Inbox`], each
+//! under a short lock. The node's thread moves whole batches between these and the endpoint. All of it is a state machine
+//! that gets the time as an argument.
+
+mod audience;
+mod direct;
+mod inbox;
+mod outbox;
+mod progress;
+mod readers;
+mod stay;
+#[cfg(test)]
+mod tests;
+mod waiters;
+
+use std::task::Waker;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::limits::CHECK_EVERY;
+use super::{Error, GivenUp, GroupError};
+use crate::base::id::{GroupName, MessageId, UserName};
+use crate::base::time::Instant;
+use crate::endpoint::{Endpoint, Event, Opening};
+use crate::machine::{Machine as _, Wakeup};
+pub(super) use audience::Audience;
+use direct::Arrivals;
+use inbox::Content;
+pub(super) use inbox::{Inbox, Readable, Whole};
+pub(super) use outbox::{Attempt, Awaits, Outbox};
+use stay::{Stay, Turn};
+pub(super) use waiters::Shared;
+
+/// The endpoint, with the queues of each of its groups.
+#[derive(Debug)]
+pub(super) struct Queues {
+    pub(super) endpoint: Endpoint,
+    /// The events of the groups without a handle, and private messages.
+    pub(super) inbox: Shared<Inbox>,
+    /// The calls to wake once no lock is held.
+    pub(super) woken: Vec<Waker>,
+    stays: Vec<Stay>,
+    arrivals: Arrivals,
+    patience: Duration,
+    /// When to check the groups that the application waits for.
+    check_at: Option<Instant>,
+    /// Once the node is closing, what it has given up.
+    closing: Option<Vec<GivenUp>>,
+}
+
+impl Queues {
+    /// `patience` is the time without progress after which the node gives up.
+    pub(super) fn new(endpoint: Endpoint, patience: Duration) -> Queues {
+        Queues {
+            endpoint,
+            inbox: Shared::default(),
+            woken: Vec::new(),
+            stays: Vec::new(),
+            arrivals: Arrivals::default(),
+            patience,
+            check_at: None,
+            closing: None,
+        }
+    }
+
+    /// Joins a group, and returns its queues. Without an audience, its events go to the node's own inbox.
+    pub(super) fn open(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        opening: Opening,
+        audience: Option<Audience>,
+    ) -> Result<(Shared<Outbox>, Shared<Inbox>), Error> {
+        self.check_open()?;
+        let me = self.endpoint.open(now, group, opening).map_err(|reason| Error::Join { group, reason })?;
+        let inbox = if audience.is_some() { Shared::default() } else { self.inbox.clone() };
+        let mut stay = Stay::new(now, (group, opening, me), inbox.clone(), audience);
+        stay.note_conflict(self.endpoint.other_order(group));
+        let outbox = stay.outbox.clone();
+        self.stays.push(stay);
+        Ok((outbox, inbox))
+    }
+
+    pub(super) fn check_open(&self) -> Result<(), GroupError> {
+        self.closing.as_ref().map_or(Ok(()), |_| Err(GroupError::Closed))
+    }
+
+    /// Starts to leave all groups. From now on, events are dropped.
+    pub(super) fn close(&mut self) {
+        let given_up = self.inbox.lock().abort(GroupError::Closed);
+        self.closing.get_or_insert_default().extend(given_up);
+        for stay in &self.stays {
+            stay.outbox.lock().leave();
+            stay.inbox.lock().abort(GroupError::Closed);
+        }
+    }
+
+    /// Whether the node is closing and has left all groups.
+    pub(super) fn is_closed(&self) -> bool {
+        self.closing.is_some() && self.stays.is_empty()
+    }
+
+    /// Returns the messages that were given up in stays whose end the application has not read.
+    pub(super) fn given_up(&self) -> Vec<GivenUp> {
+        self.closing.clone().unwrap_or_default()
+    }
+
+    /// Ends all calls, now and later, because the node's thread has ended.
+    pub(super) fn end(&mut self, error: &GroupError) {
+        for inbox in self.stays.iter().map(|stay| &stay.inbox).chain([&self.inbox]) {
+            let mut inbox = inbox.lock();
+            inbox.abort(error.clone());
+            inbox.announce(&mut self.woken);
+        }
+        for stay in &self.stays {
+            let mut outbox = stay.outbox.lock();
+            (outbox.end, outbox.view) = (Some((error.clone(), None)), None);
+            outbox.wake_all(&mut self.woken);
+        }
+    }
+
+    /// Passes on what is queued, as far as the groups accept it.
+    pub(super) fn pass_on(&mut self, now: Instant) {
+        let (endpoint, woken) = (&mut self.endpoint, &mut self.woken);
+        let mut turn = Turn { now, endpoint, patience: self.patience, woken };
+        self.stays.iter_mut().for_each(|stay| stay.pass_on(&mut turn));
+    }
+
+    /// Moves events to the inboxes. Returns whether the endpoint may have something new to send.
+    pub(super) fn collect(&mut self, now: Instant) -> bool {
+        let mut has_work = self.collect_private();
+        if self.endpoint.take_peers_changed() {
+            self.stays.iter_mut().for_each(|stay| stay.note_conflict(self.endpoint.other_order(stay.group)));
+        }
+        let (endpoint, woken) = (&mut self.endpoint, &mut self.woken);
+        let mut turn = Turn { now, endpoint, patience: self.patience, woken };
+        self.stays.retain_mut(|stay| {
+            has_work |= stay.collect(&mut turn);
+            if let Some((closing, given_up)) = self.closing.as_mut().zip(stay.outcome()) {
+                closing.extend(given_up.clone());
+            }
+            stay.outcome().is_none()
+        });
+        self.inbox.lock().announce(&mut self.woken);
+        let later = self.check_at.filter(|&at| at > now).unwrap_or(now + CHECK_EVERY);
+        self.check_at = self.stays.iter().any(Stay::is_waiting).then_some(later);
+        self.arrivals.confirm(now, &mut self.endpoint) || has_work
+    }
+
+    fn collect_private(&mut self) -> bool {
+        let mut has_any = false;
+        while let Some(event) = self.endpoint.poll_private() {
+            has_any = true;
+            match event {
+                Event::Private { from, id, ref payload, .. } => self.route(from, id, payload.clone(), event),
+                Event::Confirmed { to, id } => self.handle_receipts(to, &[id], true),
+                Event::Unconfirmed { to, ids } => self.handle_receipts(to, &ids, false),
+                _ => {}
+            }
+        }
+        has_any
+    }
+
+    /// Puts a private message into the inbox of its group, or of the node.
+    fn route(&mut self, from: UserName, id: MessageId, payload: Bytes, event: Event) {
+        let group = direct::group_of(&payload);
+        let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
+        // Each conversation has a limit, but a peer can begin one after the other.
+        if stay.map_or(&self.inbox, |stay| &stay.inbox).lock().is_overfull() {
+            return self.endpoint.refuse_private(id);
+        }
+        let place = match group {
+            Some(_) => stay.and_then(|stay| stay.handle_direct(from, id, &payload)),
+            None => {
+                let number = self.inbox.lock().push_private(Content::Node(event, None), payload.len());
+                Some((self.inbox.clone(), number))
+            }
+        };
+        self.arrivals.push(id, place);
+    }
+
+    fn handle_receipts(&mut self, to: UserName, ids: &[MessageId], has_arrived: bool) {
+        self.stays.iter_mut().for_each(|stay| stay.handle_receipts(to, ids, has_arrived));
+    }
+
+    /// Frees what bursts and dropped calls have left behind. Call this every few seconds.
+    pub(super) fn tidy(&mut self) {
+        self.inbox.lock().tidy(&mut self.woken);
+        for stay in &self.stays {
+            stay.outbox.lock().wake_all(&mut self.woken);
+            stay.inbox.lock().tidy(&mut self.woken);
+        }
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
+        let check =
+            self.check_at.map(|at| Wakeup { at, reason: "node: check the progress of waiting calls" });
+        Wakeup::earliest(self.endpoint.poll_timeout(), check)
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds the copy that counts in a view, from the reports of its voters. All members come to the same result.
+//!
+//! A request is applied once a majority holds it. A voter that has restarted has forgotten what it held. So the reports
+//! must come from more voters *with a copy* than a majority leaves out: then one of them was in every such majority.
+
+use std::collections::BTreeMap;
+
+use thiserror::Error;
+
+use super::log::{Point, Report, Stamp, mix};
+use crate::base::id::{UserName, ViewId};
+
+/// The reason why a replica cannot commit now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum NoQuorum {
+    /// The members are agreeing on a view, or on the copy that counts.
+    #[error("the group is still forming; check that every voter in it runs a replica")]
+    Forming,
+    /// No more than half of the voters are in reach.
+    #[error(
+        "only {present} of {voters} voters are in reach; start the others, or check their peers and keys"
+    )]
+    #[non_exhaustive]
+    Minority {
+        /// The number of voters in reach.
+        present: usize,
+        /// The number of all voters.
+        voters: usize,
+    },
+    /// Some members were started with another list of voters.
+    #[error("the members have different lists of voters; give all the same one")]
+    OtherVoters,
+    /// No voter in reach has applied a command. One that is missing may have.
+    #[error("the first start needs all voters; start the others, or call `recover` to begin without them")]
+    FirstStart,
+    /// So many voters have restarted that acknowledged commands may be lost.
+    #[error(
+        "too many voters have lost their memory; bring back one that has not, or call `recover` to continue with the \
+         newest copy in reach"
+    )]
+    Forgotten,
+    /// This member, or one that a majority needs, is loading the state.
+    #[error("a member is still loading the state; try again")]
+    CatchingUp,
+    /// The group is whole, but does not move.
+    #[error("the group is overloaded, or a member is stuck; try again")]
+    Slow,
+}
+
+/// The members whose majority decides.
+#[derive(Clone, Debug)]
+pub(super) struct Voters(Vec<UserName>);
+
+impl Voters {
+    pub(super) fn new(mut names: Vec<UserName>) -> Voters {
+        names.sort_unstable();
+        names.dedup();
+        Voters(names)
+    }
+
+    pub(super) fn has(&self, name: UserName) -> bool {
+        self.0.contains(&name)
+    }
+
+    pub(super) fn majority(&self) -> usize {
+        self.0.len() / 2 + 1
+    }
+
+    pub(super) fn hash(&self) -> u64 {
+        self.0.iter().flat_map(|name| name.as_str().bytes().chain([0])).map(u64::from).fold(0, mix)
+    }
+}
+
+/// The copy that counts.
+#[derive(Clone, Debug)]
+pub(super) struct Elected {
+    pub(super) stamp: Stamp,
+    pub(super) end: Point,
+    /// The voters that have it, by name. If the log is founded now, that is the first voter with its initial state.
+    pub(super) holders: Vec<UserName>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Election {
+    /// The voters in the view that have not reported.
+    awaited: Vec<UserName>,
+    reports: BTreeMap<UserName, Option<Report>>,
+    has_strangers: bool,
+    /// The era that a forced recovery asks for.
+    pub(super) forced: Option<u64>,
+}
+
+impl Election {
+    pub(super) fn new(voters: &Voters, members: impl Iterator<Item = UserName>) -> Election {
+        let awaited = members.filter(|&name| voters.has(name)).collect();
+        Election { awaited, reports: BTreeMap::new(), has_strangers: false, forced: None }
+    }
+
+    /// Counts a member's report. One with another list of voters is an answer, but no vote.
+    pub(super) fn handle_report(&mut self, from: UserName, report: Option<Report>, has_same_voters: bool) {
+        self.has_strangers |= !has_same_voters;
+        if let Some(at) = self.awaited.iter().position(|&name| name == from) {
+            self.awaited.swap_remove(at);
+            self.reports.extend(has_same_voters.then_some((from, report)));
+        }
+    }
+
+    pub(super) fn result(&self, voters: &Voters, view: ViewId) -> Result<Elected, NoQuorum> {
+        let (present, all) = (self.reports.len(), voters.0.len());
+        let copies = || self.reports.values().flatten();
+        match () {
+            () if !self.awaited.is_empty() => return Err(NoQuorum::Forming),
+            () if present < voters.majority() && self.has_strangers => return Err(NoQuorum::OtherVoters),
+            () if present < voters.majority() => return Err(NoQuorum::Minority { present, voters: all }),
+            () => {}
+        }
+        let newest = copies().max_by_key(|copy| (copy.stamp, copy.end.count));
+        let era = newest.map_or(0, |copy| copy.stamp.era);
+        let is_used = copies().any(|copy| copy.is_used);
+        let era = match self.forced {
+            _ if copies().count() > all - voters.majority() => era,
+            _ if present == all && !is_used => era,
+            Some(forced) => forced.max(era.saturating_add(1)),
+            None if is_used => return Err(NoQuorum::Forgotten),
+            None if self.has_strangers => return Err(NoQuorum::OtherVoters),
+            None => return Err(NoQuorum::FirstStart),
+        };
+        let stamp = Stamp { era, view };
+        let Some(&Report { end, .. }) = newest else {
+            let holders = self.reports.keys().take(1).copied().collect();
+            return Ok(Elected { stamp, end: Point::origin(view), holders });
+        };
+        let holders = self.reports.iter().filter(|(_, copy)| copy.is_some_and(|copy| copy.end == end));
+        Ok(Elected { stamp, end, holders: holders.map(|(&name, _)| name).collect() })
+    }
+}

@@ -1,0 +1,35 @@
+//! The application's part of a replica.
+
+use std::io::{self, Read, Write};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// A state that changes only through commands. A [`Replica`](crate::Replica) keeps a copy of it at each member.
+pub trait StateMachine: Sized {
+    /// A change, of at most 65,000 bytes. It travels in the format of `postcard`, which does not describe itself: add
+    /// new variants at the end, and use them only once all members know them.
+    type Command: Serialize + DeserializeOwned;
+    /// The answer to a command. Only the member that submitted it gets it.
+    type Output;
+
+    /// Changes the state.
+    ///
+    /// Every member runs this for the same commands in the same order, and must come to the same state. So it must not
+    /// depend on clocks, random numbers, files or the order of a hash map. A panic stops the replica at every member.
+    fn apply(&mut self, command: Self::Command) -> Self::Output;
+
+    /// Writes the whole state, in any format and of any size, for a member that lacks it.
+    ///
+    /// # Errors
+    ///
+    /// An error stops the replica that has asked for the state. This one continues.
+    fn save(&self, to: &mut dyn Write) -> io::Result<()>;
+
+    /// Reads what [`StateMachine::save`] has written.
+    ///
+    /// # Errors
+    ///
+    /// An error stops this replica.
+    fn load(from: &mut dyn Read) -> io::Result<Self>;
+}

@@ -1,0 +1,123 @@
+//! Replicas: their handles and threads. The simulator checks the protocol.
+
+use std::io::{self, Read, Write};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use decury::{NoQuorum, Node, Replica, ReplicaError, ReplicaOptions, StateMachine};
+
+use crate::PATIENCE;
+use crate::groups::node;
+
+/// A text that grows. It panics at the command `panic`, and cannot be saved once it ends with `secret`.
+#[derive(Debug, Default)]
+struct Text(String);
+
+impl StateMachine for Text {
+    type Command = String;
+    type Output = usize;
+
+    fn apply(&mut self, more: String) -> usize {
+        assert_ne!(more, "panic");
+        self.0 += &more;
+        self.0.len()
+    }
+
+    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        if self.0.ends_with("secret") {
+            Err(io::Error::other("it is secret"))
+        } else {
+            to.write_all(self.0.as_bytes())
+        }
+    }
+
+    fn load(from: &mut dyn Read) -> io::Result<Text> {
+        io::read_to_string(from).map(Text)
+    }
+}
+
+fn start(node: &Node, voters: &[&str]) -> Replica<Text> {
+    let options = ReplicaOptions::new(voters).give_up_after(PATIENCE);
+    Replica::start(node, "text", options, Text(node.name().to_string())).unwrap()
+}
+
+fn text(replica: &Replica<Text>) -> String {
+    replica.read(|text| text.0.clone()).wait().unwrap()
+}
+
+fn until_refused(replica: &Replica<Text>, is_it: impl Fn(NoQuorum) -> bool) {
+    let deadline = Instant::now() + PATIENCE;
+    while !matches!(replica.status(), Err(ReplicaError::NoQuorum(reason)) if is_it(reason)) {
+        assert!(Instant::now() < deadline, "{:?}", replica.status());
+        thread::sleep(Duration::from_millis(10));
+    }
+}
+
+#[test]
+fn commands_keep_their_order_while_a_member_loads_a_large_state() {
+    let ann = node("ann", &[]);
+    let at_ann = start(&ann, &["ann"]);
+    let calls: Vec<_> = (0..200).map(|_| at_ann.submit(&"x".repeat(60_000))).collect();
+    assert!(calls.into_iter().map(|call| call.wait().unwrap()).eq((1..=200).map(|n| 3 + n * 60_000)));
+    let at_bob = start(&node("bob", &[&ann]), &["ann"]);
+    let mut len = 0;
+    while at_bob.status().is_err() {
+        len = at_ann.submit(&"y".to_owned()).wait().unwrap();
+    }
+    assert!(text(&at_bob) == text(&at_ann) && text(&at_bob).len() == len);
+}
+
+#[test]
+fn voters_that_have_forgotten_do_not_outvote_one_that_remembers() {
+    const VOTERS: &[&str] = &["cid", "bob", "ann"];
+    let cid = node("cid", &[]);
+    let (ann, bob) = (node("ann", &[&cid]), node("bob", &[&cid]));
+    let [at_bob, at_cid] = [&bob, &cid].map(|node| start(node, VOTERS));
+    until_refused(&at_cid, |reason| reason == NoQuorum::FirstStart);
+    let at_ann = start(&ann, VOTERS);
+    at_bob.submit(&" was here".to_owned()).wait().unwrap();
+    assert_eq!(text(&at_cid), "ann was here");
+    [at_ann, at_bob].iter().for_each(|replica| replica.shutdown().wait().unwrap());
+    until_refused(&at_cid, |reason| matches!(reason, NoQuorum::Minority { present: 1, voters: 3, .. }));
+    let [at_ann, _at_bob] = [&ann, &bob].map(|node| start(node, VOTERS));
+    until_refused(&at_ann, |reason| reason == NoQuorum::Forgotten);
+    assert_eq!(at_cid.peek(|text| text.0.len()).unwrap(), 12);
+    at_ann.recover().wait().unwrap();
+    assert_eq!(text(&at_ann), "ann was here");
+}
+
+#[test]
+fn wrong_use_gives_typed_errors() {
+    let ann = node("ann", &[]);
+    let try_start = |group, voters: &[&str]| {
+        let options = ReplicaOptions::new(voters).give_up_after(Duration::from_millis(50));
+        Replica::start(&ann, group, options, Text::default())
+    };
+    assert!(matches!(try_start("a", &[]), Err(ReplicaError::Voters(0))));
+    assert!(matches!(try_start("a", &["a b"]), Err(ReplicaError::Node(decury::Error::Name { .. }))));
+    let alone = try_start("a", &["ann", "bob"]).unwrap();
+    assert!(matches!(alone.submit(&String::new()).wait(), Err(ReplicaError::NoQuorum(_))));
+    let replica = start(&ann, &["ann", "bob"]);
+    assert!(matches!(replica.submit(&"x".repeat(65_000)).wait(), Err(ReplicaError::Size(65_003))));
+    assert!(matches!(replica.peek(|_| replica.status()), Ok(Err(ReplicaError::Reentered))));
+    let mut calls: Vec<_> = (0..300).map(|_| replica.submit(&"x".repeat(60_000))).collect();
+    assert!(matches!(calls.pop().unwrap().wait(), Err(ReplicaError::Busy)));
+    let at_bob = start(&node("bob", &[&ann]), &["ann", "bob", "cid"]);
+    until_refused(&at_bob, |reason| reason == NoQuorum::OtherVoters);
+    ann.close();
+    assert!(matches!(calls.swap_remove(0).wait(), Err(ReplicaError::Unknown)));
+    assert!(matches!(replica.read(|_| ()).wait(), Err(ReplicaError::Stopped(_))));
+}
+
+#[test]
+fn failures_of_the_state_machine_stop_only_whom_they_must() {
+    let ann = node("ann", &[]);
+    let at_ann = start(&ann, &["ann"]);
+    at_ann.submit(&"secret".to_owned()).wait().unwrap();
+    let error = start(&node("bob", &[&ann]), &["ann"]).read(|_| ()).wait().unwrap_err();
+    assert_eq!(error.to_string(), "the replica has stopped: ann cannot save the state: it is secret");
+    thread::scope(|scope| scope.spawn(|| at_ann.peek(|_| panic!("a reader"))).join().unwrap_err());
+    assert_eq!(text(&at_ann), "annsecret");
+    assert!(matches!(at_ann.submit(&"panic".to_owned()).wait(), Err(ReplicaError::Unknown)));
+    assert!(matches!(at_ann.peek(|_| ()), Err(ReplicaError::Stopped(why)) if why.contains("panicked")));
+}

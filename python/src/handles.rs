@@ -1,0 +1,171 @@
+//! The library's `Node` and `Group`. Each method that may wait returns a [`Call`].
+
+use std::sync::{Mutex, PoisonError};
+
+use decury::{GroupKey, GroupOptions, Order, TrySendError, UserName, UserSecret};
+use decury_tracker::meeting::Meeting;
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedBytes;
+use pyo3::types::PyTuple;
+
+use crate::call::{Call, duration, on_thread};
+use crate::errors::{invalid, of_group, of_node};
+use crate::events;
+
+fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
+    let explain = |_| {
+        invalid(format_args!("a key has 32 bytes, not {}; secrets.token_bytes(32) makes one", bytes.len()))
+    };
+    bytes.try_into().map_err(explain)
+}
+
+#[pyclass(frozen, module = "decury._native")]
+pub(crate) struct Node {
+    node: decury::Node,
+    meeting: Mutex<Option<Meeting>>,
+}
+
+#[pymethods]
+impl Node {
+    #[new]
+    #[allow(clippy::too_many_arguments, reason = "they are keywords in Python")]
+    fn new(
+        py: Python<'_>,
+        name: &str,
+        bind: Option<&str>,
+        peers: Vec<String>,
+        discover: bool,
+        tracker: Option<&str>,
+        user_key: Option<&[u8]>,
+        suspect_after: Option<f64>,
+    ) -> PyResult<Node> {
+        let mut builder = peers.iter().fold(decury::Node::builder(name), |builder, peer| builder.peer(peer));
+        builder = bind.into_iter().fold(builder, decury::NodeBuilder::bind);
+        if discover {
+            builder = builder.discover();
+        }
+        if let Some(key) = user_key {
+            builder = builder.user(UserSecret::from_bytes(&secret(key)?));
+        }
+        if let Some(seconds) = suspect_after {
+            builder = builder.suspect_after(duration(seconds)?);
+        }
+        let node = py.detach(|| builder.start()).map_err(of_node)?;
+        let meeting = tracker.map(|tracker| Meeting::start(&node, tracker)).transpose().map_err(invalid)?;
+        Ok(Node { node, meeting: Mutex::new(meeting) })
+    }
+
+    fn name(&self) -> String {
+        self.node.name().to_string()
+    }
+
+    fn address(&self) -> String {
+        self.node.address().to_string()
+    }
+
+    fn addresses(&self) -> Vec<String> {
+        self.node.addresses().iter().map(ToString::to_string).collect()
+    }
+
+    fn add_peer(&self, address: &str) -> PyResult<()> {
+        self.node.add_peer(address).map_err(of_node)
+    }
+
+    #[allow(clippy::too_many_arguments, reason = "they are keywords in Python")]
+    fn open(
+        &self,
+        group: &str,
+        order: &str,
+        key: Option<&[u8]>,
+        history: i64,
+        never_found: bool,
+        leave_if_stuck: Option<f64>,
+        voters: Vec<String>,
+    ) -> PyResult<Group> {
+        let order: Order =
+            order.parse().map_err(|why| invalid(format_args!("invalid order {order:?}: {why}")))?;
+        let history = history.try_into().map_err(|_| invalid("history is a number of messages from 0 on"))?;
+        let mut options = GroupOptions::new(order).history(history).voters(voters);
+        if let Some(key) = key {
+            options = options.key(GroupKey::from_bytes(secret(key)?));
+        }
+        if never_found {
+            options = options.never_found();
+        }
+        if let Some(seconds) = leave_if_stuck {
+            options = options.leave_if_stuck(duration(seconds)?);
+        }
+        self.node.open(group, options).map(Group).map_err(of_node)
+    }
+
+    fn close(&self) -> PyResult<Call> {
+        let (node, meeting) =
+            (self.node.clone(), self.meeting.lock().unwrap_or_else(PoisonError::into_inner).take());
+        let closed = on_thread(move || (node.shutdown(), drop(meeting)).0)?;
+        Ok(Call::new(async {
+            let given_up = closed.await.map_err(of_node)?;
+            Python::attach(|py| {
+                given_up.iter().map(|it| events::given_up(py, it)).collect::<PyResult<Vec<_>>>()
+            })
+        }))
+    }
+}
+
+#[pyclass(frozen, module = "decury._native")]
+pub(crate) struct Group(decury::Group);
+
+#[pymethods]
+impl Group {
+    fn name(&self) -> String {
+        self.0.name().to_string()
+    }
+
+    fn members<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyTuple>> {
+        events::names(py, &self.0.view().iter().flat_map(|view| view.names()).collect::<Vec<_>>())
+    }
+
+    fn send(&self, messages: Vec<PyBackedBytes>) -> Call {
+        let group = self.0.clone();
+        Call::new(async move { group.send_all(&messages).await.map(|id| id.to_string()).map_err(of_group) })
+    }
+
+    fn try_send(&self, message: &[u8]) -> PyResult<Option<String>> {
+        match self.0.try_send(message) {
+            Ok(id) => Ok(Some(id.to_string())),
+            Err(TrySendError::Failed(_, error)) => Err(of_group(error)),
+            Err(_) => Ok(None),
+        }
+    }
+
+    fn send_to(&self, member: &str, message: PyBackedBytes) -> PyResult<Call> {
+        let (group, member): (_, UserName) = (self.0.clone(), member.parse().map_err(invalid)?);
+        Ok(Call::new(
+            async move { group.send_to(member, message).await.map(|()| None::<bool>).map_err(of_group) },
+        ))
+    }
+
+    fn flush(&self) -> Call {
+        let group = self.0.clone();
+        Call::new(async move { group.flush().await.map(|()| None::<bool>).map_err(of_group) })
+    }
+
+    fn next(&self) -> Call {
+        let group = self.0.clone();
+        Call::new(async move {
+            loop {
+                let event = group.next().await.map_err(of_group)?;
+                if let Some(event) = Python::attach(|py| events::convert(py, event)) {
+                    return event;
+                }
+            }
+        })
+    }
+
+    fn shutdown(&self) -> Call {
+        let group = self.0.clone();
+        Call::new(async move {
+            let given_up = group.shutdown().await.map_err(of_group)?;
+            Python::attach(|py| events::given_up(py, &given_up))
+        })
+    }
+}

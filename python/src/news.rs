@@ -1,0 +1,76 @@
+//! News from the library's threads for one thread of Python: wake-ups of asyncio's tasks, and lines of the log.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::task::{self, Wake};
+
+use log::{Level, LevelFilter, Log, Metadata, Record};
+use pyo3::prelude::*;
+
+/// The number of waiting news from which lines of the log are dropped.
+const LINES_MAX: usize = 1_000;
+
+/// The number of a waker, or a level of Python's `logging` with a text.
+type News = (u64, Option<String>);
+
+static NEWS: Mutex<VecDeque<News>> = Mutex::new(VecDeque::new());
+static ARRIVED: Condvar = Condvar::new();
+
+fn post(news: News) {
+    let mut queue = NEWS.lock().unwrap_or_else(PoisonError::into_inner);
+    if news.1.is_none() || queue.len() < LINES_MAX {
+        queue.push_back(news);
+        ARRIVED.notify_one();
+    }
+}
+
+/// Waits for news, and returns all that there is.
+#[pyfunction]
+pub(crate) fn next_news(py: Python<'_>) -> Vec<News> {
+    py.detach(|| {
+        let queue = NEWS.lock().unwrap_or_else(PoisonError::into_inner);
+        let queue = ARRIVED.wait_while(queue, |queue| queue.is_empty());
+        queue.unwrap_or_else(PoisonError::into_inner).drain(..).collect()
+    })
+}
+
+struct Post(u64);
+
+impl Wake for Post {
+    fn wake(self: Arc<Self>) {
+        post((self.0, None));
+    }
+}
+
+/// Wakes a task by its number.
+#[pyclass(frozen, module = "decury._native")]
+pub(crate) struct Waker(pub(crate) task::Waker);
+
+#[pymethods]
+impl Waker {
+    #[new]
+    fn new(number: u64) -> Waker {
+        Waker(Arc::new(Post(number)).into())
+    }
+}
+
+struct Logger;
+
+impl Log for Logger {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        metadata.level() <= Level::Warn
+    }
+
+    fn log(&self, record: &Record<'_>) {
+        post((if record.level() == Level::Error { 40 } else { 30 }, Some(record.args().to_string())));
+    }
+
+    fn flush(&self) {}
+}
+
+/// Passes the library's warnings and errors on.
+pub(crate) fn collect_logs() {
+    if log::set_logger(&Logger).is_ok() {
+        log::set_max_level(LevelFilter::Warn);
+    }
+}

@@ -1,0 +1,91 @@
+//! The records of a run with replicas, and the promises that they show.
+
+use std::collections::BTreeMap;
+
+use decury::NoQuorum;
+use decury::base::id::{UserName, ViewId};
+
+use crate::linearizable::Called;
+use crate::sim::HostId;
+
+/// The orders of a run to all its hosts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Phase {
+    #[default]
+    Working,
+    /// The first host forces a recovery. From here on, commands may be lost.
+    Recovering,
+    Quiet,
+}
+
+/// The state of a running replica.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Standing {
+    pub(super) status: Result<(), NoQuorum>,
+    pub(super) writes: usize,
+    pub(super) open: usize,
+    /// The number of its commands that were applied.
+    pub(super) successes: u64,
+}
+
+/// A member's first moment in a view.
+#[derive(Clone, Debug)]
+pub(super) struct Arrival {
+    pub(super) name: UserName,
+    pub(super) from: Option<ViewId>,
+    pub(super) sides: Vec<Vec<UserName>>,
+    pub(super) transitional: Option<Vec<UserName>>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Journal {
+    pub(super) phase: Phase,
+    pub(super) calls: Vec<Called>,
+    /// The longest sequence of writes that any replica has had.
+    pub(super) writes: Vec<(u8, u64)>,
+    pub(super) has_recovered: bool,
+    pub(super) standings: BTreeMap<HostId, Standing>,
+    /// The last writes of each replica, once a recovery has made former ones void.
+    pub(super) recovered: BTreeMap<HostId, Vec<(u8, u64)>>,
+    arrivals: BTreeMap<ViewId, Vec<Arrival>>,
+}
+
+impl Journal {
+    /// Checks that a replica's writes from `checked` on are those of all others.
+    pub(super) fn observe(
+        &mut self,
+        host: HostId,
+        writes: &[(u8, u64)],
+        checked: usize,
+    ) -> Result<(), String> {
+        if self.has_recovered {
+            self.recovered.insert(host, writes.to_vec());
+            return Ok(());
+        }
+        let shared = writes.len().min(self.writes.len());
+        if let Some(at) = (checked.saturating_sub(1)..shared).find(|&at| writes[at] != self.writes[at]) {
+            return Err(format!("write {at} is {:?} at {host}, and was {:?}", writes[at], self.writes[at]));
+        }
+        self.writes.extend(&writes[shared..]);
+        Ok(())
+    }
+
+    /// Checks what a member was told about the sides of a view.
+    pub(super) fn arrive(&mut self, view: ViewId, arrival: Arrival) -> Result<(), String> {
+        let side = arrival.sides.iter().find(|side| side.contains(&arrival.name));
+        if arrival.transitional.as_ref().is_some_and(|members| Some(members) != side) {
+            return Err(format!("the transitional members are not the own side of {view}: {arrival:?}"));
+        }
+        let others = self.arrivals.entry(view).or_default();
+        for other in others.iter() {
+            let is_together = side.is_some_and(|side| side.contains(&other.name));
+            if other.sides != arrival.sides
+                || is_together != (arrival.from.is_some() && other.from == arrival.from)
+            {
+                return Err(format!("the sides of {view} are wrong: {arrival:?}, {other:?}"));
+            }
+        }
+        others.push(arrival);
+        Ok(())
+    }
+}

@@ -1,0 +1,90 @@
+//! The connection to the tracker.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::protocol::allowance::Allowance;
+use crate::protocol::frame_stream::FrameStream;
+use crate::protocol::tracker_key::TrackerKey;
+use crate::stream_machine::StreamId;
+use decury::base::time::Instant;
+
+use super::relayed::RelayedDatagrams;
+
+/// The pause after the client has used up its rate of requests.
+const PAUSE: Duration = Duration::from_millis(10);
+
+/// The state of the connection.
+#[derive(Clone, Debug)]
+pub(super) enum TrackerLink {
+    /// The client waits before the next attempt.
+    Waiting { until: Instant },
+    /// The client has requested a connection that is not open yet.
+    Opening { stream: StreamId, since: Instant },
+    /// The connection is open. The client is signed in if `terms` is set.
+    Open(Box<Open>),
+    /// The client has ended and makes no more attempts.
+    Ended,
+}
+
+/// An open connection.
+#[derive(Clone, Debug)]
+pub(super) struct Open {
+    pub(super) stream: StreamId,
+    pub(super) frames: FrameStream,
+    /// The tracker's key, once it has proved that it owns it.
+    pub(super) key: Option<TrackerKey>,
+    /// The time of the sign-in, and the heartbeat interval that the tracker requests.
+    pub(super) terms: Option<(Instant, Duration)>,
+    pub(super) last_sent: Instant,
+    /// Unanswered requests, oldest first, each with the time when it was sent.
+    pub(super) unanswered: VecDeque<(u32, Instant)>,
+    allowance: Allowance,
+    /// When the next question may leave, if one waits for that.
+    pub(super) paused_until: Option<Instant>,
+    pub(super) relayed: RelayedDatagrams,
+}
+
+impl Open {
+    pub(super) fn new(now: Instant, stream: StreamId, frames: FrameStream) -> Open {
+        Open {
+            stream,
+            frames,
+            key: None,
+            terms: None,
+            last_sent: now,
+            unanswered: VecDeque::new(),
+            allowance: Allowance::for_pacing(now),
+            paused_until: None,
+            relayed: RelayedDatagrams::new(now),
+        }
+    }
+
+    /// Whether a question waits and may leave now. Counts it if so.
+    pub(super) fn may_ask(&mut self, now: Instant, has_question: bool) -> bool {
+        let is_ready = has_question && self.terms.is_some();
+        let may_ask = is_ready && self.allowance.take(now, 1);
+        self.paused_until = (is_ready && !may_ask).then(|| now + PAUSE);
+        may_ask
+    }
+
+    /// Notes that a request is answered. Returns when it was sent.
+    pub(super) fn take_unanswered(&mut self, request: u32) -> Option<Instant> {
+        let place = self.unanswered.iter().position(|(number, _)| *number == request)?;
+        self.unanswered.remove(place).map(|(_, sent)| sent)
+    }
+
+    /// Returns when the next heartbeat is due.
+    pub(super) fn heartbeat_at(&self) -> Option<Instant> {
+        self.terms.map(|(_, every)| self.last_sent + every)
+    }
+
+    /// Returns since when the tracker has owed an answer.
+    pub(super) fn waits_since(&self) -> Option<Instant> {
+        if self.frames.is_open() {
+            self.unanswered.front().map(|(_, sent)| *sent)
+        } else {
+            Some(self.last_sent)
+        }
+    }
+}

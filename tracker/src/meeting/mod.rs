@@ -1,0 +1,157 @@
+//! A tracker as the meeting point of programs around the library.
+
+mod attendant;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::{self, JoinHandle};
+use std::{io, net};
+
+use decury::Node;
+use decury::gossip::HostName;
+use decury::io::{Driver, Waker};
+use thiserror::Error;
+
+pub use crate::protocol::tracker_key::TrackerKey;
+use attendant::Attendant;
+
+/// The trackers of a [`Meeting`]. A text converts into the options for that one tracker.
+#[derive(Clone, Debug)]
+pub struct MeetingOptions {
+    trackers: Vec<String>,
+    key: Option<TrackerKey>,
+}
+
+impl MeetingOptions {
+    /// Uses the trackers of one cluster, each as `HOST:PORT`, in turn until one answers.
+    pub fn new(trackers: impl IntoIterator<Item: Into<String>>) -> MeetingOptions {
+        MeetingOptions { trackers: trackers.into_iter().map(Into::into).collect(), key: None }
+    }
+
+    /// Accepts only a tracker with this key. By default, the first key that it meets counts until the meeting ends.
+    #[must_use]
+    pub fn key(mut self, key: TrackerKey) -> MeetingOptions {
+        self.key = Some(key);
+        self
+    }
+}
+
+impl From<&str> for MeetingOptions {
+    fn from(tracker: &str) -> MeetingOptions {
+        MeetingOptions::new([tracker])
+    }
+}
+
+/// The reason why a node is not at its tracker.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum MeetingError {
+    /// A text is no address, or there is none.
+    #[error("{0:?} is no address of a tracker; write it like 192.0.2.7:7400 or host.example:7400")]
+    Address(String),
+    /// The first attempt is under way.
+    #[error("the node is connecting to the tracker")]
+    Connecting,
+    /// The tracker is out of reach, has another key, or refuses the node. The attempts continue.
+    #[error("{0}; the node keeps trying")]
+    Trouble(String),
+    /// The node or the system has failed, or the node was closed.
+    #[error("the meeting has ended: {0}")]
+    Stopped(String),
+}
+
+impl From<io::Error> for MeetingError {
+    fn from(error: io::Error) -> MeetingError {
+        MeetingError::Stopped(error.to_string())
+    }
+}
+
+impl From<decury::Error> for MeetingError {
+    fn from(error: decury::Error) -> MeetingError {
+        MeetingError::Stopped(error.to_string())
+    }
+}
+
+/// Lets a [`Node`] find the other members of its groups at a tracker, as long as this value lives.
+///
+/// ```no_run
+/// use decury::{Node, Order};
+/// use decury_tracker::meeting::Meeting;
+///
+/// let node = Node::builder("ann").start()?;
+/// let _meeting = Meeting::start(&node, "tracker.example:7400")?;
+/// let group = node.open("orders", Order::Total)?;
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// The node signs in as a guest, so its name must be free there. The tracker learns the names of its open groups, and only
+/// an alias of a closed one. Messages never pass through it: members must reach each other over UDP, and their groups go
+/// on without it.
+#[derive(Debug)]
+#[must_use = "the meeting ends when it is dropped"]
+pub struct Meeting {
+    board: Arc<Board>,
+    waker: Waker,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// The state of a meeting, which is [`MeetingError::Stopped`] once its thread must end.
+#[derive(Debug)]
+struct Board(Mutex<Result<net::SocketAddr, MeetingError>>);
+
+impl Board {
+    fn lock(&self) -> MutexGuard<'_, Result<net::SocketAddr, MeetingError>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_stopped(&self) -> bool {
+        matches!(*self.lock(), Err(MeetingError::Stopped(_)))
+    }
+
+    fn set(&self, new: Result<net::SocketAddr, MeetingError>) {
+        let mut status = self.lock();
+        if !matches!(*status, Err(MeetingError::Stopped(_))) {
+            if let Err(trouble @ MeetingError::Trouble(_)) = &new
+                && *status != new
+            {
+                log::warn!("{trouble}");
+            }
+            *status = new;
+        }
+    }
+}
+
+impl Meeting {
+    /// Connects in the background, and again whenever that is needed. Call this before the node opens its groups.
+    ///
+    /// # Errors
+    ///
+    /// [`MeetingError::Address`], or [`MeetingError::Stopped`] if the node has stopped.
+    pub fn start(node: &Node, options: impl Into<MeetingOptions>) -> Result<Meeting, MeetingError> {
+        let MeetingOptions { trackers, key } = options.into();
+        let parse = |text: String| text.parse::<HostName>().map_err(|_| MeetingError::Address(text));
+        let hosts = trackers.into_iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+        if hosts.is_empty() {
+            return Err(MeetingError::Address(String::new()));
+        }
+        let (driver, board) = (Driver::new()?, Arc::new(Board(Mutex::new(Err(MeetingError::Connecting)))));
+        let waker = driver.waker();
+        let attendant = Attendant::new(node.clone(), driver, hosts, key, board.clone())?;
+        let thread =
+            thread::Builder::new().name("decury meeting".to_owned()).spawn(move || attendant.run())?;
+        Ok(Meeting { board, waker, thread: Some(thread) })
+    }
+
+    /// Returns the address of the tracker at which the node is signed in, or why it is not.
+    pub fn status(&self) -> Result<net::SocketAddr, MeetingError> {
+        self.board.lock().clone()
+    }
+}
+
+impl Drop for Meeting {
+    fn drop(&mut self) {
+        self.board.set(Err(MeetingError::Stopped("it was dropped".to_owned())));
+        self.waker.wake();
+        // The thread signs out without waiting for an answer.
+        _ = self.thread.take().map(JoinHandle::join);
+    }
+}
