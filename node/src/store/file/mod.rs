@@ -34,13 +34,15 @@ use crate::store::export::export;
 use crate::store::memory::Memory;
 use crate::wake::LoopWaker;
 use database::Database;
-use worker::{Worker, size};
+use worker::{Worker, can_wait, size};
 
 /// The store's file in the data directory.
 pub const STORE_FILE: &str = "node.db";
 /// Largest number of waiting tasks, and of bytes in them. Beyond that, the store accepts no task.
 const TASKS_MAX: usize = 16_384;
 const TASKS_BYTES: usize = 16 * 1024 * 1024;
+/// Bytes of waiting tasks that are enough for a commit.
+const HURRY_BYTES: usize = 512 * 1024;
 
 /// Stores records and finds them again, for a session.
 #[derive(Debug)]
@@ -69,6 +71,8 @@ pub struct FileStore {
     is_closing: Arc<AtomicBool>,
     /// Disconnected once the thread has ended.
     ended: Receiver<()>,
+    /// Ends the thread's pause between two commits. It is disconnected at the end.
+    hurry: Sender<()>,
 }
 
 /// Returns the secret key of a user from the file, which is created with the key `fresh` if it is missing. Then
@@ -102,19 +106,21 @@ impl Store {
         let unusable = |error: String| DatabaseError::Unusable(path.to_owned(), error);
         let (tasks, receiver) = bounded(TASKS_MAX);
         let (sender, replies) = unbounded();
-        let (alive, ended) = bounded(0);
+        let ((alive, ended), (hurry, hurried)) = (bounded(0), bounded(1));
         let (queued, loop_waker) = (Arc::new(AtomicUsize::new(0)), LoopWaker::new(waker));
         let is_closing = Arc::new(AtomicBool::new(false));
         let worker = Worker {
             is_closing: is_closing.clone(),
             database,
             tasks: receiver,
+            hurried,
             queued: queued.clone(),
             replies: sender,
             loop_waker: loop_waker.clone(),
             waiting: Vec::new(),
             records: 0,
             failed: None,
+            is_drained: true,
         };
         let work = move || {
             worker.run();
@@ -122,7 +128,10 @@ impl Store {
         };
         let spawned = thread::Builder::new().name("store".to_owned()).spawn(work);
         spawned.map_err(|error| unusable(error.to_string()))?;
-        Ok((Store::File(FileStore { tasks, queued, replies, loop_waker, is_closing, ended }), restored))
+        Ok((
+            Store::File(FileStore { tasks, queued, replies, loop_waker, is_closing, ended, hurry }),
+            restored,
+        ))
     }
 
     /// Creates a store in memory.
@@ -147,9 +156,13 @@ impl Store {
     pub fn put(&mut self, at: u64, task: StoreTask) {
         match self {
             Store::File(file) => {
-                file.queued.fetch_add(size(&task), Ordering::Relaxed);
+                let queued = file.queued.fetch_add(size(&task), Ordering::Relaxed);
+                let is_urgent = !can_wait(&task) || queued >= HURRY_BYTES;
                 if file.tasks.send((at, task)).is_err() {
                     log::error!("internal error: the storage thread has ended");
+                }
+                if is_urgent {
+                    _ = file.hurry.try_send(());
                 }
             }
             Store::Memory { memory, replies, records } => match task {
@@ -194,9 +207,9 @@ impl Store {
 
     /// Waits until all tasks are done, at most for `within`. Returns whether they are.
     pub fn close(self, within: Duration) -> bool {
-        let Store::File(FileStore { tasks, ended, is_closing, .. }) = self else { return true };
+        let Store::File(FileStore { tasks, ended, is_closing, hurry, .. }) = self else { return true };
         is_closing.store(true, Ordering::Relaxed);
-        drop(tasks);
+        drop((tasks, hurry));
         ended.recv_timeout(within) == Err(RecvTimeoutError::Disconnected)
     }
 }

@@ -1,4 +1,6 @@
 //! The thread that writes the file. Tasks that arrive during one batch form the next one.
+//!
+//! No one waits for the messages of groups, so these gather for a moment after a commit. Any other task ends that pause.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -9,11 +11,13 @@ use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
 use crate::model::journal_record::StoreTrouble;
-use crate::model::{JournalRecord, StoreReply, StoreTask};
+use crate::model::{Chat, JournalRecord, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
 
 /// Largest number of tasks in one transaction.
 const BATCH: usize = 4_096;
+/// The longest time between a commit and the next batch.
+const PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a failed write is repeated.
 const RETRY_EVERY: Duration = Duration::from_secs(1);
 /// Largest number of waiting tasks, and of bytes in them, while writing fails. The oldest messages of groups are
@@ -25,6 +29,8 @@ const WAITING_BYTES: usize = 16 * 1024 * 1024;
 pub(super) struct Worker {
     pub(super) database: Database,
     pub(super) tasks: Receiver<(u64, StoreTask)>,
+    /// Has a signal if the tasks must not wait.
+    pub(super) hurried: Receiver<()>,
     /// Number of bytes waiting in `tasks`.
     pub(super) queued: Arc<AtomicUsize>,
     /// Whether the program ends, so that an export must not continue.
@@ -36,6 +42,8 @@ pub(super) struct Worker {
     /// Number of records accepted so far.
     pub(super) records: u64,
     pub(super) failed: Option<Failed>,
+    /// Whether the last batch took all tasks, so that a later urgent one comes with a new signal.
+    pub(super) is_drained: bool,
 }
 
 /// State while writing fails.
@@ -56,6 +64,9 @@ impl Worker {
                 self.hold();
             }
             self.loop_waker.wake();
+            if self.is_drained {
+                _ = self.hurried.recv_timeout(PAUSE);
+            }
         }
         if !self.waiting.is_empty() {
             self.write();
@@ -73,12 +84,17 @@ impl Worker {
             Err(RecvTimeoutError::Timeout) => return true,
             Err(RecvTimeoutError::Disconnected) => return false,
         }
+        self.is_drained = false;
+        _ = self.hurried.try_recv();
         for _ in 1..BATCH {
             // An export follows its batch, so it must be the last task in it.
             if matches!(self.waiting.last(), Some((_, StoreTask::Export(_)))) {
                 break;
             }
-            let Ok(task) = self.tasks.try_recv() else { break };
+            let Ok(task) = self.tasks.try_recv() else {
+                self.is_drained = true;
+                break;
+            };
             self.take(task);
         }
         true
@@ -165,6 +181,12 @@ impl Worker {
     }
 }
 
+/// Whether nothing that the user sees waits for a task.
+pub(super) fn can_wait(task: &StoreTask) -> bool {
+    use JournalRecord::{Delivered, Known, Shown};
+    matches!(task, StoreTask::Append(Delivered { .. } | Known { .. } | Shown { chat: Chat::Group(_), .. }))
+}
+
 /// Estimates the memory that a task takes.
 pub(super) fn size(task: &StoreTask) -> usize {
     let text = match task {
@@ -193,7 +215,6 @@ mod tests {
 
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
-    use crate::model::Chat;
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
@@ -209,6 +230,8 @@ mod tests {
             waiting: Vec::new(),
             records: 0,
             failed: None,
+            hurried: unbounded().1,
+            is_drained: true,
         };
         worker.database.set_full(true);
         let from = "bob".parse().unwrap();
