@@ -37,6 +37,8 @@ jobs:
       - run: cargo xtask dist --target "$TARGET"
       - name: Hold a conversation with the wheel's program
         run: pip install --no-index --find-links target/dist decury && cargo xtask converse decury
+      - name: Use the wheel's Python package
+        run: pip install --requirement python/requirements.txt && pytest python/tests --ignore python/tests/test_processes.py
       - if: runner.os == 'Linux'
         run: .ci/run
       # The tests with real programs need Linux.

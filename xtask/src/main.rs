@@ -35,6 +35,8 @@ enum Xtask {
         #[arg(long, value_parser = dist::TARGETS.map(|target| target.triple))]
         target: Option<String>,
     },
+    /// A wheel for this Linux from the last build, for scripts/python-check
+    Wheel,
     /// Check an installed decury on loopback: tracker, conversation, page, and history after a restart
     Converse {
         /// The decury that it talks with [default: itself]
@@ -51,6 +53,7 @@ fn main() -> ExitCode {
         Xtask::Man { out } => generated::man(&programs::all()).and_then(|pages| write(&out, &pages)),
         Xtask::Completions { out } => write(&out, &generated::completions(&programs::all())),
         Xtask::Dist { target } => dist::build(target.as_deref()),
+        Xtask::Wheel => dist::local_wheel(),
         Xtask::Converse { with, command } => {
             conversation::hold(&command, with.as_ref().map_or(&command, std::slice::from_ref))
         }

@@ -1,4 +1,4 @@
-//! Compiles `decury` for a target.
+//! Compiles `decury` and the Python module for a target.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,16 +27,16 @@ pub(super) fn obstacle(target: Target) -> Option<String> {
     }
 }
 
-/// Compiles the program below the directory `built`, and returns its path.
-pub(super) fn program(target: Target, built: &Path) -> io::Result<PathBuf> {
+/// Compiles both below the directory `built`, and returns the directory that has them.
+pub(super) fn both(target: Target, built: &Path) -> io::Result<PathBuf> {
     let mut cargo = Command::new("cargo");
     match target.system {
         System::Linux { .. } => cargo.args(["zigbuild", "--target", &format!("{}.{GLIBC}", target.triple)]),
         System::Windows | System::MacOs => cargo.args(["build", "--target", target.triple]),
     };
     cargo.args(["--locked", "--profile", PROFILE, "--package", "decury-node", "--bin", "decury"]);
-    run(&mut cargo)?;
-    Ok(built.join(target.triple).join(PROFILE).join(target.program()))
+    run(cargo.args(["--package", "decury-python", "--lib"]))?;
+    Ok(built.join(target.triple).join(PROFILE))
 }
 
 fn has_std(target: Target) -> bool {

@@ -13,8 +13,9 @@ use super::tool::run;
 /// Lists the libraries with their licences, and then each licence's text once, with the libraries that have it.
 pub(super) fn of_dependencies(target: Target) -> io::Result<String> {
     let cargo = |arguments: &str| run(Command::new("cargo").args(arguments.split(' ')).arg(target.triple));
-    let tree =
-        cargo("tree --locked --package decury-node --edges normal,no-proc-macro --prefix none --target")?;
+    let tree = cargo(
+        "tree --locked -p decury-node -p decury-python --edges normal,no-proc-macro --prefix none --target",
+    )?;
     let linked: BTreeSet<&str> = tree.lines().map(|line| line.trim_end_matches(" (*)")).collect();
     let metadata: Value =
         serde_json::from_str(&cargo("metadata --locked --format-version 1 --filter-platform")?)?;

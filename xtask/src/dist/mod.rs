@@ -51,6 +51,15 @@ impl Target {
     fn program(self) -> &'static str {
         if self.system == System::Windows { "decury.exe" } else { "decury" }
     }
+
+    /// Returns the names of the Python module's file: as it is compiled, and in the wheel.
+    fn module(self) -> (&'static str, &'static str) {
+        match self.system {
+            System::Linux { .. } => ("libdecury_python.so", "_native.abi3.so"),
+            System::Windows => ("decury_python.dll", "_native.pyd"),
+            System::MacOs => ("libdecury_python.dylib", "_native.abi3.so"),
+        }
+    }
 }
 
 /// The licences among the files of a package.
@@ -75,14 +84,14 @@ pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
             skip(triple.to_owned(), &why)?;
             continue;
         }
-        let program = compile::program(target, &built)?;
+        let compiled = compile::both(target, &built)?;
         let stage = built.join(triple).join("stage");
         _ = fs::remove_dir_all(&stage);
-        let files = gather(target, &program, &stage)?;
+        let files = gather(target, &compiled, &stage)?;
         println!("{}", archive(target, &files, &out)?.display());
         match wheel::obstacle() {
             Some(why) => skip(format!("the wheel for {triple}"), why)?,
-            None => println!("{}", wheel::pack(target, &files, &stage.join("wheel"), &out)?.display()),
+            None => println!("{}", wheel::pack(target, &compiled, &files, &out)?.display()),
         }
         let System::Linux { debian } = target.system else { continue };
         match debian::obstacle() {
@@ -93,10 +102,25 @@ pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
     Ok(())
 }
 
+/// Packs a wheel for this Linux alone from the files beside this program, and prints its path.
+pub(crate) fn local_wheel() -> io::Result<()> {
+    let compiled = env::current_exe()?.with_file_name("");
+    env::set_current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))?;
+    let [x86_64, aarch64, ..] = TARGETS;
+    let target = match cfg!(target_arch = "aarch64") {
+        true => Target { wheel_tag: "linux_aarch64", ..aarch64 },
+        false => Target { wheel_tag: "linux_x86_64", ..x86_64 },
+    };
+    let stage = compiled.join("stage");
+    _ = fs::remove_dir_all(&stage);
+    println!("{}", wheel::pack(target, &compiled, &gather(target, &compiled, &stage)?, &stage)?.display());
+    Ok(())
+}
+
 /// Puts the files of a target's archive into a new directory below `stage`.
-fn gather(target: Target, program: &Path, stage: &Path) -> io::Result<PathBuf> {
+fn gather(target: Target, compiled: &Path, stage: &Path) -> io::Result<PathBuf> {
     let files = stage.join(format!("decury-{VERSION}-{}", target.triple));
-    copy(program, &files.join(target.program()))?;
+    copy(&compiled.join(target.program()), &files.join(target.program()))?;
     let [mit, apache, third_party] = LICENCES;
     for name in ["README.md", "CHANGELOG.md", mit, apache] {
         copy(Path::new(name), &files.join(name))?;

@@ -1,18 +1,26 @@
-//! The wheel, with which `pipx` and `uvx` install the program.
+//! The wheel: the Python package, and the program, which `pipx` and `uvx` install from it.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::tool::{python, run, works};
-use super::{DESCRIPTION, LICENCES, SUMMARY, Target, VERSION, copy};
+use super::{LICENCES, SUMMARY, Target, VERSION, copy};
 
 /// Returns what this machine lacks to pack a wheel.
 pub(super) fn obstacle() -> Option<&'static str> {
     (!works(python().args(["-m", "wheel", "version"]))).then_some("wheel is missing (pip install wheel)")
 }
 
-/// Arranges an archive's `files` below `root`, and packs them into `out`.
-pub(super) fn pack(target: Target, files: &Path, root: &Path, out: &Path) -> io::Result<PathBuf> {
+/// Packs an archive's `files`, the Python package and its module from `compiled` into `out`.
+pub(super) fn pack(target: Target, compiled: &Path, files: &Path, out: &Path) -> io::Result<PathBuf> {
+    let (root, (built, module)) = (files.with_file_name("wheel"), target.module());
+    copy(&compiled.join(built), &root.join("decury").join(module))?;
+    for source in fs::read_dir("python/decury")? {
+        let source = source?;
+        if source.file_type()?.is_file() {
+            copy(&source.path(), &root.join("decury").join(source.file_name()))?;
+        }
+    }
     let [data, info] = ["data", "dist-info"].map(|part| root.join(format!("decury-{VERSION}.{part}")));
     copy(&files.join(target.program()), &data.join("scripts").join(target.program()))?;
     for page in fs::read_dir(files.join("man"))? {
@@ -25,11 +33,12 @@ pub(super) fn pack(target: Target, files: &Path, root: &Path, out: &Path) -> io:
     let licences = LICENCES.map(|licence| format!("License-File: {licence}\n")).concat();
     let metadata = format!(
         "Metadata-Version: 2.4\nName: decury\nVersion: {VERSION}\nSummary: {SUMMARY}\nLicense-Expression: {}\n\
-         {licences}\n{DESCRIPTION}\n",
-        env!("CARGO_PKG_LICENSE")
+         {licences}Requires-Python: >=3.10\nDescription-Content-Type: text/markdown\n\n{}",
+        env!("CARGO_PKG_LICENSE"),
+        fs::read_to_string("python/README.md")?
     );
     fs::write(info.join("METADATA"), metadata)?;
-    let tag = format!("py3-none-{}", target.wheel_tag);
+    let tag = format!("cp310-abi3-{}", target.wheel_tag);
     fs::write(
         info.join("WHEEL"),
         format!("Wheel-Version: 1.0\nGenerator: xtask\nRoot-Is-Purelib: false\nTag: {tag}\n"),

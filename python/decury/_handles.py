@@ -1,0 +1,149 @@
+"""The calls that never wait, which blocking code and asyncio share."""
+
+import atexit
+import os
+import weakref
+from collections.abc import Sequence
+from typing import Generic, TypeAlias, TypeVar
+
+from . import _native, _news
+from .events import Order
+
+Payload: TypeAlias = bytes | bytearray | memoryview | str
+
+
+def to_bytes(message: Payload) -> bytes:
+    if isinstance(message, str):
+        return message.encode()
+    if isinstance(message, bytes | bytearray | memoryview):
+        return bytes(message)
+    raise TypeError(f"a message is bytes or str, not {type(message).__name__}; encode it, as with json.dumps")
+
+
+def all_to_bytes(messages: Sequence[Payload]) -> list[bytes]:
+    if isinstance(messages, str | bytes | bytearray | memoryview):
+        raise TypeError("send_all takes a list of messages; use send for one")
+    return [to_bytes(message) for message in messages]
+
+
+def _texts(argument: str, texts: Sequence[str]) -> list[str]:
+    if isinstance(texts, str):
+        raise TypeError(f"{argument} is a list, as in {argument}=[{texts!r}]")
+    return list(texts)
+
+
+class BaseGroup:
+    def __init__(self, node: object, group: _native.Group) -> None:
+        self._node = node
+        self._group = group
+
+    @property
+    def name(self) -> str:
+        """The group's name, in lower case."""
+        return self._group.name()
+
+    @property
+    def members(self) -> tuple[str, ...]:
+        """The current members. There are none while joining and after the end. Unread events may precede them."""
+        return self._group.members()
+
+    def try_send(self, message: Payload) -> str | None:
+        """Sends a message like `send` and returns its id, or returns None if that would have to wait."""
+        return self._group.try_send(to_bytes(message))
+
+    def __repr__(self) -> str:
+        return f"<decury group {self.name!r} with {list(self.members)}>"
+
+
+G = TypeVar("G", bound=BaseGroup)
+
+
+class BaseNode(Generic[G]):
+    _group_class: type[G]
+
+    def __init__(
+        self,
+        name: str,
+        *,
+        bind: str | None = None,
+        peers: Sequence[str] = (),
+        discover: bool = False,
+        tracker: str | None = None,
+        user_key: bytes | None = None,
+        suspect_after: float | None = None,
+    ) -> None:
+        """Opens the node's socket, and starts its thread.
+
+        Args:
+            name: This member's name: 1 to 50 letters (a to z), digits, `.`, `_` and `-`.
+            bind: The UDP address, as in "0.0.0.0:7401". By default, any free port on all interfaces.
+            peers: Other nodes, each as "HOST:PORT". One is enough to find all others.
+            discover: Whether to look for other nodes in the local network.
+            tracker: A tracker to meet others at, as "HOST:PORT".
+            user_key: 32 secret bytes by which others recognise the user. By default, each node has new ones.
+            suspect_after: The seconds after which a silent member is removed. By default, 2.
+        """
+        _news.start()
+        self._node = _native.Node(name, bind, _texts("peers", peers), discover, tracker, user_key, suspect_after)
+        _running[self] = (os.getpid(), self._node)
+
+    @property
+    def name(self) -> str:
+        """The node's name, in lower case."""
+        return self._node.name()
+
+    @property
+    def address(self) -> str:
+        """The address that other nodes on this machine can use as a peer."""
+        return self._node.address()
+
+    @property
+    def addresses(self) -> list[str]:
+        """The addresses at which other machines can reach the node, the most useful first."""
+        return self._node.addresses()
+
+    def add_peer(self, address: str) -> None:
+        """Looks for another node at "HOST:PORT". Groups that meet in this way merge."""
+        self._node.add_peer(address)
+
+    def open(
+        self,
+        group: str,
+        *,
+        order: Order = "causal",
+        key: bytes | None = None,
+        history: int = 100,
+        never_found: bool = False,
+        leave_if_stuck: float | None = None,
+        voters: Sequence[str] = (),
+    ) -> G:
+        """Joins a group, and returns at once. If no peer is in the group, the node founds it after about a second.
+
+        Keep the result: the node leaves a group to which nothing refers.
+
+        Args:
+            group: The group's name. With another order or key, it is another group.
+            order: "fifo" keeps each sender's order, and "causal" puts answers after their questions. With "total",
+                all members get one sequence, and with "safe", all also have a message before any gets it.
+            key: 32 secret bytes that close the group. Without them, any node that reaches a member can join.
+            history: The number of last messages that new members get, 100 at most. With 0, merges get none either.
+            never_found: Whether to wait for members for ever.
+            leave_if_stuck: The seconds without reading after which this member leaves, so that others need not wait.
+            voters: The members of which a primary view has more than half.
+        """
+        opened = self._node.open(group, order, key, history, never_found, leave_if_stuck, _texts("voters", voters))
+        return self._group_class(self, opened)
+
+    def __repr__(self) -> str:
+        return f"<decury node {self.name!r} at {self.address}>"
+
+
+_running: "weakref.WeakKeyDictionary[object, tuple[int, _native.Node]]" = weakref.WeakKeyDictionary()
+
+
+@atexit.register
+def _close_all() -> None:
+    """Lets the last messages of a program that has not closed its nodes reach their groups."""
+    for process, node in list(_running.values()):
+        if process == os.getpid():
+            node.close().wait(None)

@@ -1,0 +1,96 @@
+import logging
+import queue
+import threading
+from logging.handlers import QueueHandler
+
+import pytest
+from conftest import sees, until
+
+import decury
+
+
+def test_members_get_one_sequence_and_direct_messages(start):
+    ann = start("Ann")
+    groups = [node.open("lobby", order="total", key=bytes(32), voters=["ann"]) for node in (ann, start("bob", ann))]
+    assert all(sees(group, 2).is_primary for group in groups)
+    first = groups[0].send("grüße")
+    groups[1].send_all([b"%d" % number for number in range(5000)])
+    sequences = [[until(group, decury.Message) for _ in range(5001)] for group in groups]
+    assert sequences[0] == sequences[1]
+    assert [(it.id, it.text) for it in sequences[0] if it.sender == "ann"] == [(first, "grüße")]
+    groups[0].send_to("bob", bytearray(b"psst"))
+    assert until(groups[1], decury.Direct) == decury.Direct("ann", b"psst")
+    groups[0].flush()
+    assert not groups[0].shutdown()
+    assert list(groups[0]) == []
+    view = sees(groups[1], 1)
+    assert (view.left, view.cause, view.is_primary, groups[1].members) == (("ann",), "leave", False, ("bob",))
+
+
+def test_sides_merge_and_get_each_others_history(start):
+    ann, bob = start("ann"), start("bob")
+    groups = [ann.open("lobby"), bob.open("lobby")]
+    groups[0].send(b"alone")
+    groups[0].flush()
+    sees(groups[1], 1)
+    bob.add_peer(ann.addresses[0])
+    assert sorted(sees(groups[1], 2).sides) == [("ann",), ("bob",)]
+    assert until(groups[1], decury.History).payload == b"alone"
+
+
+def test_other_threads_run_while_one_waits_and_closing_ends_its_loop(start):
+    node = start("ann")
+    group, events = node.open("lobby"), queue.Queue()
+    reader = threading.Thread(target=lambda: [events.put(event) for event in group])
+    reader.start()
+    assert isinstance(events.get(), decury.View)
+    group.send(b"x")
+    assert events.get().payload == b"x"
+    assert node.close() == []
+    reader.join()
+    with pytest.raises(decury.Closed):
+        group.send(b"late")
+
+
+def test_a_full_queue_gives_none_and_timeouts_and_its_messages_come_back(start):
+    group = start("ann").open("lobby", never_found=True)
+    sent = list(iter(lambda: group.try_send(bytes(60_000)), None))
+    for call in (lambda: group.send(b"x", timeout=0.01), lambda: group.next(timeout=0), lambda: group.flush(0.01)):
+        with pytest.raises(TimeoutError):
+            call()
+    assert group.shutdown() == decury.GivenUp("lobby", (bytes(60_000),) * len(sent), 0)
+
+
+@pytest.mark.parametrize(
+    ("use", "error", "advice"),
+    [
+        (lambda node, group: decury.Node("José"), ValueError, "without accents"),
+        (lambda node, group: decury.Node("bob", bind=node.address), OSError, "port 0"),
+        (lambda node, group: decury.Node("bob", peers="127.0.0.1:1"), TypeError, "is a list"),
+        (lambda node, group: decury.Node("bob", bind="127.0.0.1:0", tracker="nowhere"), ValueError, "write it like"),
+        (lambda node, group: node.add_peer("nowhere"), ValueError, "write it like"),
+        (lambda node, group: node.open("lobby"), ValueError, "already"),
+        (lambda node, group: node.open("a", order="sorted"), ValueError, "causal"),
+        (lambda node, group: node.open("a", key=b"short"), ValueError, "token_bytes"),
+        (lambda node, group: node.open("a", history=-1), ValueError, "from 0 on"),
+        (lambda node, group: group.send(b""), ValueError, "1 to 65536"),
+        (lambda node, group: group.send(5), TypeError, "bytes or str"),
+        (lambda node, group: group.send_all("text"), TypeError, "list of messages"),
+        (lambda node, group: group.send_to("bob", b"x"), decury.NoSuchMember, "wait for a view"),
+        (lambda node, group: group.next(timeout=float("nan")), ValueError, "seconds"),
+        (lambda node, group: decury.chat.reply("7", "x"), ValueError, "id"),
+    ],
+)
+def test_wrong_use_says_what_to_do(start, use, error, advice):
+    node = start("ann")
+    with pytest.raises(error, match=advice):
+        use(node, node.open("lobby"))
+
+
+def test_warnings_reach_the_logger(start):
+    records, logger = queue.Queue(), logging.getLogger("decury")
+    logger.addHandler(handler := QueueHandler(records))
+    start("ann").add_peer("[::1]:9")
+    while "another IP family" not in records.get().getMessage():
+        pass
+    logger.removeHandler(handler)

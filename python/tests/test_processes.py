@@ -1,0 +1,73 @@
+import contextlib
+import json
+import re
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from conftest import sees, until
+
+import decury
+from decury import chat
+
+PROGRAM = Path(sys.executable).with_name("decury")
+
+
+@contextlib.contextmanager
+def run(*command, **options):
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
+    with subprocess.Popen(command, **pipes, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def python(code):
+    # A test that runs in the background would pass on that it ignores Ctrl-C.
+    listen = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+    return run(sys.executable, "-u", "-c", listen + code, stderr=subprocess.PIPE)
+
+
+def test_the_first_example_of_the_readme_prints_its_greeting_and_ends_at_ctrl_c():
+    readme = Path(__file__).parents[1].joinpath("README.md").read_text()
+    example = re.search("```python\n(.*?)```", readme, re.DOTALL)[1]
+    with python(example.replace(":7401", ":0").replace(":7402", ":9")) as process:
+        assert process.stdout.readline() == "ann b'hello'\n"
+        process.send_signal(signal.SIGINT)
+        assert process.stderr.read().endswith("KeyboardInterrupt\n")
+
+
+@pytest.mark.parametrize("ending", ["", "import asyncio; asyncio.run(decury.aio.Node('cid', bind=bind).close())"])
+def test_a_program_that_ends_without_closing_delivers_its_messages(start, ending):
+    ann = start("ann")
+    group = ann.open("lobby")
+    code = f"""
+import decury
+bind = "127.0.0.1:0"
+group = decury.Node("bob", bind=bind, peers=[{ann.address!r}]).open("lobby", never_found=True)
+group.send("goodbye")
+{ending}
+"""
+    with python(code) as process:
+        assert until(group, decury.Message).text == "goodbye"
+        assert (sees(group, 1).cause, process.wait(), process.stderr.read()) == ("leave", 0, "")
+
+
+def test_a_bot_meets_the_program_of_the_same_wheel_at_its_tracker(start, tmp_path):
+    environment = {"XDG_STATE_HOME": tmp_path, "XDG_CONFIG_HOME": tmp_path}
+    with run(PROGRAM, "tracker", "--listen", "127.0.0.1:0", env=environment) as tracker:
+        address = tracker.stdout.readline().split()[-1]
+        lobby = start("bot", tracker=address).open("lobby")
+        options = f"--name ann --ui json --bind 127.0.0.1:0 --no-discover --join lobby --tracker {address}"
+        with run(PROGRAM, *options.split(), env=environment) as ann:
+            events = map(json.loads, ann.stdout)
+            next(event for event in events if len(event.get("members", ())) == 2)
+            ann.stdin.write("ping\n")
+            ping = until(lobby, decury.Message)
+            assert chat.read(ping.payload) == ("ping", None)
+            lobby.send(chat.reply(ping.id, "pong ✓"))
+            pong = next(event for event in events if event.get("from") == "bot")
+            assert (pong["text"], pong["reply_to"]) == ("pong ✓", ping.id)
