@@ -2,86 +2,98 @@
 //!
 //! Each message is checked when it is delivered, and the members are compared with each other at the end.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use decury::base::limits::MEMBERS_MAX;
 use hdrhistogram::Histogram;
+use serde::{Deserialize, Serialize};
 
 use super::event::Counts;
-use super::options::{BenchOrder, BenchRun};
-use super::workload::Stamps;
+use super::options::{BenchOrder, BenchRun, Via};
 
 /// Number of significant digits kept of latencies.
 const DIGITS: u8 = 3;
 
 /// A message, as a member delivers it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct DeliveredMessage {
+pub(crate) struct DeliveredMessage<'a> {
     pub(crate) from: usize,
     /// The sender's sequence number.
     pub(crate) seq: u64,
     /// The number in the message's text, if the text is unchanged.
     pub(crate) number: Option<u64>,
-    /// The message's vector clock, in causal, total and safe order.
-    pub(crate) clock: Counts,
-    /// The message's position, in total and safe order.
-    pub(crate) position: Option<u64>,
+    /// Its vector clock, and in total and safe order its position. Later messages of a batch have neither.
+    pub(crate) order: Option<(&'a Counts, Option<u64>)>,
 }
 
 /// All messages that one member has delivered.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct DeliveryLog {
-    me: usize,
+    pub(crate) me: usize,
     order: BenchOrder,
     counts: Counts,
-    /// The sender of each message, in the order of delivery.
-    ///
-    /// Each sender's messages come in sequence, so this identifies the messages.
-    sequence: Vec<u8>,
-    first: Option<Instant>,
-    last: Option<Instant>,
+    count: u64,
+    /// A hash of the messages' senders, in the order of delivery. Each sender's messages come in sequence, so it
+    /// identifies the whole sequence.
+    sequence: u64,
+    /// The times of the first and the last delivery, in nanoseconds from any origin.
+    span: Option<(u64, u64)>,
     /// Latencies of other members' messages, in nanoseconds.
-    latency: Histogram<u64>,
+    latencies: Vec<u64>,
 }
 
 impl DeliveryLog {
-    pub(crate) fn new(me: usize, run: &BenchRun) -> Result<DeliveryLog, String> {
-        let latency = Histogram::new(DIGITS).map_err(|error| error.to_string())?;
-        let (counts, sequence) = (Counts::default(), Vec::new());
-        Ok(DeliveryLog { me, order: run.order, counts, sequence, first: None, last: None, latency })
+    pub(crate) fn new(me: usize, run: &BenchRun) -> DeliveryLog {
+        let order = match run.via {
+            Via::Nats => BenchOrder::Fifo,
+            Via::Replica => BenchOrder::Safe,
+            Via::Json | Via::Lib | Via::Batches | Via::Other => run.order,
+        };
+        DeliveryLog {
+            me,
+            order,
+            counts: Counts::default(),
+            count: 0,
+            sequence: 0,
+            span: None,
+            latencies: Vec::new(),
+        }
     }
 
-    /// Takes a message that was read at this time. The error says what is wrong with the message.
-    pub(crate) fn add(
-        &mut self,
-        at: Instant,
-        message: &DeliveredMessage,
-        stamps: &Stamps,
-    ) -> Result<(), String> {
+    /// Takes a message. The error says what is wrong with it.
+    #[inline]
+    pub(crate) fn add(&mut self, message: &DeliveredMessage<'_>) -> Result<(), String> {
         self.check(message)?;
-        let from = message.from;
-        self.counts[from] = message.seq;
-        self.sequence.push(from as u8);
-        self.first.get_or_insert(at);
-        self.last = Some(at);
-        if let Some(latency) = stamps.latency(from, message.seq, at).filter(|_| from != self.me) {
-            self.latency.record(latency.as_nanos() as u64).map_err(|error| error.to_string())?;
-        }
+        self.counts[message.from] = message.seq;
+        self.count += 1;
+        self.sequence =
+            (self.sequence.rotate_left(5) ^ (message.from as u64 + 1)).wrapping_mul(0x517c_c1b7_2722_0a95);
         Ok(())
     }
 
-    fn check(&self, message: &DeliveredMessage) -> Result<(), String> {
-        let &DeliveredMessage { from, seq, number, clock, position } = message;
-        let before = self.counts[from];
+    /// Notes the time of a delivery. The first and the last one count.
+    pub(crate) fn note_time(&mut self, at: Duration) {
+        let at = at.as_nanos() as u64;
+        self.span.get_or_insert((at, at)).1 = at;
+    }
+
+    pub(crate) fn add_latency(&mut self, from: usize, latency: Duration) {
+        self.latencies.extend((from != self.me).then_some(latency.as_nanos() as u64));
+    }
+
+    #[inline]
+    fn check(
+        &self,
+        &DeliveredMessage { from, seq, number, order }: &DeliveredMessage<'_>,
+    ) -> Result<(), String> {
+        let before = *self.counts.get(from).ok_or("a message has no sender")?;
         if seq != before + 1 {
             return Err(format!("message {seq} of m{from} comes after {before}"));
         }
         if number != Some(seq) {
             return Err(format!("message {seq} of m{from} is not as it was sent"));
         }
-        if self.order == BenchOrder::Fifo {
-            return Ok(());
-        }
+        let Some((clock, position)) = order.filter(|_| self.order != BenchOrder::Fifo) else { return Ok(()) };
         if clock[from] != seq {
             return Err(format!(
                 "message {seq} of m{from} has {} as its own entry in its clock",
@@ -93,7 +105,7 @@ impl DeliveryLog {
             let (needs, has) = (clock[other], self.counts[other]);
             return Err(format!("message {seq} of m{from} needs {needs} of m{other}, but comes after {has}"));
         }
-        let expected = self.sequence.len() as u64 + 1;
+        let expected = self.count + 1;
         if self.order.is_one_sequence() && position != Some(expected) {
             let position = position.map_or("none".to_owned(), |position| position.to_string());
             return Err(format!("message {seq} of m{from} has position {position} in place of {expected}"));
@@ -103,16 +115,18 @@ impl DeliveryLog {
 
     /// Number of messages delivered.
     pub(crate) fn count(&self) -> u64 {
-        self.sequence.len() as u64
+        self.count
+    }
+
+    /// Number of one sender's messages delivered.
+    pub(crate) fn count_of(&self, sender: usize) -> u64 {
+        self.counts[sender]
     }
 
     /// Deliveries per second, from the first one to the last.
     pub(crate) fn per_second(&self) -> f64 {
-        let time = self.first.zip(self.last).map_or(Duration::ZERO, |(first, last)| last - first);
-        match self.count() {
-            0 | 1 => 0.0,
-            count => (count - 1) as f64 / time.as_secs_f64().max(1e-9),
-        }
+        let nanos = self.span.map_or(0, |(first, last)| last - first);
+        self.count.saturating_sub(1) as f64 * 1e9 / nanos.max(1) as f64
     }
 }
 
@@ -130,50 +144,43 @@ pub(crate) fn compare(logs: &[DeliveryLog], sent: &[u64]) -> Result<(), String> 
     let Some((first, others)) = logs.split_first().filter(|(first, _)| first.order.is_one_sequence()) else {
         return Ok(());
     };
-    for other in others {
-        let mut pairs = first.sequence.iter().zip(&other.sequence);
-        if let Some(at) = pairs.position(|(one, other)| one != other) {
-            let (a, b) = (first.sequence[at], other.sequence[at]);
-            let (position, me, you) = (at + 1, first.me, other.me);
-            return Err(format!("at position {position} m{me} has a message of m{a}, m{you} one of m{b}"));
-        }
+    match others.iter().find(|other| other.sequence != first.sequence) {
+        Some(other) => Err(format!("m{} and m{} have different sequences", first.me, other.me)),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// The latencies of all members together.
 pub(crate) fn latencies(logs: &[DeliveryLog]) -> Result<Histogram<u64>, String> {
     let mut all = Histogram::new(DIGITS).map_err(|error| error.to_string())?;
-    for member in logs {
-        all.add(&member.latency).map_err(|error| error.to_string())?;
+    for &latency in logs.iter().flat_map(|member| &member.latencies) {
+        all.record(latency).map_err(|error| error.to_string())?;
     }
     Ok(all)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::options::{Mode, Senders, Via};
+    use super::super::options::{Mode, Senders};
     use super::*;
 
     fn run(order: BenchOrder) -> BenchRun {
         let (members, size, seconds, pace) = (3, 64, 1, 100);
         let (via, senders, mode) = (Via::Json, Senders::All, Mode::Burst);
-        BenchRun { via, dual: false, plain: false, members, order, size, senders, mode, seconds, pace }
+        BenchRun { via, window: None, loss: None, members, order, size, senders, mode, seconds, pace }
     }
 
     /// A message's sender, its sequence number, and its clock's entries for other members.
     type ShortMessage<'a> = (usize, u64, &'a [(usize, u64)]);
 
     fn add(order: BenchOrder, me: usize, messages: &[ShortMessage<'_>]) -> Result<DeliveryLog, String> {
-        let mut log = DeliveryLog::new(me, &run(order)).unwrap();
-        let (now, run) = (Instant::now(), run(order));
+        let mut log = DeliveryLog::new(me, &run(order));
         for (index, &(from, seq, deps)) in messages.iter().enumerate() {
             let mut clock = Counts::default();
             clock[from] = seq;
             deps.iter().for_each(|&(member, count)| clock[member] = count);
             let position = Some(index as u64 + 1);
-            let message = DeliveredMessage { from, seq, number: Some(seq), clock, position };
-            log.add(now, &message, &Stamps::new(&run))?;
+            log.add(&DeliveredMessage { from, seq, number: Some(seq), order: Some((&clock, position)) })?;
         }
         Ok(log)
     }
@@ -197,17 +204,15 @@ mod tests {
 
     #[test]
     fn a_changed_text_a_wrong_clock_and_a_wrong_position_are_found() {
-        let now = Instant::now();
-        let stamps = Stamps::new(&run(BenchOrder::Total));
         let mut clock = Counts::default();
         clock[0] = 1;
-        let good = DeliveredMessage { from: 0, seq: 1, number: Some(1), clock, position: Some(1) };
-        let add = |message| DeliveryLog::new(1, &run(BenchOrder::Total)).unwrap().add(now, &message, &stamps);
+        let good = DeliveredMessage { from: 0, seq: 1, number: Some(1), order: Some((&clock, Some(1))) };
+        let add = |message| DeliveryLog::new(1, &run(BenchOrder::Total)).add(&message);
         assert!(add(good).is_ok());
         assert!(add(DeliveredMessage { number: None, ..good }).is_err());
-        assert!(add(DeliveredMessage { clock: Counts::default(), ..good }).is_err());
-        assert!(add(DeliveredMessage { position: Some(2), ..good }).is_err());
-        assert!(add(DeliveredMessage { position: None, ..good }).is_err());
+        assert!(add(DeliveredMessage { order: Some((&[0; MEMBERS_MAX], Some(1))), ..good }).is_err());
+        assert!(add(DeliveredMessage { order: Some((&clock, Some(2))), ..good }).is_err());
+        assert!(add(DeliveredMessage { order: Some((&clock, None)), ..good }).is_err());
     }
 
     #[test]
@@ -225,9 +230,6 @@ mod tests {
             compare(&[one, other], &[1, 1])
         };
         assert!(both(BenchOrder::Causal).is_ok());
-        assert_eq!(
-            both(BenchOrder::Total).unwrap_err(),
-            "at position 1 m0 has a message of m0, m1 one of m1"
-        );
+        assert_eq!(both(BenchOrder::Total).unwrap_err(), "m0 and m1 have different sequences");
     }
 }

@@ -77,42 +77,8 @@ impl Conductor<'_> {
                 None => return Err(format!("{} members do not end", self.run.members - outputs.len())),
             }
         }
-        outputs.sort_by_key(|one| one.me);
+        outputs.sort_by_key(|one| one.log.me);
         Ok(outputs)
-    }
-
-    /// Computes the figures, after checking that the reports are consistent.
-    pub(crate) fn figures(
-        &self,
-        sent: &[u64],
-        outputs: Vec<MemberOutput>,
-        cpu: Duration,
-        peak_kib: u64,
-    ) -> Result<BenchFigures, String> {
-        let (mut logs, mut datagrams, mut retransmitted) = (Vec::new(), 0, 0);
-        for MemberOutput { me, log: one, bye } in outputs {
-            if (bye.sent, bye.received) != (sent[me], one.count()) {
-                let (sent, count) = (sent[me], one.count());
-                return Err(format!("m{me} says {bye:?}, but has sent {sent} and delivered {count}"));
-            }
-            datagrams += bye.datagrams;
-            retransmitted += bye.retransmitted;
-            logs.push(one);
-        }
-        checks::compare(&logs, sent)?;
-        let deliveries: u64 = logs.iter().map(DeliveryLog::count).sum();
-        let slowest = logs.iter().map(DeliveryLog::per_second).fold(f64::INFINITY, f64::min);
-        Ok(BenchFigures {
-            run: *self.run,
-            sent: sent.iter().sum(),
-            deliveries,
-            deliveries_per_s: slowest,
-            latency_us: BenchLatency::of(&checks::latencies(&logs)?),
-            cpu_us_per_delivery: cpu.as_secs_f64() * 1e6 / deliveries.max(1) as f64,
-            datagrams,
-            retransmitted,
-            peak_kib,
-        })
     }
 
     /// Returns the next report, if there is one before the deadline. The error says what has gone wrong.
@@ -124,4 +90,39 @@ impl Conductor<'_> {
             Err(RecvTimeoutError::Disconnected) => Err("no member is left".to_owned()),
         }
     }
+}
+
+/// Computes the figures, after checking that the reports are consistent.
+pub(crate) fn figures(
+    run: &BenchRun,
+    sent: &[u64],
+    outputs: Vec<MemberOutput>,
+    cpu: Duration,
+    peak_kib: u64,
+) -> Result<BenchFigures, String> {
+    let (mut logs, mut datagrams, mut retransmitted) = (Vec::new(), 0, 0);
+    for MemberOutput { log: one, bye } in outputs {
+        let me = one.me;
+        if (bye.sent, bye.received) != (sent[me], one.count()) {
+            let (sent, count) = (sent[me], one.count());
+            return Err(format!("m{me} says {bye:?}, but has sent {sent} and delivered {count}"));
+        }
+        datagrams += bye.datagrams;
+        retransmitted += bye.retransmitted;
+        logs.push(one);
+    }
+    checks::compare(&logs, sent)?;
+    let deliveries: u64 = logs.iter().map(DeliveryLog::count).sum();
+    let slowest = logs.iter().map(DeliveryLog::per_second).fold(f64::INFINITY, f64::min);
+    Ok(BenchFigures {
+        run: *run,
+        sent: sent.iter().sum(),
+        deliveries,
+        deliveries_per_s: slowest,
+        latency_us: BenchLatency::of(&checks::latencies(&logs)?),
+        cpu_us_per_delivery: cpu.as_secs_f64() * 1e6 / deliveries.max(1) as f64,
+        datagrams,
+        retransmitted,
+        peak_kib,
+    })
 }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::options::BenchRun;
 
 /// The columns' names and widths.
-pub(crate) const HEAD: &str = "via  members order   bytes senders mode   deliveries/s   p50 us   p99 us   max us  \
+pub(crate) const HEAD: &str = "via     members order   bytes senders mode   deliveries/s   p50 us   p99 us   max us  \
     cpu us  datagrams  repeated   MiB";
 
 /// The figures of a run without errors.
@@ -33,7 +33,7 @@ pub(crate) struct BenchFigures {
     pub(crate) datagrams: u64,
     /// Messages, or fragments of them, that were sent again.
     pub(crate) retransmitted: u64,
-    /// Peak memory of any node. With the library, an even share of the process's peak memory.
+    /// Peak memory of any node.
     pub(crate) peak_kib: u64,
 }
 
@@ -57,7 +57,7 @@ impl BenchLatency {
 /// Returns the first columns of a row, which identify the run.
 pub(crate) fn name(run: &BenchRun) -> String {
     let BenchRun { via, members, order, size, senders, mode, .. } = run;
-    format!("{via:4} {members:7} {order:6} {size:6} {senders:7} {mode:6}")
+    format!("{via:7} {members:7} {order:6} {size:6} {senders:7} {mode:6}")
 }
 
 impl fmt::Display for BenchFigures {
@@ -69,6 +69,6 @@ impl fmt::Display for BenchFigures {
         }
         let mib = self.peak_kib as f64 / 1024.0;
         let (cpu, datagrams, repeated) = (self.cpu_us_per_delivery, self.datagrams, self.retransmitted);
-        write!(f, " {cpu:7.1} {datagrams:10} {repeated:9} {mib:5.1}")
+        write!(f, " {cpu:7.2} {datagrams:10} {repeated:9} {mib:5.1}")
     }
 }

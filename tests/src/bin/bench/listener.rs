@@ -39,9 +39,9 @@ fn read(witness: &mut Witness<'_>, output: impl Read) -> Result<Bye, String> {
     bye.ok_or_else(|| "the node ended without printing `bye`".to_owned())
 }
 
-fn message(witness: &Witness<'_>, line: &EventLine<'_>) -> Result<DeliveredMessage, String> {
+fn message<'a>(witness: &Witness<'_>, line: &'a EventLine<'_>) -> Result<DeliveredMessage<'a>, String> {
     let from = line.from.map(|from| from.0).filter(|&from| from < witness.run.members && !line.caught_up);
     let from = from.ok_or_else(|| format!("a message that was not sent in this run: {line:?}"))?;
     let number = read_text(line.text.as_bytes(), witness.run.size);
-    Ok(DeliveredMessage { from, seq: line.seq, number, clock: line.clock.0, position: line.position })
+    Ok(DeliveredMessage { from, seq: line.seq, number, order: Some((&line.clock.0, line.position)) })
 }

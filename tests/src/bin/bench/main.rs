@@ -9,12 +9,15 @@ mod event;
 mod figures;
 mod file_transfer;
 mod flood;
+mod hosts;
 mod library;
 mod listener;
+mod member;
 mod membership;
 mod options;
 mod process;
 mod programs;
+mod state_transfer;
 mod talk;
 mod tracker_load;
 mod waiting_letters;
@@ -27,7 +30,7 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 use figures::BenchFigures;
-use options::{BenchArgs, Measure};
+use options::{BenchArgs, Measure, Via};
 use process::Programs;
 
 /// Exit code if nothing could be measured: wrong usage, or something is missing.
@@ -49,6 +52,14 @@ fn main() -> ExitCode {
             Programs::find().and_then(|programs| file_transfer::measure(&programs, options)).map(|()| 0)
         }
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
+        &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),
+        &Some(Measure::Holder { me, bytes }) => {
+            state_transfer::hold(me, bytes).map(|()| 0).map_err(|it| it.to_string())
+        }
+        Some(Measure::Member { me, run }) => serde_json::from_str(run)
+            .map(|run| member::live(*me, &run))
+            .map(|()| 0)
+            .map_err(|it| it.to_string()),
         None => measure(&args),
     };
     match failed {
@@ -66,14 +77,19 @@ fn main() -> ExitCode {
 
 /// Measures all runs, and returns how many failed. The error says why no run was possible.
 fn measure(args: &BenchArgs) -> Result<u64, String> {
-    let programs = if args.lib { None } else { Some(Programs::find()?) };
+    let runs = args.runs();
+    let find = || args.programs.clone().map_or_else(Programs::find, |directory| Ok(Programs { directory }));
+    let programs = runs.iter().any(|run| run.via == Via::Json).then(find).transpose()?;
+    if runs.iter().any(|run| run.via != Via::Json) {
+        hosts::enter()?;
+    }
     let mut report = BenchReport::open(args)?;
     let mut failed = 0;
     println!("{}", figures::HEAD);
-    for run in args.runs() {
-        let figures = match &programs {
+    for run in runs {
+        let figures = match programs.as_ref().filter(|_| run.via == Via::Json) {
             Some(programs) => programs::run(programs, &run),
-            None => library::run(&run),
+            None => library::run(&run, args.other.as_deref()),
         };
         if let Err(why) = figures.and_then(|figures| report.add(&figures)) {
             failed += 1;

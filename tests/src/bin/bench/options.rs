@@ -8,9 +8,9 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use decury::base::duration::parse_duration;
 use decury::base::limits::{MEMBERS_MAX, MESSAGE_MAX};
 use decury::order::Order;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
-/// Smallest size of a message, with room for its number and the space after it.
+/// Smallest size of a message, with room for its number and its time.
 const SIZE_MIN: u64 = 16;
 
 /// Measures groups of real nodes over real sockets on this machine, and checks what they deliver.
@@ -42,15 +42,21 @@ pub(crate) struct BenchArgs {
     /// Messages per second of each sender, in paced mode
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pace: u64,
-    /// Measure the library itself: endpoints on threads of this process, without programs, pipes and JSON
-    #[arg(long)]
-    pub(crate) lib: bool,
-    /// With --lib: sockets for both IP families, as nodes have them, in place of IPv4 alone
-    #[arg(long, requires = "lib")]
-    dual: bool,
-    /// With --lib: datagrams without encryption, to see what that costs
-    #[arg(long, requires = "lib")]
-    plain: bool,
+    /// The kinds of members
+    #[arg(long, value_delimiter = ',', default_value = "json")]
+    via: Vec<Via>,
+    /// With --via lib or replica: the number of messages that each sender has under way
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    window: Option<u64>,
+    /// Except with --via json: send each datagram alone, and drop this percentage of them
+    #[arg(long, value_name = "PERCENT")]
+    loss: Option<f64>,
+    /// With --via json: the directory of node and tracker [default: that of this program]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) programs: Option<PathBuf>,
+    /// The program of --via other. It gets its number, the members, the size, the pace and the seconds
+    #[arg(long, value_name = "PROGRAM", required_if_eq("via", "other"))]
+    pub(crate) other: Option<String>,
     /// Also write the figures to this file, one JSON object per run
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
@@ -69,6 +75,18 @@ pub(crate) enum Measure {
     File(FileBench),
     /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
     Flood,
+    /// How a member gets a large state from replicas that go on writing
+    Transfer {
+        /// Size of the state
+        #[arg(long, default_value_t = 100_000_000, value_parser = clap::value_parser!(u64).range(1..))]
+        bytes: u64,
+    },
+    /// One member of a run, which is given as JSON
+    #[command(hide = true)]
+    Member { me: usize, run: String },
+    /// One member of a transfer
+    #[command(hide = true)]
+    Holder { me: usize, bytes: u64 },
 }
 
 /// The options for measuring a file.
@@ -129,7 +147,7 @@ pub(crate) struct ViewChangeBench {
 }
 
 /// The order in which a group delivers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum BenchOrder {
     Fifo,
@@ -139,7 +157,7 @@ pub(crate) enum BenchOrder {
 }
 
 /// The members that send; all of them receive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Senders {
     One,
@@ -147,7 +165,7 @@ pub(crate) enum Senders {
 }
 
 /// The rate at which members send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Mode {
     Burst,
@@ -155,21 +173,29 @@ pub(crate) enum Mode {
 }
 
 /// The kind of members.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Via {
-    /// Nodes, used through `--ui json`.
+    /// The programs, in json mode over loopback. All others have a process and a network namespace each
     Json,
-    /// Endpoints of the library.
+    /// The library's `Node::send` and `Node::next_event`
     Lib,
+    /// The library's `Group::send_all` and `Group::next_batch`
+    Batches,
+    /// The commands of a `Replica`, whatever the order
+    Replica,
+    /// Clients of one `nats-server`, whatever the order
+    Nats,
+    /// The program of --other
+    Other,
 }
 
 /// One combination of the options.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct BenchRun {
     pub(crate) via: Via,
-    pub(crate) dual: bool,
-    pub(crate) plain: bool,
+    pub(crate) window: Option<u64>,
+    pub(crate) loss: Option<f64>,
     pub(crate) members: usize,
     pub(crate) order: BenchOrder,
     pub(crate) size: usize,
@@ -184,7 +210,6 @@ impl BenchArgs {
     /// Returns every combination, in the order of the table's columns.
     pub(crate) fn runs(&self) -> Vec<BenchRun> {
         let mut runs = Vec::new();
-        let via = if self.lib { Via::Lib } else { Via::Json };
         for &members in &self.members {
             for &order in &self.order {
                 for &size in &self.size {
@@ -192,10 +217,11 @@ impl BenchArgs {
                         for &mode in &self.mode {
                             let (members, size) = (members as usize, size as usize);
                             let (seconds, pace) = (self.seconds, self.pace);
-                            runs.push(BenchRun {
+                            let (window, loss) = (self.window, self.loss);
+                            let run = |&via| BenchRun {
                                 via,
-                                dual: self.dual,
-                                plain: self.plain,
+                                window,
+                                loss,
                                 members,
                                 order,
                                 size,
@@ -203,7 +229,8 @@ impl BenchArgs {
                                 mode,
                                 seconds,
                                 pace,
-                            });
+                            };
+                            runs.extend(self.via.iter().map(run));
                         }
                     }
                 }
@@ -247,10 +274,7 @@ impl BenchOrder {
 
 impl fmt::Display for Via {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Via::Json => "json",
-            Via::Lib => "lib",
-        })
+        f.pad(&format!("{self:?}").to_lowercase())
     }
 }
 

@@ -17,7 +17,7 @@ const LOOK: Duration = Duration::from_millis(2);
 /// The location of the programs.
 #[derive(Debug)]
 pub(crate) struct Programs {
-    directory: PathBuf,
+    pub(crate) directory: PathBuf,
 }
 
 impl Programs {
@@ -133,6 +133,10 @@ impl BenchProcess {
         }
     }
 
+    pub(crate) fn id(&self) -> u32 {
+        self.child.id()
+    }
+
     /// Processor time used so far, by all threads.
     pub(crate) fn cpu(&self) -> Duration {
         cpu(&self.child.id().to_string())
@@ -168,23 +172,6 @@ impl Drop for BenchProcess {
     fn drop(&mut self) {
         self.kill();
     }
-}
-
-/// Processor time used by this process so far.
-pub(crate) fn own_cpu() -> Duration {
-    cpu("self")
-}
-
-/// Peak resident memory of this process since [`forget_own_peak`], in KiB.
-pub(crate) fn own_peak_kib() -> u64 {
-    peak_kib("self")
-}
-
-/// Resets this process's peak memory to its current memory.
-///
-/// If the system does not support this, earlier runs count too.
-pub(crate) fn forget_own_peak() {
-    _ = fs::write("/proc/self/clear_refs", "5");
 }
 
 /// Returns the time for which the cores of this virtual machine have waited for their host, all together.

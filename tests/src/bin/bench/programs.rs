@@ -8,7 +8,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread::{self, Scope};
 use std::time::{Duration, Instant};
 
-use super::conductor::{Conductor, PATIENCE};
+use super::conductor::{Conductor, PATIENCE, figures};
 use super::figures::BenchFigures;
 use super::listener;
 use super::options::BenchRun;
@@ -31,8 +31,8 @@ pub(crate) fn run(programs: &Programs, run: &BenchRun) -> Result<BenchFigures, S
     thread::scope(|scope| {
         let (news, reports) = channel();
         let conductor = Conductor { run, shared: &shared, reports };
-        let result = listen(scope, run, &shared, &news, outputs)
-            .and_then(|()| conduct(scope, &conductor, &news, inputs, &mut nodes));
+        listen(scope, run, &shared, &news, outputs);
+        let result = conduct(scope, &conductor, &news, inputs, &mut nodes);
         // The threads end when the programs have ended.
         nodes.iter_mut().for_each(BenchProcess::kill);
         result
@@ -45,12 +45,11 @@ fn listen<'scope, 'env>(
     shared: &'env Shared,
     news: &Sender<WitnessNews>,
     outputs: Vec<ChildStdout>,
-) -> Result<(), String> {
+) {
     for (member, output) in outputs.into_iter().enumerate() {
-        let witness = Witness::new(member, run, shared, news)?;
+        let witness = Witness::new(member, run, shared, news);
         scope.spawn(move || listener::listen(witness, output));
     }
-    Ok(())
 }
 
 fn conduct<'scope, 'env>(
@@ -74,7 +73,7 @@ fn conduct<'scope, 'env>(
     for (member, node) in nodes.iter_mut().enumerate() {
         node.end(PATIENCE).map_err(|why| format!("m{member} {why}"))?;
     }
-    conductor.figures(&sent, outputs, cpu, peak_kib)
+    figures(conductor.run, &sent, outputs, cpu, peak_kib)
 }
 
 /// Starts a thread for each sender, which writes to its node's pipe. The pipe stays open afterwards.

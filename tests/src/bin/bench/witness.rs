@@ -4,6 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::Instant;
 
+use serde::{Deserialize, Serialize};
+
 use super::checks::{DeliveredMessage, DeliveryLog};
 use super::options::BenchRun;
 use super::workload::Stamps;
@@ -22,15 +24,14 @@ pub(crate) enum WitnessNews {
 }
 
 /// A member's final report.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct MemberOutput {
-    pub(crate) me: usize,
     pub(crate) log: DeliveryLog,
     pub(crate) bye: Bye,
 }
 
 /// A member's own figures.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Bye {
     pub(crate) sent: u64,
     pub(crate) received: u64,
@@ -76,14 +77,18 @@ impl<'a> Witness<'a> {
         run: &'a BenchRun,
         shared: &'a Shared,
         news: &Sender<WitnessNews>,
-    ) -> Result<Witness<'a>, String> {
-        let (log, news) = (DeliveryLog::new(me, run)?, news.clone());
-        Ok(Witness { me, run, shared, news, together: false, log })
+    ) -> Witness<'a> {
+        let (log, news) = (DeliveryLog::new(me, run), news.clone());
+        Witness { me, run, shared, news, together: false, log }
     }
 
     /// Takes a message that was read at this time. The error says what is wrong with the message.
-    pub(crate) fn message(&mut self, at: Instant, message: &DeliveredMessage) -> Result<(), String> {
-        self.log.add(at, message, &self.shared.stamps)?;
+    pub(crate) fn message(&mut self, at: Instant, message: &DeliveredMessage<'_>) -> Result<(), String> {
+        self.log.add(message)?;
+        self.log.note_time(at - self.shared.stamps.origin);
+        if let Some(latency) = self.shared.stamps.latency(message.from, message.seq, at) {
+            self.log.add_latency(message.from, latency);
+        }
         self.shared.delivered[self.me].store(self.log.count(), Ordering::Release);
         Ok(())
     }
@@ -104,7 +109,7 @@ impl<'a> Witness<'a> {
     pub(crate) fn end(self, result: Result<Bye, String>) {
         let Witness { me, log, news, .. } = self;
         _ = news.send(match result {
-            Ok(bye) => WitnessNews::Ended(Box::new(MemberOutput { me, log, bye })),
+            Ok(bye) => WitnessNews::Ended(Box::new(MemberOutput { log, bye })),
             Err(why) => WitnessNews::Wrong(format!("m{me}: {why}")),
         });
     }

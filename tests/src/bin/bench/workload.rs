@@ -30,7 +30,7 @@ pub(crate) fn read_text(text: &[u8], size: usize) -> Option<u64> {
 /// The time of sending of each message in a paced run.
 #[derive(Debug)]
 pub(crate) struct Stamps {
-    origin: Instant,
+    pub(crate) origin: Instant,
     /// Nanoseconds since the origin, by sender and number.
     of: Vec<Vec<AtomicU64>>,
 }
