@@ -1,10 +1,11 @@
 """The calls that block their thread. Other threads run meanwhile, and Ctrl-C ends them."""
 
+import contextlib
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
-from .errors import Closed
+from ._handles import HURRIED, BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from .errors import Closed, Timeout
 from .events import Event, GivenUp
 
 if TYPE_CHECKING:
@@ -23,7 +24,7 @@ class Group(BaseGroup):
         return self._group.send([to_bytes(message)]).wait(timeout)
 
     def send_all(self, messages: Sequence[Payload], timeout: float | None = None) -> str:
-        """Sends all these messages or none. Returns the id of the last one."""
+        """Sends all these messages or none. Returns the id of the last message sent so far."""
         return self._group.send(all_to_bytes(messages)).wait(timeout)
 
     def send_to(self, member: str, message: Payload, timeout: float | None = None) -> None:
@@ -59,10 +60,11 @@ class Node(BaseNode[Group]):
 
     def close(self) -> list[GivenUp]:
         """Leaves all groups after the messages sent so far. Returns those that it had to give up."""
-        return self._node.close().wait(None)
+        return self._close().wait(None)
 
     def __enter__(self) -> "Self":
         return self
 
-    def __exit__(self, *_exception: object) -> None:
-        self.close()
+    def __exit__(self, kind: type[BaseException] | None, *_details: object) -> None:
+        with contextlib.suppress(Timeout):
+            self._close().wait(HURRIED if kind is KeyboardInterrupt else None)

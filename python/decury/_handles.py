@@ -1,15 +1,22 @@
 """The calls that never wait, which blocking code and asyncio share."""
 
 import atexit
+import contextlib
 import os
+import sys
 import weakref
 from collections.abc import Sequence
 from typing import Generic, TypeAlias, TypeVar
 
 from . import _native, _news
-from .events import Order
+from .errors import Failed, Timeout
+from .events import GivenUp, Order
 
 Payload: TypeAlias = bytes | bytearray | memoryview | str
+_N = TypeVar("_N")
+
+HURRIED = 1.0
+"""The seconds that a node has to leave its groups after Ctrl-C."""
 
 
 def to_bytes(message: Payload) -> bytes:
@@ -26,16 +33,37 @@ def all_to_bytes(messages: Sequence[Payload]) -> list[bytes]:
     return [to_bytes(message) for message in messages]
 
 
-def _texts(argument: str, texts: Sequence[str]) -> list[str]:
-    if isinstance(texts, str):
-        raise TypeError(f"{argument} is a list, as in {argument}=[{texts!r}]")
+def _texts(argument: str, texts: Sequence[str], example: str) -> list[str]:
+    if isinstance(texts, str) or not all(isinstance(text, str) for text in texts):
+        raise TypeError(f"{argument} is a list of texts, as in {argument}=[{example!r}]")
     return list(texts)
+
+
+def _check(argument: str, value: object, kind: type, example: str) -> None:
+    if value is not None and not isinstance(value, kind):
+        raise TypeError(f"{argument} is {kind.__name__}, as in {argument}={example}")
+
+
+class _Owned(Generic[_N]):
+    """A handle of the library, whose threads exist only in the process that has created it."""
+
+    def __init__(self, handle: _N) -> None:
+        self.process, self._handle = os.getpid(), handle
+
+    def get(self) -> _N:
+        if self.process != os.getpid():
+            raise Failed("a node does not survive fork; create it in the process that uses it")
+        return self._handle
 
 
 class BaseGroup:
     def __init__(self, node: object, group: _native.Group) -> None:
         self._node = node
-        self._group = group
+        self._owned = _Owned(group)
+
+    @property
+    def _group(self) -> _native.Group:
+        return self._owned.get()
 
     @property
     def name(self) -> str:
@@ -84,8 +112,21 @@ class BaseNode(Generic[G]):
             suspect_after: The seconds after which a silent member is removed. By default, 2.
         """
         _news.start()
-        self._node = _native.Node(name, bind, _texts("peers", peers), discover, tracker, user_key, suspect_after)
-        _running[self] = (os.getpid(), self._node)
+        _check("bind", bind, str, '"0.0.0.0:7401"')
+        _check("tracker", tracker, str, '"tracker.example:7400"')
+        _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
+        peers = _texts("peers", peers, "192.0.2.2:7401")
+        _running[self] = self._owned = _Owned(
+            _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after)
+        )
+
+    @property
+    def _node(self) -> _native.Node:
+        return self._owned.get()
+
+    def _close(self) -> "_native.Call[list[GivenUp]]":
+        _running.pop(self, None)
+        return self._node.close()
 
     @property
     def name(self) -> str:
@@ -131,19 +172,22 @@ class BaseNode(Generic[G]):
             leave_if_stuck: The seconds without reading after which this member leaves, so that others need not wait.
             voters: The members of which a primary view has more than half.
         """
-        opened = self._node.open(group, order, key, history, never_found, leave_if_stuck, _texts("voters", voters))
+        _check("key", key, bytes, "secrets.token_bytes(32)")
+        voters = _texts("voters", voters, "ann")
+        opened = self._node.open(group, order, key, history, never_found, leave_if_stuck, voters)
         return self._group_class(self, opened)
 
     def __repr__(self) -> str:
         return f"<decury node {self.name!r} at {self.address}>"
 
 
-_running: "weakref.WeakKeyDictionary[object, tuple[int, _native.Node]]" = weakref.WeakKeyDictionary()
+_running: "weakref.WeakKeyDictionary[object, _Owned[_native.Node]]" = weakref.WeakKeyDictionary()
 
 
 @atexit.register
 def _close_all() -> None:
     """Lets the last messages of a program that has not closed its nodes reach their groups."""
-    for process, node in list(_running.values()):
-        if process == os.getpid():
-            node.close().wait(None)
+    is_interrupted = getattr(sys, "last_type", None) is KeyboardInterrupt
+    for call in [node.get().close() for node in list(_running.values()) if node.process == os.getpid()]:
+        with contextlib.suppress(Timeout):
+            call.wait(HURRIED if is_interrupted else None)

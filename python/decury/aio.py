@@ -1,13 +1,14 @@
 """The same calls for asyncio. A call that is cancelled, as by `asyncio.timeout`, has no effect."""
 
 import asyncio
+import contextlib
 import itertools
 import weakref
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, TypeVar
 
 from . import _native, _news
-from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._handles import HURRIED, BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from .errors import Closed
 from .events import Event, GivenUp
 
@@ -61,7 +62,7 @@ class Group(BaseGroup):
         return await _finish(self._group.send([to_bytes(message)]))
 
     async def send_all(self, messages: Sequence[Payload]) -> str:
-        """Sends all these messages or none. Returns the id of the last one."""
+        """Sends all these messages or none. Returns the id of the last message sent so far."""
         return await _finish(self._group.send(all_to_bytes(messages)))
 
     async def send_to(self, member: str, message: Payload) -> None:
@@ -97,10 +98,13 @@ class Node(BaseNode[Group]):
 
     async def close(self) -> list[GivenUp]:
         """Leaves all groups after the messages sent so far. Returns those that it had to give up."""
-        return await _finish(self._node.close())
+        return await _finish(self._close())
 
     async def __aenter__(self) -> "Self":
         return self
 
-    async def __aexit__(self, *_exception: object) -> None:
-        await self.close()
+    async def __aexit__(self, kind: type[BaseException] | None, *_details: object) -> None:
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(
+                self.close(), HURRIED if kind in (asyncio.CancelledError, KeyboardInterrupt) else None
+            )

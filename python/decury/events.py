@@ -51,6 +51,7 @@ class View:
     """In the same sequence at each member."""
     joined: tuple[str, ...]
     left: tuple[str, ...]
+    """A member that has restarted at once is here and in `joined`."""
     cause: Literal["join", "leave", "suspected", "merge"]
     sides: tuple[tuple[str, ...], ...]
     """The members by the view that they come from. A merge has several sides. New members are in none."""

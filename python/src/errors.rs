@@ -20,6 +20,7 @@ pub(crate) fn invalid(error: impl Display) -> PyErr {
 pub(crate) fn of_node(error: Error) -> PyErr {
     let class = match error {
         Error::Name { .. } | Error::Address { .. } | Error::Join { .. } | Error::Size(_) => "InvalidArgument",
+        Error::System(ref error) if error.kind() == std::io::ErrorKind::AlreadyExists => "InvalidArgument",
         Error::Bind { .. } => "BindError",
         Error::NotAMember(_) | Error::Stopped(_) => "Closed",
         Error::System(_) | Error::Entropy(_) => "Failed",

@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use decury::base::limits::HISTORY_MAX;
 use decury::{GroupKey, GroupOptions, Order, TrySendError, UserName, UserSecret};
 use decury_tracker::meeting::Meeting;
 use pyo3::prelude::*;
@@ -84,7 +85,9 @@ impl Node {
     ) -> PyResult<Group> {
         let order: Order =
             order.parse().map_err(|why| invalid(format_args!("invalid order {order:?}: {why}")))?;
-        let history = history.try_into().map_err(|_| invalid("history is a number of messages from 0 on"))?;
+        let history = usize::try_from(history).ok().filter(|&history| history <= HISTORY_MAX);
+        let history =
+            history.ok_or_else(|| invalid(format_args!("history is a number from 0 to {HISTORY_MAX}")))?;
         let mut options = GroupOptions::new(order).history(history).voters(voters);
         if let Some(key) = key {
             options = options.key(GroupKey::from_bytes(secret(key)?));

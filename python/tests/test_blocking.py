@@ -48,7 +48,7 @@ def test_other_threads_run_while_one_waits_and_closing_ends_its_loop(start):
     assert events.get().payload == b"x"
     assert node.close() == []
     reader.join()
-    with pytest.raises(decury.Closed):
+    with pytest.raises(decury.Closed, match="node was closed"):
         group.send(b"late")
 
 
@@ -68,11 +68,15 @@ def test_a_full_queue_gives_none_and_timeouts_and_its_messages_come_back(start):
         (lambda node, group: decury.Node("bob", bind=node.address), OSError, "port 0"),
         (lambda node, group: decury.Node("bob", peers="127.0.0.1:1"), TypeError, "is a list"),
         (lambda node, group: decury.Node("bob", bind="127.0.0.1:0", tracker="nowhere"), ValueError, "write it like"),
+        (lambda node, group: decury.Node("bob", bind=7401), TypeError, "bind is str"),
+        (lambda node, group: decury.Node("bob", peers=[("127.0.0.1", 1)]), TypeError, "list of texts"),
+        (lambda node, group: node.open("a", key="secret"), TypeError, "token_bytes"),
+        (lambda node, group: [node.open(name, key=bytes(32)) for name in "ab"], ValueError, "key of its own"),
         (lambda node, group: node.add_peer("nowhere"), ValueError, "write it like"),
         (lambda node, group: node.open("lobby"), ValueError, "already"),
         (lambda node, group: node.open("a", order="sorted"), ValueError, "causal"),
         (lambda node, group: node.open("a", key=b"short"), ValueError, "token_bytes"),
-        (lambda node, group: node.open("a", history=-1), ValueError, "from 0 on"),
+        (lambda node, group: node.open("a", history=-1), ValueError, "0 to 100"),
         (lambda node, group: group.send(b""), ValueError, "1 to 65536"),
         (lambda node, group: group.send(5), TypeError, "bytes or str"),
         (lambda node, group: group.send_all("text"), TypeError, "list of messages"),

@@ -71,3 +71,27 @@ def test_a_bot_meets_the_program_of_the_same_wheel_at_its_tracker(start, tmp_pat
             lobby.send(chat.reply(ping.id, "pong ✓"))
             pong = next(event for event in events if event.get("from") == "bot")
             assert (pong["text"], pong["reply_to"]) == ("pong ✓", ping.id)
+
+
+def test_a_forked_child_is_told_that_the_node_is_not_its_own():
+    code = """
+import decury, os
+group = decury.Node("ann", bind="127.0.0.1:0").open("lobby")
+os.wait() if os.fork() else group.send("x")
+"""
+    with python(code) as process:
+        assert "does not survive fork" in process.stderr.read()
+
+
+def test_after_ctrl_c_a_node_does_not_wait_until_it_gives_its_messages_up():
+    code = """
+import decury
+with decury.Node("ann", bind="127.0.0.1:0", suspect_after=60) as node:
+    group = node.open("lobby", never_found=True)
+    print(group.send("to nobody"))
+    group.next()
+"""
+    with python(code) as process:
+        process.stdout.readline()
+        process.send_signal(signal.SIGINT)
+        assert process.wait(30) == -signal.SIGINT

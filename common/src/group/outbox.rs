@@ -15,6 +15,10 @@ use crate::base::time::Instant;
 /// Messages sent at a steady pace all carry it, while those of a burst hardly pay for it.
 const STAMP_EVERY: Duration = Duration::from_millis(1);
 
+/// Largest batch of messages that are queued one by one. Flow control counts batches, so larger ones would put minutes of
+/// reading before a person's next line if a script floods the group.
+const PACKED_HERE: u64 = 4;
+
 /// A batch that enters the window.
 #[derive(Clone, Debug)]
 pub(crate) struct Queued {
@@ -56,6 +60,9 @@ impl Outbox {
         }
         self.count += payloads.len() as u64;
         self.messages.append(payloads);
+        if self.count.is_multiple_of(PACKED_HERE) {
+            self.messages.close();
+        }
         Ok(self.count)
     }
 

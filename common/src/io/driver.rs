@@ -97,6 +97,12 @@ impl Driver {
         self.now
     }
 
+    /// Reads the clock again, because another thread may have given the machine a later time.
+    pub(crate) fn renew_now(&mut self) -> Instant {
+        self.now = self.clock.now();
+        self.now
+    }
+
     /// Returns how often [`Driver::wait`] has returned.
     pub fn turns(&self) -> u64 {
         self.turns

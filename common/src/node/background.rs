@@ -4,7 +4,7 @@ use std::any::Any;
 use std::io;
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
+use std::sync::{Arc, MutexGuard};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -84,7 +84,7 @@ impl Background {
             }
             self.receive(&mut state);
             shared.set_coming(false);
-            self.exchange(&mut state.queues);
+            state = self.exchange(shared, state);
             if state.queues.is_closed() {
                 self.announce_end(&mut state.queues);
                 return Ok(());
@@ -95,6 +95,7 @@ impl Background {
             SharedNode::unlock(state);
         }
     }
+
     /// Handles datagrams, deadlines and lookups.
     fn receive(&mut self, State { queues: node, peers, .. }: &mut State) {
         self.driver.receive(&mut node.endpoint);
@@ -125,17 +126,24 @@ impl Background {
         }
     }
 
-    /// Sends what the application has queued, and delivers.
-    fn exchange(&mut self, node: &mut Queues) {
-        let now = self.driver.now();
+    /// Sends what the application has queued, and delivers. Readers get their events before the next round.
+    fn exchange<'a>(
+        &mut self,
+        shared: &'a SharedNode,
+        mut state: MutexGuard<'a, State>,
+    ) -> MutexGuard<'a, State> {
         for _ in 0..ROUNDS {
+            let (now, node) = (self.driver.renew_now(), &mut state.queues);
             node.pass_on(now);
             self.driver.transmit(&mut node.endpoint);
             if !node.collect(now) {
-                return;
+                return state;
             }
+            SharedNode::unlock(state);
+            state = shared.lock();
         }
         self.driver.stay_awake();
+        state
     }
 
     /// Tells the peers that this node is gone for good, so that it takes none of their room.

@@ -143,7 +143,8 @@ impl Group {
         self.attempt(Awaits::Room, move |outbox| outbox.push_direct(member, message.as_ref()))
     }
 
-    /// Waits until all members that remain hold the messages sent so far, and have read those of [`Group::send_to`].
+    /// Waits until all members that remain hold the messages sent so far, and the others have read those of
+    /// [`Group::send_to`].
     ///
     /// # Errors
     ///
@@ -189,6 +190,12 @@ impl Group {
     pub fn shutdown(&self) -> Call<impl Future<Output = Result<GivenUp, GroupError>> + Unpin> {
         self.0.leave();
         call(|cx| self.0.outbox.lock().poll_end(cx))
+    }
+
+    /// Starts to leave, without running any waker.
+    pub(super) fn leave_soon(&self) {
+        self.0.outbox.lock().leave();
+        self.0.node.0.shared.wake_if(true);
     }
 
     #[inline]

@@ -33,7 +33,7 @@ pub enum GroupEvent {
     Transitional(Vec<UserName>),
     /// A member has been silent for the suspicion time. A view without it usually follows.
     Suspected(UserName),
-    /// A suspected member responds again, or is in the view again.
+    /// A suspected member responds again, or its name is in the view again, perhaps after a restart.
     Back(UserName),
     /// The group has been waiting for this member for half a second: for its answers, or for its application to read.
     WaitingFor(UserName),
@@ -61,7 +61,7 @@ pub struct ViewChange {
     pub members: Vec<ViewMember>,
     /// The members that are new to this one. In its first view, these are all.
     pub joined: Vec<UserName>,
-    /// The members that are gone.
+    /// The members that are gone. One that has restarted at once is here and in `joined`.
     pub left: Vec<UserName>,
     /// The reason for the change.
     pub cause: Cause,

@@ -34,7 +34,7 @@ impl GroupOptions {
 
     /// Closes the group: only nodes with this key can join it, and others do not learn its name.
     ///
-    /// The key alone identifies the group, so each group needs its own. A node with another key is in another group.
+    /// Key and order alone identify the group, so each group needs its own. A node with another key is in another group.
     #[must_use]
     pub fn key(mut self, key: GroupKey) -> GroupOptions {
         self.opening.key = Some(key);

@@ -20,6 +20,8 @@ pub(super) const OPEN_BYTES: usize = 16 * 1024 * 1024;
 
 /// Time without progress after which the members may be waiting for this node. It is more than a heartbeat.
 pub(super) const STALL: Duration = Duration::from_millis(200);
+/// The longest wait for the end of a former stay in a group that is opened again.
+pub(super) const REOPEN_WITHIN: Duration = Duration::from_secs(2);
 /// Interval at which a wait for progress is checked.
 pub(super) const CHECK_EVERY: Duration = Duration::from_millis(20);
 

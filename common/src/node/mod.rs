@@ -19,6 +19,7 @@ mod replica;
 mod shared;
 
 use std::future::poll_fn;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
@@ -44,7 +45,7 @@ use crate::endpoint::{Endpoint, Event, Opening, Stats};
 use crate::io::dialable;
 use crate::order::Order;
 use call::{block_on, call};
-use limits::CHANNEL_EVENTS;
+use limits::{CHANNEL_EVENTS, REOPEN_WITHIN};
 use peers::on_this_machine;
 use queues::{Attempt, Awaits, Inbox, Outbox, Shared};
 use shared::SharedNode;
@@ -146,12 +147,24 @@ impl Node {
     /// `options` are [`GroupOptions`], or just an [`Order`]. If no peer is in the group, the node founds it after about a
     /// second. A group with the same name but another order or key is another group.
     ///
+    /// If the node is still leaving the group, this call first waits for that, which usually takes milliseconds. The node
+    /// then gets only the history that it has missed.
+    ///
     /// # Errors
     ///
-    /// [`Error::Join`] if the node is in a group with this name, or is still leaving it. [`Group::shutdown`] waits for that.
+    /// [`Error::Join`] if the node is in a group with this name. [`Error::System`] if it has another one with this key, or is
+    /// still leaving after two seconds.
     pub fn open(&self, group: &str, options: impl Into<GroupOptions>) -> Result<Group, Error> {
         let (group, options) = (parse(group)?, options.into());
         let audience = Some(options.audience()?);
+        let leaving = self.0.shared.lock().queues.leaving(group);
+        if let Some(outbox) = leaving
+            && block_on(poll_fn(|cx| outbox.lock().poll_end(cx)), REOPEN_WITHIN).is_none()
+        {
+            let advice =
+                format!("the node is still leaving #{group}; wait for `shutdown` before you open it again");
+            return Err(io::Error::new(io::ErrorKind::TimedOut, advice).into());
+        }
         let queues =
             self.0.shared.change(|state, now| state.queues.open(now, group, options.opening, audience))?;
         Ok(Group::new(self.clone(), group, queues))
@@ -211,9 +224,9 @@ impl Node {
     /// After an error the message is not queued. While no thread reads this node's events, the wait has two
     /// [limits](Node#limits), which give [`Error::System`] of these kinds:
     ///
-    /// - [`WouldBlock`](std::io::ErrorKind::WouldBlock): 64 MiB of events are set aside. Read some, and send again. If
+    /// - [`WouldBlock`](io::ErrorKind::WouldBlock): 64 MiB of events are set aside. Read some, and send again. If
     ///   another thread reads them, it has the node's patience to continue.
-    /// - [`TimedOut`](std::io::ErrorKind::TimedOut): the group has made no progress for the node's patience.
+    /// - [`TimedOut`](io::ErrorKind::TimedOut): the group has made no progress for the node's patience.
     ///   [`Event::WaitingFor`] names the member that holds it up.
     pub fn send(&self, group: GroupName, message: impl Into<Bytes>) -> Result<(), Error> {
         let message = message.into();

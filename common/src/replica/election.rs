@@ -32,12 +32,15 @@ pub enum NoQuorum {
     #[error("the members have different lists of voters; give all the same one")]
     OtherVoters,
     /// No voter in reach has applied a command. One that is missing may have.
-    #[error("the first start needs all voters; start the others, or call `recover` to begin without them")]
-    FirstStart,
-    /// So many voters have restarted that acknowledged commands may be lost.
     #[error(
-        "too many voters have lost their memory; bring back one that has not, or call `recover` to continue with the \
-         newest copy in reach"
+        "the first start needs all voters, because a missing one may have the state; start or reconnect the others \
+         (`recover` begins without them, and erases what they have)"
+    )]
+    FirstStart,
+    /// So many voters have restarted or are out of reach that the others may lack acknowledged commands.
+    #[error(
+        "too few voters in reach have kept their memory; reconnect those that have (`recover` continues with the \
+         newest copy in reach, and may lose acknowledged commands)"
     )]
     Forgotten,
     /// This member, or one that a majority needs, is loading the state.

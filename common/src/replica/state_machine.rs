@@ -8,7 +8,8 @@ use serde::de::DeserializeOwned;
 /// A state that changes only through commands. A [`Replica`](crate::Replica) keeps a copy of it at each member.
 pub trait StateMachine: Sized {
     /// A change, of at most 65,000 bytes. It travels in the format of `postcard`, which does not describe itself: add
-    /// new variants at the end, and use them only once all members know them.
+    /// new variants at the end, and use them only once all members know them. Every member applies what it
+    /// decodes, so a field that serde skips has its default.
     type Command: Serialize + DeserializeOwned;
     /// The answer to a command. Only the member that submitted it gets it.
     type Output;

@@ -149,7 +149,22 @@ fn shutdown_returns_what_was_never_sent_and_frees_the_name() {
     let again = ann.open("lobby", Order::Total).unwrap();
     sees(&again, 1);
     ann.close();
-    assert_eq!(again.next().wait(), Err(GroupError::Closed));
+    assert_eq!(
+        (again.next().wait(), again.send("x").wait()),
+        (Err(GroupError::Closed), Err(GroupError::Closed))
+    );
+}
+
+#[test]
+fn a_dropped_group_can_be_opened_again_at_once_and_a_key_serves_one_group() {
+    let (ann, closed) =
+        (node("ann", &[]), GroupOptions::new(Order::Total).key(GroupKey::from_bytes([1; 32])));
+    let _at_bob = node("bob", &[&ann]).open("a", closed.clone()).unwrap();
+    for _ in 0..3 {
+        sees(&ann.open("a", closed.clone()).unwrap(), 2);
+    }
+    let _open = ann.open("a", closed.clone()).unwrap();
+    assert!(ann.open("b", closed).unwrap_err().to_string().starts_with("#b has the key of #a"));
 }
 
 #[tokio::test]

@@ -120,4 +120,7 @@ fn failures_of_the_state_machine_stop_only_whom_they_must() {
     assert_eq!(text(&at_ann), "annsecret");
     assert!(matches!(at_ann.submit(&"panic".to_owned()).wait(), Err(ReplicaError::Unknown)));
     assert!(matches!(at_ann.peek(|_| ()), Err(ReplicaError::Stopped(why)) if why.contains("panicked")));
+    for _ in 0..2 {
+        assert_eq!(text(&start(&ann, &["ann"])), "ann", "one that has failed or was dropped makes room");
+    }
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::base::limits;
+use decury::base::payloads::PayloadQueue;
 use decury::base::time::Instant;
 use decury::endpoint::{
     Config, Endpoint, Event, JoinError, JoinGroup, MemberStatus, Message, SendError, Stats, ViewMember,
@@ -61,6 +62,8 @@ struct EndpointHost {
     is_sealed: bool,
     /// Number of deliveries that may wait.
     deliveries: usize,
+    /// The largest number of messages that the user packs into a batch, as a `Node` does.
+    batch: usize,
     seats: BTreeMap<GroupName, SeatState>,
     quitting: bool,
 }
@@ -107,6 +110,7 @@ impl EndpointHost {
             host: boot.host,
             is_sealed: boot.is_sealed(),
             deliveries: deliveries(boot.seed),
+            batch: [1, 20, limits::BATCH_MESSAGES][(boot.seed / 20 % 3) as usize],
             seats: BTreeMap::new(),
             quitting: false,
         }
@@ -140,14 +144,22 @@ impl EndpointHost {
     /// Sends the messages in a group's outbox until the endpoint is busy.
     fn flush(&mut self, group: GroupName, context: &mut HostContext<'_>) {
         let Some(seat) = self.seats.get_mut(&group) else { return };
-        while let Some(payload) = seat.outbox.pop_front() {
-            match self.endpoint.send(context.now, group, payload.clone()) {
-                Ok(id) => context.record(HostEvent::Sent { group, id, payload }),
-                Err(SendError::Busy) => {
-                    seat.outbox.push_front(payload);
-                    return;
+        loop {
+            let mut queue = PayloadQueue::default();
+            let fitting = seat.outbox.iter().take(self.batch).scan(0, |bytes, payload| {
+                (std::mem::replace(bytes, *bytes + payload.len()) < limits::BATCH_BYTES).then_some(payload)
+            });
+            fitting.for_each(|payload| queue.push(payload));
+            let Some(batch) = queue.pop(true) else { return };
+            let (len, sent) = (batch.len(), self.endpoint.send_batch(context.now, group, batch));
+            if sent == Err(SendError::Busy) {
+                return;
+            }
+            for (after, payload) in (0..len as u64).rev().zip(seat.outbox.drain(..len)) {
+                if let Ok(last) = sent {
+                    let id = MessageId { count: last.count - after, ..last };
+                    context.record(HostEvent::Sent { group, id, payload });
                 }
-                Err(SendError::NotAMember | SendError::Size) => {}
             }
         }
     }

@@ -121,7 +121,8 @@ impl Board {
 }
 
 impl Meeting {
-    /// Connects in the background, and again whenever that is needed. Call this before the node opens its groups.
+    /// Connects in the background, and again whenever that is needed. A group that the node has opened before may
+    /// begin alone, and then merges.
     ///
     /// # Errors
     ///

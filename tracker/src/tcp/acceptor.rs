@@ -28,6 +28,7 @@ impl Acceptor {
         registry: &Registry,
         token: Token,
     ) -> io::Result<Acceptor> {
+        #[cfg(feature = "io")]
         allow_descriptors(accepted_max);
         let socket = decury::io::bind(addr, Type::STREAM, |socket| {
             // A tracker can then restart at once. On Windows it can anyway, and the option would share the port.

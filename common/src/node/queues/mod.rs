@@ -15,6 +15,7 @@ mod stay;
 mod tests;
 mod waiters;
 
+use std::io;
 use std::task::Waker;
 use std::time::Duration;
 
@@ -75,6 +76,13 @@ impl Queues {
         audience: Option<Audience>,
     ) -> Result<(Shared<Outbox>, Shared<Inbox>), Error> {
         self.check_open()?;
+        if let Some(other) =
+            self.stays.iter().find(|stay| stay.id == opening.id(group) && stay.group != group)
+        {
+            let advice =
+                format!("#{group} has the key of #{}; give each group a key of its own", other.group);
+            return Err(io::Error::new(io::ErrorKind::AlreadyExists, advice).into());
+        }
         let me = self.endpoint.open(now, group, opening).map_err(|reason| Error::Join { group, reason })?;
         let inbox = if audience.is_some() { Shared::default() } else { self.inbox.clone() };
         let mut stay = Stay::new(now, (group, opening, me), inbox.clone(), audience);
@@ -82,6 +90,12 @@ impl Queues {
         let outbox = stay.outbox.clone();
         self.stays.push(stay);
         Ok((outbox, inbox))
+    }
+
+    /// Returns the outbox of a group that the node is leaving.
+    pub(super) fn leaving(&self, group: GroupName) -> Option<Shared<Outbox>> {
+        let stay = self.stays.iter().find(|stay| stay.group == group && stay.outbox.lock().is_leaving)?;
+        Some(stay.outbox.clone())
     }
 
     pub(super) fn check_open(&self) -> Result<(), GroupError> {
@@ -93,7 +107,7 @@ impl Queues {
         let given_up = self.inbox.lock().abort(GroupError::Closed);
         self.closing.get_or_insert_default().extend(given_up);
         for stay in &self.stays {
-            stay.outbox.lock().leave();
+            stay.outbox.lock().close();
             stay.inbox.lock().abort(GroupError::Closed);
         }
     }

@@ -30,6 +30,8 @@ pub(in crate::node) struct Outbox {
     pub(super) settled: Counts,
     pub(in crate::node) view: Option<ViewInfo>,
     pub(super) is_leaving: bool,
+    /// Whether the whole node is closing.
+    is_closed: bool,
     /// Once the stay is over: why, and what was lost with it.
     pub(super) end: Option<(GroupError, Option<GivenUp>)>,
     /// Calls that wait for room, and those that wait for the members or for the end.
@@ -54,6 +56,7 @@ impl Outbox {
             settled: (0, 0),
             view: None,
             is_leaving: false,
+            is_closed: false,
             end: None,
             senders: Waiters::default(),
             finishers: Waiters::default(),
@@ -66,6 +69,7 @@ impl Outbox {
     #[inline]
     pub(in crate::node) fn check_open(&self) -> Result<(), GroupError> {
         match &self.end {
+            None | Some((GroupError::Left(_), _)) if self.is_closed => Err(GroupError::Closed),
             Some((error, _)) => Err(error.clone()),
             None if self.is_leaving => Err(GroupError::Left(self.group)),
             None => Ok(()),
@@ -128,6 +132,12 @@ impl Outbox {
     /// Leaves the group after the messages.
     pub(in crate::node) fn leave(&mut self) {
         self.needs_turn |= !std::mem::replace(&mut self.is_leaving, true);
+    }
+
+    /// Leaves the group because the node is closing.
+    pub(super) fn close(&mut self) {
+        self.is_closed = true;
+        self.leave();
     }
 
     /// Waits for the end of the stay, and returns what was lost with it.

@@ -18,8 +18,9 @@ pub enum ReplicaError {
     #[error("no quorum: {0}")]
     NoQuorum(NoQuorum),
     /// The command was sent, but this member was cut off or stopped before it learned the result.
+    /// [`Replica::status`](super::Replica::status) says which.
     #[error(
-        "the command may or may not take effect; read the state to find out, or repeat it if that is harmless"
+        "the command may or may not take effect; this member was cut off or has stopped (see `status`), so read the state to find out"
     )]
     Unknown,
     /// The time that [`Call::within`](crate::Call::within) was given has passed.
@@ -31,8 +32,10 @@ pub enum ReplicaError {
     /// The encoded command has this many bytes, which is too many.
     #[error("a command has at most {COMMAND_MAX} bytes, this one has {0}; split it")]
     Size(usize),
-    /// The command does not survive its encoding.
-    #[error("the command does not survive `postcard` ({0}); avoid serde's `untagged`, `flatten` and `skip`")]
+    /// The command cannot be encoded, or not be decoded again.
+    #[error(
+        "the command does not decode from `postcard` ({0}); avoid serde's `untagged`, `flatten` and `skip_serializing_if`"
+    )]
     Encoding(String),
     /// The list of voters has this many names.
     #[error("a replica needs 1 to {MEMBERS_MAX} voters, this one has {0}; three or five are usual")]

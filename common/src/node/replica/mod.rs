@@ -97,7 +97,7 @@ struct Handle<S: StateMachine> {
 impl<S: StateMachine> Handle<S> {
     fn stop(&self) {
         let mut woken = Vec::new();
-        self.shared.desk.lock().close("it was shut down".to_owned(), &mut woken);
+        self.shared.stop("it was shut down".to_owned(), &mut woken);
         woken.into_iter().for_each(Waker::wake);
         self.thread.unpark();
     }

@@ -36,6 +36,14 @@ pub(super) struct Replicated<S: StateMachine> {
 }
 
 impl<S: StateMachine> Replicated<S> {
+    /// Ends all requests, and starts to leave the group.
+    pub(super) fn stop(&self, reason: String, woken: &mut Vec<Waker>) {
+        let mut desk = self.desk.lock();
+        desk.close(reason, woken);
+        // Whoever sees the end can start a new replica.
+        self.group.leave_soon();
+    }
+
     /// Lends the replication. A panic of the application's code passes through.
     pub(super) fn with<T>(&self, work: impl FnOnce(&mut Replication<S>) -> T) -> Result<T, ReplicaError> {
         check_outside()?;
@@ -75,7 +83,6 @@ impl<S: StateMachine> Worker<'_, S> {
         }
         worker.woken.drain(..).for_each(Waker::wake);
         // The others must not wait for this member's reading.
-        drop(shared.group.shutdown());
         while shared.group.next_batch().wait().is_ok() {}
     }
 
@@ -86,8 +93,11 @@ impl<S: StateMachine> Worker<'_, S> {
             Ok(Err(stop)) => stop.to_string(),
             Err(panic) => format!("its state machine has panicked: {}", panic_text(&*panic)),
         };
+        if self.shared.desk.lock().end.is_none() {
+            log::error!("the replica of #{} has stopped: {reason}", self.shared.group.name());
+        }
         self.answer(replication);
-        self.shared.desk.lock().close(reason, &mut self.woken);
+        self.shared.stop(reason, &mut self.woken);
         None
     }
 
