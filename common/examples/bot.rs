@@ -1,10 +1,19 @@
-//! A bot for the people in the local network: `cargo run --example bot`. In `decury`, type `!j lobby` and `ping`.
+//! A bot for the people in the local network: `cargo run --example bot -- bot.key`. In `decury`, type `!j lobby` and `ping`.
 
-use decury::{GroupEvent, Node, Order, chat};
+use std::fs::{self, File};
+use std::io::Write;
 
-fn main() -> Result<(), decury::Error> {
-    let node = Node::builder("bot").discover().start()?;
-    let lobby = node.open("lobby", Order::Causal)?;
+use decury::{GroupEvent, Node, Order, UserSecret, chat};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    // People's programs remember the bot's key, and warn them if it changes. So it lives in a file.
+    let path = std::env::args().nth(1).ok_or("usage: bot KEY_FILE")?;
+    if let Ok(mut new) = File::create_new(&path) {
+        new.write_all(&decury::random_bytes()?)?;
+    }
+    let user = UserSecret::from_bytes(fs::read(path)?.as_slice().try_into()?);
+
+    let lobby = Node::builder("bot").user(user).discover().start()?.open("lobby", Order::Causal)?;
     loop {
         if let GroupEvent::Message(message) = lobby.next().wait()?
             && chat::read(&message.payload).is_some_and(|line| line.text() == "ping")

@@ -42,6 +42,7 @@ pub mod replica;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod wire;
 
+#[doc(no_inline)]
 pub use bytes::Bytes;
 
 pub use base::id::{BadName, GroupName, MemberId, MessageId, UserName, ViewId};
@@ -70,13 +71,16 @@ pub mod details {
     pub use crate::base::id::{BadMessageId, GroupId, Incarnation};
     pub use crate::base::list::List;
     pub use crate::base::member::NodeContact;
+    pub use crate::base::order::BadOrder;
     pub use crate::endpoint::{
         Correspondent, Former, FoundGroup, HeldMessage, JoinGroup, Known, KnownGroup, Latency, MemberStatus,
         MissingNumber, Protection, Reached, ReceivedDatagram, Spread, StoredMessage, UnreadableDatagram,
         WaitsFor,
     };
+    pub use crate::group::BadClock;
     pub use crate::identity::{
-        AuthorProof, Certificate, KeyPair, KeyProof, NodeKeys, NodeProof, PublicNodeKey, SecretRng, Signature,
+        AuthorProof, BadUserKey, Certificate, KeyPair, KeyProof, NodeKeys, NodeProof, PublicNodeKey,
+        SecretRng, Signature,
     };
     pub use crate::multicast::Counters;
     pub use crate::order::Placed;

@@ -58,7 +58,7 @@ pub(crate) use outbox::Outbox;
 pub use received::Received;
 use signer::Signer;
 pub(crate) use stuck_view::Watchdog;
-pub use vector_clock::VectorClock;
+pub use vector_clock::{BadClock, VectorClock};
 
 /// Time after which a loss is suspected while no round trip has been measured.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);

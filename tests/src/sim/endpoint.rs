@@ -43,12 +43,17 @@ fn deliveries(seed: u64) -> usize {
     }
 }
 
-/// Returns a starter for endpoints with this suspicion time.
+/// Returns a starter for endpoints with this suspicion time. Each reports a receive buffer of one of several sizes.
 pub fn starter(suspect_after: Duration) -> Starter {
-    starter_storing(suspect_after, limits::STORE_MESSAGES)
+    Rc::new(move |boot| {
+        let buffer = [32, 208, 208, 1_024, 4_096][(boot.seed / 4 % 5) as usize] * 1_024;
+        let mut host = EndpointHost::new(boot, suspect_after, limits::STORE_MESSAGES);
+        host.endpoint.set_receive_buffer(buffer);
+        Box::new(host)
+    })
 }
 
-/// Returns the same starter for endpoints that each keep `store` messages for others.
+/// Returns a starter for endpoints with the usual buffer that each keep `store` messages for others.
 pub fn starter_storing(suspect_after: Duration, store: usize) -> Starter {
     Rc::new(move |boot| Box::new(EndpointHost::new(boot, suspect_after, store)))
 }
@@ -103,7 +108,6 @@ impl EndpointHost {
         };
         let mut endpoint = Endpoint::new(config, boot.now);
         endpoint.limit_capabilities(boot.capabilities);
-        endpoint.set_receive_buffer([32, 208, 208, 1_024, 4_096][(boot.seed / 4 % 5) as usize] * 1_024);
         EndpointHost {
             endpoint,
             incarnation: boot.incarnation(),

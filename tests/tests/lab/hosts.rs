@@ -158,6 +158,11 @@ impl TestLab {
         self.run(name, crate::library_node::command(name, bind, peer))
     }
 
+    /// Returns the path for a file that ends with the lab.
+    pub(crate) fn path(&self, name: &str) -> std::path::PathBuf {
+        self.world.data(name)
+    }
+
     /// Starts any program at a host.
     pub(crate) fn run(&self, name: &str, command: Command) -> Process {
         self.world.spawn(name, &mut self.at(name, command))

@@ -24,7 +24,12 @@ const NAMES: [&str; 3] = ["ann", "bob", "cid"];
 fn bot() {
     let lab = TestLab::new(2);
     let start_ann = || lab.decury("ann", &["--name", "ann", "--join", "lobby"]);
-    let (mut bot, mut ann) = (lab.run("bob", program("examples/bot")), start_ann());
+    let start_bot = || {
+        let mut command = program("examples/bot");
+        command.arg(lab.path("bot.key"));
+        lab.run("bob", command)
+    };
+    let (mut bot, mut ann) = (start_bot(), start_ann());
     for round in 0..3 {
         ann.sees("lobby", &["ann", "bot"]);
         let line = ann.types("ping");
@@ -37,7 +42,7 @@ fn bot() {
         } else {
             bot.kill();
             ann.sees("lobby", &["ann"]);
-            bot = lab.run("bob", program("examples/bot"));
+            bot = start_bot();
         }
     }
 }

@@ -56,7 +56,9 @@ fn without_loss_nothing_is_repeated_and_then_all_is_quiet_and_stable() {
             assert!(node.multicast.is_all_stable());
             for other in &net.nodes {
                 assert_eq!(other.multicast.stable(sender), node.multicast.stable(sender));
-                assert!(other.multicast.windows[sender].capacity() <= 128, "memory is given back");
+                let bytes =
+                    other.multicast.windows[sender].capacity() * size_of::<crate::multicast::ring::Slot>();
+                assert!(bytes <= 24 * 1024, "memory is given back");
             }
         }
     }

@@ -168,20 +168,34 @@ fn a_sender_without_a_reader_gives_up_on_a_member_that_never_reads_and_learns_it
 
 #[test]
 fn closing_waits_for_a_slow_member_much_longer_than_the_patience() {
-    for (order, count, size) in
-        [(Order::Fifo, 80, 60_000), (Order::Total, 80, 60_000), (Order::Causal, 580, 5_000)]
-    {
-        let mut net = Net::new(2, order);
-        net.send_all(0, count, size);
+    // The member needs two minutes for one batch of the short messages.
+    for (order, size) in [(Order::Fifo, 60_000), (Order::Total, 60_000), (Order::Causal, 130)] {
+        let (mut net, message, mut sent, mut moved_at) =
+            (Net::new(2, order), vec![1; size].into(), 0, Instant::ZERO);
+        while sent == 0 || net.now - moved_at < Duration::from_secs(1) {
+            if net.send(0, &message).unwrap() {
+                (sent, moved_at) = (sent + 1, net.now);
+            } else {
+                net.step();
+            }
+        }
+        net.attempts.clear();
         net.nodes[0].close();
         let (began, mut received) = (net.now, 0);
-        while !net.nodes[0].is_closed() {
+        while net.now - began < 2 * patience(SUSPECT_AFTER) {
             (0..200).for_each(|_| net.step());
             received += usize::from(net.read(1).is_some());
         }
-        assert!(net.now - began > 2 * patience(SUSPECT_AFTER), "{order}");
-        assert_eq!(net.nodes[0].given_up(), []);
-        assert_eq!(received + net.read_all(1).len(), count, "{order}");
+        assert!(!net.nodes[0].is_closed(), "{order}");
+        while !net.nodes[0].is_closed() {
+            received += net.read_all(1).len();
+            net.step();
+        }
+        assert_eq!(
+            (net.nodes[0].given_up(), received + net.read_all(1).len()),
+            (Vec::new(), sent),
+            "{order}"
+        );
     }
 }
 
