@@ -138,3 +138,34 @@ impl Election {
         Ok(Elected { stamp, end, holders: holders.map(|(&name, _)| name).collect() })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::{Incarnation, MemberId};
+
+    fn view(number: u64) -> ViewId {
+        ViewId { number, coordinator: MemberId { incarnation: Incarnation(1), join: 0 } }
+    }
+
+    /// Returns the holders if ann and bob have copies with these eras, views and lengths, and cid is away.
+    fn holders(copies: [(u64, u64, u64); 2]) -> Vec<String> {
+        let names = ["ann", "bob", "cid"].map(|name| name.parse().unwrap());
+        let voters = Voters::new(names.to_vec());
+        let mut election = Election::new(&voters, names.into_iter().take(2));
+        for (name, (era, number, count)) in names.into_iter().zip(copies) {
+            let (stamp, mut end) = (Stamp { era, view: view(number) }, Point::origin(view(1)));
+            end.count = count;
+            election.handle_report(name, Some(Report { stamp, end, is_used: true }), true);
+        }
+        election.result(&voters, view(99)).unwrap().holders.iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn a_later_era_counts_before_a_later_view_and_that_before_a_longer_log() {
+        assert_eq!(holders([(1, 2, 5), (0, 9, 8)]), ["ann"]);
+        assert_eq!(holders([(0, 3, 5), (0, 2, 8)]), ["ann"]);
+        assert_eq!(holders([(0, 3, 5), (0, 3, 8)]), ["bob"]);
+        assert_eq!(holders([(0, 3, 5), (0, 2, 5)]), ["ann", "bob"]);
+    }
+}

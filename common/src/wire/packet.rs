@@ -397,6 +397,16 @@ mod tests {
     }
 
     #[test]
+    fn a_short_datagram_is_padded_only_if_much_follows_it() {
+        let mut packer = Packer::new(Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 });
+        assert!(packer.push(&Frame::Buffer(1)));
+        packer.expect(2 * DATAGRAM_MAX);
+        assert!(!packer.begin_next());
+        packer.expect(8 * DATAGRAM_MAX);
+        assert!(packer.begin_next());
+    }
+
+    #[test]
     fn datagrams_to_seal_are_padded_to_the_longest_one_and_keep_their_frames() {
         let header = Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 };
         for middle in 1_040..1_175 {

@@ -147,10 +147,11 @@ impl ReplicaRun<'_> {
         let (commit, has_forgotten) = (commit_again(&self.journal.borrow()), self.has_forgotten);
         let refuse = |it: &Journal| it.standings.values().all(|it| it.status == Err(NoQuorum::Forgotten));
         self.wait("all commit again", |journal| commit(journal) || (has_forgotten && refuse(journal)))?;
+        let needs_recovery = refuse(&self.journal.borrow());
         self.settle()?;
         let mut journal = self.journal.borrow_mut();
         judge(&journal.calls, &journal.writes).map_err(|what| ("linearizability", what))?;
-        if refuse(&journal) {
+        if needs_recovery {
             (journal.phase, journal.has_recovered) = (Phase::Recovering, true);
             let commit = commit_again(&journal);
             drop(journal);
