@@ -21,7 +21,9 @@ test('all that came while no page was open is unread, until a tab shows it', asy
 });
 
 test('a changed key and a silent inviter are shown for as long as they last', async () => {
-  const [[ann], [page]] = await lobby('ann');
+  // A join may wait for the silent inviter until it is suspected.
+  const ann = await world.node('ann', '--join', 'lobby', '--suspect-after', '5s');
+  const page = await world.page(ann);
   const bob = await world.bareNode('bob', '--no-tracker', '--web', '--data', ':memory:', '--peer', (await ann.says(/"udp":"([^"]+)"/))[1], '--join', 'lobby');
   await sees(page, 'ann', 'bob');
   bob.types('!j boat\n!invite');

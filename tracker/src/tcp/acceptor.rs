@@ -22,14 +22,7 @@ pub(super) struct Acceptor {
 
 impl Acceptor {
     /// Listens. Connections of a former process do not block a restart.
-    pub(super) fn bind(
-        addr: SocketAddr,
-        accepted_max: usize,
-        registry: &Registry,
-        token: Token,
-    ) -> io::Result<Acceptor> {
-        #[cfg(feature = "io")]
-        allow_descriptors(accepted_max);
+    pub(super) fn bind(addr: SocketAddr, registry: &Registry, token: Token) -> io::Result<Acceptor> {
         let socket = decury::io::bind(addr, Type::STREAM, |socket| {
             // A tracker can then restart at once. On Windows it can anyway, and the option would share the port.
             socket.set_reuse_address(cfg!(unix))

@@ -101,7 +101,9 @@ impl Streams {
     ///
     /// Returns the system's error if the address is in use or not one of this machine.
     pub fn listen(&mut self, addr: SocketAddr) -> io::Result<SocketAddr> {
-        let acceptor = Acceptor::bind(addr, self.accepted_max, &self.registry, LISTENER)?;
+        #[cfg(feature = "io")]
+        allow_descriptors(self.accepted_max);
+        let acceptor = Acceptor::bind(addr, &self.registry, LISTENER)?;
         Ok(self.acceptor.insert(acceptor).local_addr())
     }
 

@@ -52,6 +52,8 @@ pub(super) struct ReplicaHost {
     /// The open calls: their places in the journal, by ticket.
     open: BTreeMap<u64, usize>,
     successes: u64,
+    /// The number of direct messages that were dropped.
+    losses: u8,
     /// The number of writes that were compared with the journal.
     checked: usize,
     view: Option<ViewInfo>,
@@ -88,6 +90,7 @@ impl ReplicaHost {
             call_at: boot.now,
             open: BTreeMap::new(),
             successes: 0,
+            losses: 0,
             checked: 0,
             view: None,
             sides: Vec::new(),
@@ -141,8 +144,10 @@ impl ReplicaHost {
             }
             Delivery::Event(Event::Private { from, id, payload, .. }) => {
                 self.endpoint.accept_private(context.now, id);
-                // A conversation that breaks off loses some messages.
-                if !self.rng.chance(1, 200) {
+                // A conversation that breaks off loses some messages. Like all faults, that must end.
+                if self.rng.chance(1, 200) && self.losses < 2 {
+                    self.losses += 1;
+                } else {
                     let handled = self.replication.handle_direct(context.now, from, &payload);
                     handled.map_err(|error| ("replicas continue", error.to_string()))?;
                 }
