@@ -24,6 +24,16 @@ fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
 pub(crate) struct Node {
     node: decury::Node,
     meeting: Mutex<Option<Meeting>>,
+    process: u32,
+}
+
+/// After a fork, a thread that does not exist here may hold the library's locks. So a child never ends a handle.
+impl Drop for Node {
+    fn drop(&mut self) {
+        if self.process != std::process::id() {
+            std::mem::forget((self.node.clone(), std::mem::take(&mut self.meeting)));
+        }
+    }
 }
 
 #[pymethods]
@@ -53,7 +63,7 @@ impl Node {
         }
         let node = py.detach(|| builder.start()).map_err(of_node)?;
         let meeting = tracker.map(|tracker| Meeting::start(&node, tracker)).transpose().map_err(invalid)?;
-        Ok(Node { node, meeting: Mutex::new(meeting) })
+        Ok(Node { node, meeting: Mutex::new(meeting), process: std::process::id() })
     }
 
     fn name(&self) -> String {
@@ -98,7 +108,7 @@ impl Node {
         if let Some(seconds) = leave_if_stuck {
             options = options.leave_if_stuck(duration(seconds)?);
         }
-        self.node.open(group, options).map(Group).map_err(of_node)
+        self.node.open(group, options).map(|group| Group(group, self.process)).map_err(of_node)
     }
 
     fn close(&self) -> PyResult<Call> {
@@ -114,8 +124,17 @@ impl Node {
     }
 }
 
+/// A group, and the process that has opened it.
 #[pyclass(frozen, module = "decury._native")]
-pub(crate) struct Group(decury::Group);
+pub(crate) struct Group(decury::Group, u32);
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        if self.1 != std::process::id() {
+            std::mem::forget(self.0.clone());
+        }
+    }
+}
 
 #[pymethods]
 impl Group {
