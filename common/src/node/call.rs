@@ -1,5 +1,6 @@
 //! Calls that wait: futures that need no runtime, and that a thread can also wait for.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
@@ -74,6 +75,14 @@ thread_local! {
     static WAKER: Waker = unparker();
 }
 
+/// Wakes all. If a waker panics, the others are still woken, or their calls would wait for ever.
+pub(super) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
+    let panics = wakers.into_iter().filter_map(|waker| catch_unwind(AssertUnwindSafe(|| waker.wake())).err());
+    if let Some(panic) = panics.reduce(|first, _| first) {
+        resume_unwind(panic);
+    }
+}
+
 /// Runs a future on this thread. Returns `None` if the time passes first. It reads the clock only if it must wait.
 #[inline]
 pub(super) fn block_on<F: Future>(future: F, time: Duration) -> Option<F::Output> {
@@ -90,4 +99,26 @@ pub(super) fn block_on<F: Future>(future: F, time: Duration) -> Option<F::Output
     };
     // The thread's own waker is gone while the thread ends.
     WAKER.try_with(&mut run).unwrap_or_else(|_| run(&unparker()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use super::*;
+
+    struct Flag(AtomicBool);
+
+    impl Wake for Flag {
+        fn wake(self: Arc<Self>) {
+            assert!(!self.0.swap(true, Ordering::SeqCst), "woken twice");
+        }
+    }
+
+    #[test]
+    fn a_waker_that_panics_keeps_no_other_from_being_woken() {
+        let [bad, good] = [true, false].map(|is_set| Arc::new(Flag(is_set.into())));
+        assert!(catch_unwind(|| wake_all([bad.clone().into(), bad.into(), good.clone().into()])).is_err());
+        assert!(good.0.load(Ordering::SeqCst));
+    }
 }

@@ -2,8 +2,9 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::task::{self, Context, Poll};
+use std::task::{Context, Poll};
 
+use super::call::wake_all;
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared};
 use super::{Error, GivenUp, GroupError};
@@ -46,7 +47,7 @@ impl SharedNode {
     pub(super) fn unlock(mut state: MutexGuard<'_, State>) {
         let woken = std::mem::take(&mut state.queues.woken);
         drop(state);
-        woken.into_iter().for_each(task::Waker::wake);
+        wake_all(woken);
     }
 
     /// Whether a thread has panicked in the middle of a change.

@@ -8,11 +8,11 @@ mod worker;
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
-use std::task::{Poll, Waker};
+use std::task::Poll;
 use std::thread::{self, Thread};
 use std::time::SystemTime;
 
-use super::call::{Call, call};
+use super::call::{Call, call, wake_all};
 use super::queues::Shared;
 use super::{Error, GroupError, Node};
 use crate::base::limits::MEMBERS_MAX;
@@ -98,7 +98,7 @@ impl<S: StateMachine> Handle<S> {
     fn stop(&self) {
         let mut woken = Vec::new();
         self.shared.stop("it was shut down".to_owned(), &mut woken);
-        woken.into_iter().for_each(Waker::wake);
+        wake_all(woken);
         self.thread.unpark();
     }
 }

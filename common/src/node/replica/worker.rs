@@ -13,7 +13,7 @@ use crate::base::id::UserName;
 use crate::base::time::Instant;
 use crate::io::SystemClock;
 use crate::node::background::panic_text;
-use crate::node::call::unparker;
+use crate::node::call::{unparker, wake_all};
 use crate::node::queues::Shared;
 use crate::node::{Group, GroupError, GroupEvent};
 use crate::replica::{Replication, StateMachine};
@@ -75,13 +75,13 @@ impl<S: StateMachine> Worker<'_, S> {
     pub(super) fn run(shared: &Replicated<S>, clock: SystemClock) {
         let mut worker = Worker { shared, waker: unparker(), message: None, direct: None, woken: Vec::new() };
         while let Ok(Some(wait)) = shared.with(|replication| worker.guarded_turn(clock.now(), replication)) {
-            worker.woken.drain(..).for_each(Waker::wake);
+            wake_all(worker.woken.drain(..));
             match wait {
                 Some(until) => thread::park_timeout(until.since(clock.now())),
                 None => thread::park(),
             }
         }
-        worker.woken.drain(..).for_each(Waker::wake);
+        wake_all(worker.woken.drain(..));
         // The others must not wait for this member's reading.
         while shared.group.next_batch().wait().is_ok() {}
     }
