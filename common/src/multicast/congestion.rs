@@ -9,10 +9,14 @@
 //!
 //! Isolated loss says nothing about the path. If a good part of a round is lost, some queue is shorter than the
 //! slack. Then a ceiling on the limit falls, and rises again slowly.
+//!
+//! A peer with a large socket buffer gives more credit than usual, but the queues of a slow path hold no more for that.
+//! So the limit goes beyond the usual credit only after the start phase, in small steps, and while the queue is within
+//! the slack.
 
 use std::time::Duration;
 
-use crate::base::limits::{DATAGRAM_MAX, RECEIVE_BUFFER, WINDOW_BYTES};
+use crate::base::limits::{DATAGRAM_MAX, WINDOW_BYTES};
 use crate::base::time::Instant;
 
 /// Queueing delay allowed on a saturated path.
@@ -48,6 +52,10 @@ pub(super) struct CongestionLimit {
     ceiling: u64,
     /// Limit from the peer's buffer.
     credit: u64,
+    /// The credit of a peer with a buffer of the usual size.
+    usual: u64,
+    /// The part of the credit that the path has shown room for. It is at least the usual one.
+    tried: u64,
     /// Number of bytes acknowledged, and when the last of them were.
     delivered: u64,
     delivered_at: Instant,
@@ -57,6 +65,7 @@ pub(super) struct CongestionLimit {
     /// The least round trip of this period, and of the one before.
     least: [Option<Duration>; 2],
     period_ends: Instant,
+    last_trip: Duration,
     /// Number of rounds in a row without a higher rate.
     flat: u32,
 }
@@ -73,24 +82,27 @@ struct Round {
 }
 
 impl CongestionLimit {
-    pub(super) fn new(now: Instant) -> CongestionLimit {
+    pub(super) fn new(now: Instant, usual_credit: u64) -> CongestionLimit {
         CongestionLimit {
             limit: FIRST,
             ceiling: CEILING,
-            credit: RECEIVE_BUFFER as u64,
+            credit: usual_credit,
+            usual: usual_credit,
+            tried: usual_credit,
             delivered: 0,
             delivered_at: now,
             round: Round::default(),
             best: [0; ROUNDS],
             least: [None; 2],
             period_ends: now + LEAST_FOR,
+            last_trip: Duration::ZERO,
             flat: 0,
         }
     }
 
     /// Returns how many bytes may be under way.
     pub(super) fn limit(&self) -> u64 {
-        self.limit.min(self.ceiling).min(self.credit)
+        self.limit.min(self.ceiling).min(self.credit).min(self.tried)
     }
 
     /// Sets the room that the peer has for this node's data, in bytes.
@@ -129,6 +141,7 @@ impl CongestionLimit {
             self.period_ends = now + LEAST_FOR;
         }
         self.least[0] = Some(self.least[0].map_or(trip, |least| least.min(trip)));
+        self.last_trip = trip;
     }
 
     /// Notes that this number of bytes is acknowledged.
@@ -154,6 +167,7 @@ impl CongestionLimit {
         if lost * CONGESTED_ONE_IN > delivered + lost {
             self.ceiling = (self.limit() * 3 / 4).max(FLOOR);
             self.flat = FLAT_ROUNDS;
+            self.tried = self.usual;
         } else if limited {
             self.ceiling = (self.ceiling + self.ceiling / 8).min(CEILING);
         }
@@ -173,6 +187,9 @@ impl CongestionLimit {
         let trip = self.least.iter().flatten().min().copied().unwrap_or_default() + SLACK;
         let carried = u128::from(now.max(before)) * trip.as_micros() / 1_000_000;
         let carried = u64::try_from(carried).unwrap_or(u64::MAX);
+        let is_doubtful = self.flat < FLAT_ROUNDS || self.last_trip > trip;
+        let tried = if is_doubtful { self.tried - self.tried / 8 } else { self.limit() + self.limit() / 8 };
+        self.tried = tried.max(self.usual);
         let wanted = if self.flat < FLAT_ROUNDS { carried.max(self.limit * 2) } else { carried };
         self.limit = wanted.clamp(self.limit / 2, self.limit * 2).clamp(FLOOR, CEILING);
     }
@@ -224,9 +241,7 @@ mod tests {
     }
 
     fn roomy() -> CongestionLimit {
-        let mut rate = CongestionLimit::new(Instant::from_micros(1_000_000));
-        rate.set_credit(u64::MAX);
-        rate
+        CongestionLimit::new(Instant::from_micros(1_000_000), u64::MAX)
     }
 
     #[test]

@@ -78,10 +78,10 @@ pub(super) struct Flight {
 }
 
 impl Flight {
-    pub(super) fn new(now: Instant) -> Flight {
+    pub(super) fn new(now: Instant, usual_credit: u64) -> Flight {
         Flight {
             timing: Timing::default(),
-            congestion: CongestionLimit::new(now),
+            congestion: CongestionLimit::new(now, usual_credit),
             runs: VecDeque::new(),
             unsent: 1,
             under_way: 0,
@@ -401,7 +401,7 @@ mod tests {
 
     /// Creates a flight to a peer that is 10 ms away.
     fn measured() -> Flight {
-        let mut flight = Flight::new(at(0));
+        let mut flight = Flight::new(at(0), u64::MAX);
         for seq in 1..=50 {
             let now = at(20 * seq);
             assert_eq!(send(&mut flight, now, seq), [seq]);
@@ -496,7 +496,7 @@ mod tests {
 
     #[test]
     fn fragments_that_others_have_repaired_are_not_sent() {
-        let mut flight = Flight::new(at(0));
+        let mut flight = Flight::new(at(0), u64::MAX);
         acknowledge(&mut flight, at(1), 10, &[], 0);
         assert_eq!(send(&mut flight, at(1), 12), [11, 12]);
     }

@@ -167,15 +167,14 @@ pub struct Multicast {
 impl Multicast {
     /// Starts a view of `members` members in which this node has rank `me`.
     pub fn new(now: Instant, me: Rank, members: usize) -> Multicast {
-        let mut peer = Receiver {
-            flight: Flight::new(now),
+        let peer = Receiver {
+            flight: Flight::new(now, credit(RECEIVE_BUFFER, members)),
             repairs: RepairQueue::default(),
             request: None,
             newest: None,
             is_reading: false,
             has_shown_reading: false,
         };
-        peer.flight.set_credit(credit(RECEIVE_BUFFER, members));
         Multicast {
             me,
             phase: MulticastPhase::Live,

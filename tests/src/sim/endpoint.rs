@@ -47,6 +47,13 @@ fn deliveries(seed: u64) -> usize {
 pub fn starter(suspect_after: Duration) -> Starter {
     Rc::new(move |boot| {
         let buffer = [32, 208, 208, 1_024, 4_096][(boot.seed / 4 % 5) as usize] * 1_024;
+        starter_with_buffer(suspect_after, buffer)(boot)
+    })
+}
+
+/// Returns a starter for endpoints that report a receive buffer of this size.
+pub fn starter_with_buffer(suspect_after: Duration, buffer: usize) -> Starter {
+    Rc::new(move |boot| {
         let mut host = EndpointHost::new(boot, suspect_after, limits::STORE_MESSAGES);
         host.endpoint.set_receive_buffer(buffer);
         Box::new(host)

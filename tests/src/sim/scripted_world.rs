@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName, ViewId};
-use decury::base::limits::{STORE_MESSAGES, SUSPECT_AFTER};
+use decury::base::limits::{RECEIVE_BUFFER, STORE_MESSAGES, SUSPECT_AFTER};
 use decury::base::time::Instant;
 use decury::endpoint::{Reached, ViewInfo, ViewMember};
 use decury::order::Order;
@@ -41,6 +41,10 @@ pub struct GroupStage {
 impl GroupStage {
     /// Creates hosts that are running but not in the group yet.
     pub fn empty(hosts: usize, order: Order) -> GroupStage {
+        GroupStage::started(hosts, order, RECEIVE_BUFFER)
+    }
+
+    fn started(hosts: usize, order: Order, buffer: usize) -> GroupStage {
         let mut world = World::new(hosts as u64);
         world.trace(TAIL, false);
         world.history.keep();
@@ -50,7 +54,9 @@ impl GroupStage {
             Err(error) => unreachable!("{error}"),
         };
         for _ in 0..hosts {
-            stage.add_host();
+            let starter = endpoint::starter_with_buffer(SUSPECT_AFTER, buffer);
+            let host = stage.world.add_host(Habits::default(), starter);
+            stage.world.start(host);
         }
         stage
     }
@@ -88,7 +94,12 @@ impl GroupStage {
 
     /// Creates hosts that are all in one view. Host 0 has rank 0 and leads it, and so on.
     pub fn with(hosts: usize, order: Order) -> GroupStage {
-        let mut stage = GroupStage::empty(hosts, order);
+        GroupStage::with_buffers(hosts, order, RECEIVE_BUFFER)
+    }
+
+    /// Like [`GroupStage::with`], for hosts that report a receive buffer of this size.
+    pub fn with_buffers(hosts: usize, order: Order, buffer: usize) -> GroupStage {
+        let mut stage = GroupStage::started(hosts, order, buffer);
         for host in (0..hosts).map(HostId) {
             stage.join(host);
             stage.until("the next host is in", |stage| stage.members(HostId(0)).len() == host.0 + 1);

@@ -13,17 +13,23 @@ use decury_tests::sim::scripted_world::GroupStage;
 
 use super::{ALL_ORDERS, N, millis, seconds};
 
-/// Size of a host's socket buffer in bytes, as systems usually grant it.
-const SOCKET: u64 = 208 * 1024;
+/// Size of the queue before a line, in bytes.
+const QUEUE: u64 = 208 * 1024;
+
+/// Returns each order with a socket buffer as systems usually grant it, and two with one as a node asks for it.
+fn orders_and_buffers() -> impl Iterator<Item = (Order, usize)> {
+    let large = [Order::Causal, Order::Total].map(|order| (order, 4 << 20));
+    ALL_ORDERS.map(|order| (order, 208 << 10)).into_iter().chain(large)
+}
 
 /// Longest travel time over an overloaded line, including the queue that its senders allow.
 const TRIP: Duration = Duration::from_millis(75);
 
 /// Creates members in one view. All traffic to one of them shares a line that carries `carries` bytes a millisecond.
-fn narrow(members: usize, order: Order, carries: u64) -> GroupStage {
-    let mut stage = GroupStage::with(members, order);
+fn narrow(members: usize, (order, buffer): (Order, usize), carries: u64) -> GroupStage {
+    let mut stage = GroupStage::with_buffers(members, order, buffer);
     for host in &N[..members] {
-        let effect = Effect::Narrow { carries, queue: SOCKET };
+        let effect = Effect::Narrow { carries, queue: QUEUE };
         stage.world.add_rule(NetworkRule { from: Hosts::ALL, to: Hosts::one(*host), effect });
     }
     stage
@@ -53,22 +59,22 @@ fn a_burst_of_ten_members_does_not_collapse_into_repetitions() {
     const EACH: usize = 300;
     const SIZE: usize = 400;
     const CARRIES: u64 = 10_000;
-    for order in ALL_ORDERS {
-        let mut stage = narrow(10, order, CARRIES);
+    for (order, buffer) in orders_and_buffers() {
+        let mut stage = narrow(10, (order, buffer), CARRIES);
         let took = burst(&mut stage, 10, EACH, SIZE);
         let (again, sent) = repeated(&stage, 10);
-        assert!(again * 50 < sent, "{order}: {again} of {sent} fragments were sent again");
+        assert!(again * 50 < sent, "{order}, {buffer}: {again} of {sent} fragments were sent again");
         let least = millis((9 * EACH * SIZE) as u64 / CARRIES);
-        assert!(took < least * 2, "{order}: took {took:?}, the lines alone {least:?}");
+        assert!(took < least * 2, "{order}, {buffer}: took {took:?}, the lines alone {least:?}");
         stage.ends_as_it_is();
     }
 }
 
 #[test]
 fn one_percent_of_loss_costs_less_than_half_of_the_throughput() {
-    for order in ALL_ORDERS {
+    for (order, buffer) in orders_and_buffers() {
         let took = |loss: Option<Fault>| {
-            let mut stage = narrow(3, order, 5_000);
+            let mut stage = narrow(3, (order, buffer), 5_000);
             stage.world.network().set_latency(millis(2), millis(3));
             loss.into_iter().for_each(|loss| {
                 stage.world.add_rule(NetworkRule::everywhere(loss));
@@ -78,7 +84,7 @@ fn one_percent_of_loss_costs_less_than_half_of_the_throughput() {
             took
         };
         let (lossless, lossy) = (took(None), took(Some(Fault::Loss(Ratio(1, 100)))));
-        assert!(lossy < lossless * 2, "{order}: {lossless:?} without loss, {lossy:?} with");
+        assert!(lossy < lossless * 2, "{order}, {buffer}: {lossless:?} without loss, {lossy:?} with");
     }
 }
 
@@ -108,10 +114,10 @@ fn a_stalled_reader_slows_the_others_and_loses_nothing() {
 ///
 /// The three send `load` tenths of what the lines carry. Returns how many of their messages the fourth member
 /// delivers in a second, and how long its own messages take to reach all members.
-fn overload(order: Order, load: u64) -> (usize, Vec<Duration>) {
+fn overload(hosts: (Order, usize), load: u64) -> (usize, Vec<Duration>) {
     const CARRIES: u64 = 2_000;
     const SIZE: u64 = 500;
-    let mut stage = narrow(4, order, CARRIES);
+    let mut stage = narrow(4, hosts, CARRIES);
     let began = stage.world.now();
     let mut paced = Vec::new();
     let mut owed = 0;
@@ -166,11 +172,11 @@ impl Times {
 
 #[test]
 fn tenfold_overload_costs_no_throughput_and_does_not_slow_a_paced_member() {
-    for order in ALL_ORDERS {
-        let loads = [5, 10, 20, 100].map(|load| overload(order, load));
+    for (order, buffer) in orders_and_buffers() {
+        let loads = [5, 10, 20, 100].map(|load| overload((order, buffer), load));
         let best = loads.iter().map(|(delivered, _)| *delivered).max().unwrap();
         let (most, latencies) = &loads[3];
-        assert!(most * 10 >= best * 9, "{order}: {most} deliveries a second, at best {best}");
+        assert!(most * 10 >= best * 9, "{order}, {buffer}: {most} deliveries a second, at best {best}");
         let mut latencies = latencies.clone();
         latencies.sort_unstable();
         let p99 = latencies[latencies.len() * 99 / 100];
@@ -179,6 +185,6 @@ fn tenfold_overload_costs_no_throughput_and_does_not_slow_a_paced_member() {
             Order::Total => 3,
             Order::Safe => 4,
         };
-        assert!(p99 < TRIP * trips, "{order}: a paced message takes {p99:?}");
+        assert!(p99 < TRIP * trips, "{order}, {buffer}: a paced message takes {p99:?}");
     }
 }
