@@ -87,6 +87,9 @@ pub const KNOWN_MAX: usize = 1_024;
 pub const PAST_MESSAGES_MAX: usize = 1_024;
 /// Bytes of messages after which a part of the history ends.
 pub const PAST_BYTES: usize = 64 * 1024;
+/// Bytes that an application can keep beside a message, or tell all its peers.
+#[doc(hidden)]
+pub const LABEL_MAX: usize = 160;
 
 /// Addresses at which a node tries to reach another one.
 pub const ADDRESSES_MAX: usize = 8;
@@ -183,6 +186,6 @@ const _: () = {
     // 2^28.
     assert!(MEMBERS_MAX * REPORT_RANGES_MAX * 12 + KNOWN_MAX * 32 <= BULK_MAX);
     // A part of the history, one more message of the largest size, and all that its sender knows.
-    assert!(PAST_BYTES + PAYLOAD_MAX + MEMBERS_MAX * 64 + KNOWN_MAX * 32 <= BULK_MAX);
+    assert!(PAST_BYTES + PAYLOAD_MAX + 2 * LABEL_MAX + MEMBERS_MAX * 64 + KNOWN_MAX * 32 <= BULK_MAX);
     assert!(HISTORY_MAX <= STORE_MESSAGES);
 };

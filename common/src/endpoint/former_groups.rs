@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::id::GroupName;
+use bytes::Bytes;
+
+use crate::base::id::{GroupId, GroupName, MessageId};
 use crate::base::limits::GROUPS_MAX;
 use crate::group::{Former, Group};
 use crate::multicast::Counters;
@@ -33,6 +35,20 @@ impl FormerGroups {
     /// Removes and returns the state with which a new stay in the group begins.
     pub(super) fn take(&mut self, group: GroupName) -> Option<Former> {
         self.states.remove(&group)
+    }
+
+    /// Makes the messages of a group that had one of the `earlier` ids those of the group `id`.
+    pub(super) fn succeed(&mut self, group: GroupName, earlier: &[GroupId], id: GroupId) {
+        if let Some(state) = self.states.get_mut(&group).filter(|state| earlier.contains(&state.group)) {
+            state.group = id;
+        }
+    }
+
+    pub(super) fn replace(&mut self, group: GroupName, id: MessageId, payload: &Bytes) {
+        let mut messages = self.states.get_mut(&group).into_iter().flat_map(|state| &mut state.messages);
+        if let Some(message) = messages.find(|message| message.id == id) {
+            (message.payload, message.proof) = (payload.clone(), None);
+        }
     }
 
     pub(super) fn counters(&self, group: GroupName) -> Counters {

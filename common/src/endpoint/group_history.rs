@@ -1,5 +1,7 @@
 //! The history of groups, as this node knows it.
 
+use bytes::Bytes;
+
 use super::{Endpoint, StoredMessage};
 use crate::base::id::{GroupName, MessageId};
 use crate::base::time::Instant;
@@ -24,5 +26,28 @@ impl Endpoint {
         before: &[MessageId],
     ) -> bool {
         self.group_mut(group).is_some_and(|group| group.add_history(now, messages, before))
+    }
+
+    /// Returns the label that a message has got here or at the member that passed it on.
+    #[doc(hidden)]
+    pub fn label(&self, group: GroupName, id: MessageId) -> Option<&Bytes> {
+        self.group(group)?.label(id)
+    }
+
+    /// Keeps a few bytes beside a delivered message. Members that get it as history get them too.
+    #[doc(hidden)]
+    pub fn set_label(&mut self, group: GroupName, id: MessageId, label: Bytes) {
+        if let Some(group) = self.group_mut(group) {
+            group.set_label(id, label);
+        }
+    }
+
+    /// Passes on another content in the place of a delivered message. It arrives as unproven.
+    #[doc(hidden)]
+    pub fn replace_stored(&mut self, group: GroupName, id: MessageId, payload: &Bytes) {
+        match self.group_mut(group) {
+            Some(group) => group.replace_stored(id, payload),
+            None => self.former.replace(group, id, payload),
+        }
     }
 }

@@ -5,6 +5,7 @@
 
 mod api;
 mod app_datagrams;
+mod cards;
 mod conversations;
 mod discovery;
 mod events;
@@ -129,6 +130,7 @@ pub struct Endpoint {
     groups: BTreeMap<GroupId, Group>,
     conversations: Conversations,
     datagrams: AppDatagrams,
+    cards: cards::Cards,
     names: UserNames,
     former: FormerGroups,
     /// Groups that the application has left before any member was found.
@@ -164,6 +166,7 @@ impl Endpoint {
             announced_views: Vec::new(),
             conversations: Conversations::new(me, config.suspect_after),
             datagrams: AppDatagrams::default(),
+            cards: cards::Cards::default(),
             names: UserNames::default(),
             channel: Channel::new(config.protection.clone(), config.limits),
             mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
@@ -436,11 +439,17 @@ impl Endpoint {
                 Frame::Links(links) if arrival.may_have_links() => self.mesh.handle_links(now, from, links),
                 Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
                 Frame::Buffer(bytes) => self.handle_buffer(from, *bytes),
+                Frame::Card(card) => self.handle_card(from, card.payload),
                 _ => {}
             }
             if matches!(
                 frame,
-                Frame::Hello(_) | Frame::Ping(_) | Frame::Links(_) | Frame::App(_) | Frame::Buffer(_)
+                Frame::Hello(_)
+                    | Frame::Ping(_)
+                    | Frame::Links(_)
+                    | Frame::App(_)
+                    | Frame::Buffer(_)
+                    | Frame::Card(_)
             ) {
                 continue;
             }

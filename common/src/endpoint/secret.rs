@@ -1,7 +1,7 @@
 //! Secret groups, which peers do not mention.
 
 use super::{Endpoint, JoinError, JoinGroup};
-use crate::base::id::{GroupName, MemberId};
+use crate::base::id::{GroupId, GroupName, MemberId};
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::member::NodeContact;
 use crate::base::time::Instant;
@@ -19,13 +19,29 @@ impl Endpoint {
     pub fn join_secret(
         &mut self,
         now: Instant,
-        mut join: JoinGroup,
+        join: JoinGroup,
         key: GroupKey,
     ) -> Result<MemberId, JoinError> {
+        self.join_successor(now, join, key, Vec::new())
+    }
+
+    /// Joins a secret group that had these ids under earlier keys. Its history continues.
+    #[doc(hidden)]
+    pub fn join_successor(
+        &mut self,
+        now: Instant,
+        mut join: JoinGroup,
+        key: GroupKey,
+        earlier: Vec<GroupId>,
+    ) -> Result<MemberId, JoinError> {
+        self.former.succeed(join.name, &earlier, join.id);
         let mut peers = self.peers_to_ask();
         peers.retain(|peer| join.contacts.iter().all(|known| known.incarnation != peer.incarnation));
         join.contacts.extend(peers);
-        self.start_group(now, join, None, |group| group.keep_secret(key))
+        self.start_group(now, join, None, |group| {
+            group.keep_secret(key);
+            group.succeed(earlier);
+        })
     }
 
     pub(super) fn peers_to_ask(&self) -> Vec<NodeContact> {

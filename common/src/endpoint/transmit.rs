@@ -32,6 +32,7 @@ impl Endpoint {
             }
             self.conversations.heartbeat(node, rtt);
         }
+        self.write_card(node, hello.is_some(), &mut packer);
         for links in self.mesh.poll_links(now, node, hello.is_some(), packer.room()) {
             packer.push(&Frame::Links(links));
         }

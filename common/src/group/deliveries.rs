@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 
 use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
-use super::history::store::{Former, History};
+use super::history::store::{Former, History, StoredMessage};
 use super::unread::Unread;
 use super::{Batch, Delivery, Event, HeldMessage, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
@@ -249,6 +249,9 @@ impl Deliveries {
     /// Handles a part of the history that this member requested.
     pub(super) fn handle_history_chunk(&mut self, now: Instant, from: Incarnation, chunk: HistoryChunk) {
         if let Some(catch_up) = &mut self.catch_up {
+            let repeats = chunk.said.windows(2).filter(|pair| pair[0].id == pair[1].id);
+            let mut labels = repeats.map(|pair| StoredMessage::from_wire(pair[1].clone())).collect();
+            self.history.labels.take_from(&mut labels);
             catch_up.handle_history_chunk(now, from, chunk);
         }
         self.pump(now);

@@ -38,7 +38,7 @@ impl Group {
         }
         self.before.retain(|&member, _| installed.view.contains(member));
         let Some(view) = self.view() else { return };
-        let sources = Sources::new(self.id, &installed, former, me);
+        let sources = Sources::new(self.lineage(), &installed, former, me);
         let cause = match () {
             () if installed.merged => Cause::Merge,
             () if !installed.lost.is_empty() => Cause::Suspected,

@@ -19,6 +19,7 @@ mod outbox;
 mod outside_history;
 mod received;
 mod signer;
+mod stored_messages;
 mod stuck_view;
 mod unread;
 mod vector_clock;
@@ -85,6 +86,8 @@ pub struct GroupSettings {
 pub struct Group {
     name: GroupName,
     id: GroupId,
+    /// The ids that the group had under earlier keys.
+    earlier: Vec<GroupId>,
     membership: Membership,
     live: Option<ActiveView>,
     stage: Departure,
@@ -124,6 +127,7 @@ impl Group {
         Group {
             name,
             id,
+            earlier: Vec::new(),
             membership: Membership::new(now, me, order, settings.suspect_after, settings.seed),
             live: None,
             stage: Departure::Member,
@@ -316,6 +320,7 @@ impl Group {
             | Frame::KeyProof(_)
             | Frame::App(_)
             | Frame::Buffer(_)
+            | Frame::Card(_)
             | Frame::Batch(_) => return false,
         }
         true

@@ -63,10 +63,11 @@ impl Group {
             return false;
         }
         self.outside_waits_since = None;
+        self.deliveries.history.labels.take_from(&mut messages);
         messages.retain(|message| !is_of_member(message));
         // This sorts the messages of each sender, and removes duplicates.
         let mut messages = merge_lists(vec![messages]);
-        HistoryCheck::new(self.id, view).check(&mut messages);
+        HistoryCheck::new(self.lineage(), view).check(&mut messages);
         let before: Vec<MessageId> = before.iter().copied().filter(|&id| !self.has_delivered(id)).collect();
         self.deliveries.add_history(now, view.id, messages, &before);
         true

@@ -346,6 +346,17 @@ impl Mesh {
         self.peers.get_mut(&node).is_some_and(|peer| peer.buffer.replace(bytes) != Some(bytes))
     }
 
+    /// Returns what this peer's application tells all peers.
+    pub fn card(&self, node: Incarnation) -> Option<&bytes::Bytes> {
+        self.peers.get(&node)?.card.as_ref()
+    }
+
+    /// Notes a peer's card. Returns whether that is news.
+    pub fn set_card(&mut self, node: Incarnation, card: &[u8]) -> bool {
+        let peer = self.peers.get_mut(&node).filter(|peer| peer.card.as_deref() != Some(card));
+        peer.map(|peer| peer.card = Some(bytes::Bytes::copy_from_slice(card))).is_some()
+    }
+
     /// Returns the offset of this peer's clock, while it is known.
     pub fn clock(&self, now: Instant, node: Incarnation) -> Option<ClockOffset> {
         self.peers.get(&node)?.clock.best(now)

@@ -75,6 +75,8 @@ pub(super) struct Peer {
     pub(super) rtt: Option<Rtt>,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
+    /// What its application tells all peers.
+    pub(super) card: Option<bytes::Bytes>,
     /// Measurements of its clock.
     pub(super) clock: ClockFilter,
     /// The number of its newest heartbeat, and when that arrived.
@@ -129,6 +131,7 @@ impl Peer {
             doubted: false,
             rtt: None,
             buffer: None,
+            card: None,
             clock: ClockFilter::default(),
             newest: None,
             sent: [Instant::ZERO; SENT_MAX],

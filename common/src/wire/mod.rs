@@ -32,10 +32,12 @@ pub const VERSION: u8 = 3;
 /// The additions to this format that a node understands.
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION.with(BATCHES);
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION.with(BATCHES).with(CARDS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
+/// The capability to read [`Frame::Card`].
+pub const CARDS: Capabilities = Capabilities::numbered(2);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -111,6 +113,9 @@ pub enum Frame<'a> {
     ///
     /// Only [`Packer`] and [`Unpacker`] see it. For all others it is [`Head::earlier`](multicast::Head::earlier).
     Batch(u16),
+    /// Application: what the sender tells all its peers about itself.
+    #[serde(borrow)]
+    Card(application::AppDatagram<'a>),
 }
 
 /// Encodes bytes in one piece. Serde itself encodes a slice item by item, with the same result.

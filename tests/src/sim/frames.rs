@@ -68,7 +68,7 @@ impl FrameKind {
     /// Returns the kind of a frame.
     pub fn of(frame: &Frame<'_>) -> FrameKind {
         match frame {
-            Frame::Hello(_) | Frame::Buffer(_) => FrameKind::Hello,
+            Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) => FrameKind::Hello,
             Frame::Ping(_) => FrameKind::Ping,
             Frame::Links(_) => FrameKind::Links,
             Frame::Beacon(_) => FrameKind::Beacon,
@@ -159,6 +159,7 @@ pub fn is_heartbeat(bytes: &[u8]) -> bool {
             frame,
             Frame::Hello(_)
                 | Frame::Buffer(_)
+                | Frame::Card(_)
                 | Frame::Ping(_)
                 | Frame::Links(_)
                 | Frame::Beacon(_)
@@ -179,7 +180,7 @@ pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> 
     let Some(&is_sealed) = header.to.and_then(|to| first_release.get(&to)) else { return false };
     std::iter::from_fn(|| frames.next_frame().ok()?).any(|(_, frame)| match frame {
         Frame::Data(data) => data.head.is_some_and(|head| head.earlier > 0),
-        Frame::Buffer(_) => is_sealed,
+        Frame::Buffer(_) | Frame::Card(_) => is_sealed,
         _ => false,
     })
 }

@@ -48,7 +48,7 @@ pub(in crate::group) struct Sources {
 impl Sources {
     /// Returns `None` for a newcomer if no other member comes from any view.
     pub(in crate::group) fn new(
-        group: GroupId,
+        lineage: Vec<GroupId>,
         installed: &Installed,
         former: Option<ViewId>,
         me: MemberId,
@@ -75,7 +75,7 @@ impl Sources {
         let (view, is_new) = (installed.view.id, former.is_none());
         let members = installed.view.members.iter().map(|member| (member.id, member.name)).collect();
         let is_any = !is_new || !others.is_empty();
-        let check = HistoryCheck::new(group, &installed.view);
+        let check = HistoryCheck::new(lineage, &installed.view);
         is_any.then_some(Sources { view, is_new, others, newcomers, mates, known, members, check })
     }
 

@@ -10,7 +10,8 @@ use crate::membership::View;
 /// Checks the signatures in one list of messages, while it grows.
 #[derive(Clone, Debug)]
 pub(in crate::group) struct HistoryCheck {
-    group: GroupId,
+    /// The group's id, and those that it had under earlier keys.
+    lineage: Vec<GroupId>,
     /// The keys of the members of the requester's view, which have proven them.
     keys: BTreeMap<MemberId, UserKey>,
     /// The positions of each author's messages since its last signature.
@@ -20,10 +21,10 @@ pub(in crate::group) struct HistoryCheck {
 }
 
 impl HistoryCheck {
-    pub(in crate::group) fn new(group: GroupId, view: &View) -> HistoryCheck {
+    pub(in crate::group) fn new(lineage: Vec<GroupId>, view: &View) -> HistoryCheck {
         let key = |member: &Member| Some(member.proof.as_ref()?.certificate.user);
         let keys = view.members.iter().filter_map(|member| Some((member.id, key(member)?)));
-        HistoryCheck { group, keys: keys.collect(), unsigned: BTreeMap::new(), checked: 0 }
+        HistoryCheck { lineage, keys: keys.collect(), unsigned: BTreeMap::new(), checked: 0 }
     }
 
     /// Begins a new list.
@@ -40,33 +41,35 @@ impl HistoryCheck {
             run.push(position);
             if list[position].proof.is_some() {
                 let run = std::mem::take(run);
-                self.check_run(list, &run);
+                _ = self.lineage.iter().any(|&group| self.check_run(group, list, &run));
             }
         }
         self.checked = list.len();
     }
 
-    /// Checks the signature of the last of these messages, which all have the same sender.
-    fn check_run(&self, list: &mut [StoredMessage], run: &[usize]) {
+    /// Checks the signature of the last of these messages, which all have the same sender. Returns whether it fits.
+    fn check_run(&self, group: GroupId, list: &mut [StoredMessage], run: &[usize]) -> bool {
         let last = run.last().and_then(|&last| list.get(last));
-        let Some((last, proof)) = last.and_then(|last| Some((last, last.proof.clone()?))) else { return };
+        let Some((last, proof)) = last.and_then(|last| Some((last, last.proof.clone()?))) else {
+            return false;
+        };
         let Some(covered) = run.len().checked_sub(usize::from(proof.messages)).map(|first| &run[first..])
         else {
-            return;
+            return false;
         };
-        let author = Author { group: self.group, member: last.id.sender, name: last.from };
-        let Some(first) = covered.first().map(|&first| list[first].id.count) else { return };
+        let author = Author { group, member: last.id.sender, name: last.from };
+        let Some(first) = covered.first().map(|&first| list[first].id.count) else { return false };
         let mut hash = MessageHash::new(&author, first);
         for (count, message) in (first..=last.id.count).zip(covered.iter().map(|&position| &list[position])) {
             if message.id.count != count || message.from != author.name {
-                return;
+                return false;
             }
             hash.add(&message.payload);
         }
         let is_known_key = self.keys.get(&author.member).is_none_or(|key| *key == proof.author);
-        if is_known_key && hash.is_signed(&proof) {
-            covered.iter().for_each(|&position| list[position].proven = true);
-        }
+        let is_signed = is_known_key && hash.is_signed(&proof);
+        covered.iter().for_each(|&position| list[position].proven |= is_signed);
+        is_signed
     }
 }
 
@@ -88,7 +91,7 @@ mod tests {
         hash.add(b"hello");
         list[1].proof = Some(hash.sign(&UserSecret::from_bytes(&[1; 32])).into());
         let view = View { id: ViewId { number: 1, coordinator: member }, members: Vec::new() };
-        let mut check = HistoryCheck::new(author.group, &view);
+        let mut check = HistoryCheck::new(vec![GroupId(2), author.group], &view);
         for mut list in [list.clone(), list] {
             check.restart();
             check.check(&mut list);

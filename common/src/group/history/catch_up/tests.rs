@@ -16,7 +16,7 @@ fn view() -> ViewId {
 }
 
 fn check() -> HistoryCheck {
-    HistoryCheck::new(GroupId(1), &View { id: view(), members: Vec::new() })
+    HistoryCheck::new(vec![GroupId(1)], &View { id: view(), members: Vec::new() })
 }
 
 /// Creates a member that knows the speaker's first message. It asks a source on the other side, and may ask

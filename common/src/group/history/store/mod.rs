@@ -17,8 +17,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::labels::Labels;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::{HISTORY_MAX, MEMBERS_MAX, PAST_BYTES, STORE_BYTES, STORE_MESSAGES};
+use crate::base::limits::{
+    HISTORY_MAX, MEMBERS_MAX, PAST_BYTES, PAST_MESSAGES_MAX, STORE_BYTES, STORE_MESSAGES,
+};
 use crate::base::list::List;
 use crate::base::time::Instant;
 use crate::group::{Message, VectorClock};
@@ -98,6 +101,7 @@ pub(in crate::group) struct History {
     /// The members of the last view delivered. Knowledge about them is never dropped.
     members: BTreeSet<MemberId>,
     marks: Vec<Mark>,
+    pub(in crate::group) labels: Labels,
 }
 
 /// An install that other members may ask about.
@@ -125,7 +129,9 @@ impl History {
     ///
     /// Keeps the last `store` messages, at most [`STORE_MESSAGES`], and serves newcomers the last `limit`, at most
     /// [`HISTORY_MAX`].
-    pub(in crate::group) fn new(limit: usize, store: usize, former: Former) -> History {
+    pub(in crate::group) fn new(limit: usize, store: usize, mut former: Former) -> History {
+        let mut labels = Labels::default();
+        labels.take_from(&mut former.messages);
         let mut history = History {
             limit: limit.min(HISTORY_MAX),
             store: store.min(STORE_MESSAGES),
@@ -137,6 +143,7 @@ impl History {
             is_complete: former.is_complete,
             members: BTreeSet::new(),
             marks: Vec::new(),
+            labels,
         };
         history.trim(1);
         history
@@ -144,7 +151,8 @@ impl History {
 
     /// Ends the stay. The result begins the next one.
     pub(in crate::group) fn into_former(self, group: GroupId) -> Former {
-        let messages = self.entries.into_iter().flatten().collect();
+        let messages =
+            self.entries.into_iter().flatten().flat_map(|entry| self.labels.attach(entry)).collect();
         Former { group, is_complete: self.is_complete, known: self.known, messages }
     }
 
@@ -156,6 +164,21 @@ impl History {
         if self.is_over(1) {
             self.marks.retain(|mark| mark.until > now);
             self.trim(if self.marks.is_empty() { 1 } else { 2 });
+        }
+    }
+
+    /// Gives a stored message another content, which its author has not signed.
+    pub(in crate::group) fn replace(&mut self, id: MessageId, payload: &Bytes) {
+        let has_it = |entry: &StoredBatch| entry.id.sender == id.sender && entry.ids().any(|its| its == id);
+        let Some(place) = self.entries.iter().rposition(has_it) else { return };
+        let Some(batch) = self.entries.remove(place) else { return };
+        self.bytes -= batch.payloads.size();
+        for (place, mut message) in (place..).zip(batch) {
+            if message.id == id {
+                (message.payload, message.proof) = (payload.clone(), None);
+            }
+            self.bytes += message.payload.len();
+            self.entries.insert(place, message.into());
         }
     }
 
@@ -292,10 +315,12 @@ impl History {
         let entries = self.entries.iter().cloned().flatten().take(end).skip(begin);
         let mut news = entries.filter(|entry| is_news(&entry.id.sender, entry.id.count)).peekable();
         let (mut said, mut bytes) = (List::new(), 0);
-        while bytes < PAST_BYTES && !said.is_full() {
+        while bytes < PAST_BYTES && said.len() + 2 <= PAST_MESSAGES_MAX {
             let Some(entry) = news.next() else { break };
-            bytes += entry.weight();
-            let _has_room = said.try_push(entry.to_wire());
+            for entry in self.labels.attach(entry) {
+                bytes += entry.weight();
+                let _has_room = said.try_push(entry.to_wire());
+            }
         }
         let more = news.peek().is_some();
         let known = place.known.iter().filter(|&(sender, &count)| is_news(sender, count));
@@ -431,6 +456,23 @@ mod tests {
         assert_eq!(ask(&mut history, Side, 7), (vec![8, 9], false));
         assert_eq!(ask(&mut history, Latest, 0), (vec![8, 9, 10], false));
         assert_eq!(ask(&mut history, Missed, 4), ((5..=10).collect(), false));
+    }
+
+    #[test]
+    fn labels_follow_their_messages_into_answers_and_later_stays_and_a_replaced_content_is_gone() {
+        let mut history = store(3, 100);
+        say(&mut history, NOW, 1..=3);
+        let second = MessageId { sender: member(), count: 2 };
+        history.labels.insert(second, "at noon".into());
+        history.replace(second, &"gone".into());
+        let mut history = History::new(3, 100, history.into_former(GroupId(1)));
+        history.mark_before(NOW, &view());
+        let request =
+            HistoryRequest { view: view().id, part: 1, scope: HistoryScope::Side, known: List::new() };
+        let said = history.answer(NOW, &request).said.into_iter().map(StoredMessage::from_wire);
+        let said: Vec<_> = said.map(|said| (said.id.count, said.is_label(), said.payload.len())).collect();
+        assert_eq!(said, [(1, false, 10_000), (2, false, 4), (2, true, 7), (3, false, 10_000)]);
+        assert_eq!((history.messages, history.bytes), (3, 20_004));
     }
 
     #[test]

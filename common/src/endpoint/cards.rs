@@ -1,0 +1,62 @@
+//! A few bytes that the application tells all peers about itself. Each heartbeat repeats them.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+
+use super::Endpoint;
+use crate::base::id::Incarnation;
+use crate::base::limits::{LABEL_MAX, PEERS_MAX};
+use crate::base::time::Instant;
+use crate::wire::application::AppDatagram;
+use crate::wire::{CARDS, Frame, Packer};
+
+/// This node's card, and the changes that are not passed on yet. The mesh has the cards of the peers.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cards {
+    own: Option<Bytes>,
+    /// The peers that get this node's new card before their next heartbeat.
+    due: BTreeSet<Incarnation>,
+    /// The peers whose new cards the application has not noticed.
+    news: BTreeSet<Incarnation>,
+}
+
+impl Endpoint {
+    /// Shows all peers these bytes, at most [`LABEL_MAX`]. A new card precedes later messages, unless it is lost.
+    #[doc(hidden)]
+    pub fn set_card(&mut self, now: Instant, card: Bytes) {
+        self.cards.own = Some(card);
+        self.cards.due = self.groups.values().flat_map(|group| group.peers()).collect();
+        self.schedule.handle_command(now);
+    }
+
+    /// Returns the card of a peer, or this node's own.
+    #[doc(hidden)]
+    pub fn card(&self, node: Incarnation) -> Option<&Bytes> {
+        if node == self.me { self.cards.own.as_ref() } else { self.mesh.card(node) }
+    }
+
+    /// Returns a peer whose card has arrived or changed.
+    #[doc(hidden)]
+    pub fn poll_card(&mut self) -> Option<Incarnation> {
+        self.cards.news.pop_first()
+    }
+
+    pub(super) fn handle_card(&mut self, node: Incarnation, card: &[u8]) {
+        // An application without a card reads none.
+        let is_wanted =
+            self.cards.own.is_some() && card.len() <= LABEL_MAX && self.cards.news.len() < PEERS_MAX;
+        if is_wanted && self.mesh.set_card(node, card) {
+            self.cards.news.insert(node);
+        }
+    }
+
+    pub(super) fn write_card(&mut self, node: Incarnation, has_heartbeat: bool, packer: &mut Packer) {
+        if let Some(payload) = &self.cards.own
+            && (self.cards.due.remove(&node) || has_heartbeat)
+            && self.channel.understands(node, CARDS)
+        {
+            packer.push(&Frame::Card(AppDatagram { payload }));
+        }
+    }
+}

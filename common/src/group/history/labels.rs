@@ -1,0 +1,66 @@
+//! A few bytes that the application keeps beside a message, such as the time of writing. History passes them on.
+//!
+//! A label travels as a second message with the same id, right behind the first. Release 0.1.0 drops that as a
+//! duplicate, so it needs no capability. The author's signature does not cover a label.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+
+use super::store::StoredMessage;
+use crate::base::id::MessageId;
+use crate::base::limits::{LABEL_MAX, STORE_MESSAGES};
+
+impl StoredMessage {
+    /// Returns the label of this message in the form that follows it in a list.
+    #[doc(hidden)]
+    pub fn label(&self, label: Bytes) -> StoredMessage {
+        // A real clock counts the message itself.
+        let clock = [(self.from, 0)].into_iter().collect();
+        StoredMessage { clock, proven: false, ..StoredMessage::direct(self.id, self.from, label) }
+    }
+
+    /// Whether this is the label of a message.
+    #[doc(hidden)]
+    pub fn is_label(&self) -> bool {
+        self.clock.iter().map(|(_, count)| count).eq([0])
+    }
+}
+
+/// The labels of the latest messages.
+#[derive(Clone, Debug, Default)]
+pub(in crate::group) struct Labels {
+    labels: BTreeMap<MessageId, Bytes>,
+    by_age: VecDeque<MessageId>,
+}
+
+impl Labels {
+    pub(in crate::group) fn get(&self, id: MessageId) -> Option<&Bytes> {
+        self.labels.get(&id)
+    }
+
+    /// Keeps a label, unless it is too long or the message has one.
+    pub(in crate::group) fn insert(&mut self, id: MessageId, label: Bytes) {
+        if label.len() > LABEL_MAX || self.labels.contains_key(&id) {
+            return;
+        }
+        self.labels.insert(id, label);
+        self.by_age.push_back(id);
+        if self.by_age.len() > 2 * STORE_MESSAGES {
+            self.by_age.pop_front().map(|oldest| self.labels.remove(&oldest));
+        }
+    }
+
+    /// Moves the labels out of a list of messages.
+    pub(in crate::group) fn take_from(&mut self, messages: &mut Vec<StoredMessage>) {
+        for label in messages.extract_if(.., |message| message.is_label()) {
+            self.insert(label.id, label.payload);
+        }
+    }
+
+    /// Returns a message, and its label if it has one.
+    pub(super) fn attach(&self, message: StoredMessage) -> impl Iterator<Item = StoredMessage> + use<> {
+        let label = self.get(message.id).map(|label| message.label(label.clone()));
+        std::iter::once(message).chain(label)
+    }
+}
