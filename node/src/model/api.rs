@@ -1,248 +1,24 @@
-//! Input and output of a [`Session`](super::Session), as plain data.
+//! The output of a session, as plain data.
 
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::time::Duration;
 
-use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Cause, HeldMessage, Message, Reached, Spread, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
 
-use super::alerts::Alerts;
+use super::amendment::Change;
+use super::short_text::{DisplayName, Title};
 use super::chat::Chat;
 use super::error_code::ErrorCode;
 use super::fault_rule::FaultRule;
 use super::file_report::FileReport;
-use super::host_name::HostName;
-use super::invitation::Invitation;
-use super::journal_record::{FoundMessage, HistoryEntry, HistoryPart};
-use super::name_pattern::Pattern;
+use super::journal_record::{FoundMessage, HistoryEntry};
 use super::notice::Notice;
 use super::obstacle::Obstacle;
 use super::text::Text;
-
-/// A message that a user names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageRef {
-    /// The message with this id.
-    Id(MessageId),
-    /// The latest message of this user in the group, which is the current one if the command names none.
-    LatestOf(UserName),
-}
-
-/// One line of input.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InputLine {
-    /// The line's number, starting at 1, which its answers carry. `None` if no user typed it.
-    pub re: Option<u64>,
-    /// The command on the line.
-    pub command: Command,
-}
-
-/// A user's command.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Command {
-    /// Join a group and make it current.
-    Join {
-        /// The group.
-        group: GroupName,
-        /// The order for a new group. `None` means the default.
-        order: Option<Order>,
-    },
-    /// Create a secret group and make it current. Only people with an invitation can join it.
-    CreateSecret {
-        /// The group.
-        group: GroupName,
-        /// The group's order. `None` means the default.
-        order: Option<Order>,
-    },
-    /// Write an invitation to a group.
-    Invite {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-    },
-    /// Join the group of an invitation through the node that wrote it, and make the group current.
-    Accept {
-        /// The invitation.
-        invitation: Box<Invitation>,
-    },
-    /// Make a group current.
-    Switch {
-        /// The group.
-        group: GroupName,
-    },
-    /// Send text to a group.
-    Send {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
-        text: Bytes,
-    },
-    /// Send text to one user only.
-    Private {
-        /// The receiver.
-        to: UserName,
-        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
-        text: Bytes,
-    },
-    /// List all groups.
-    Groups,
-    /// List a group's members.
-    Members {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-    },
-    /// Show which messages a group holds back, and what each is waiting for.
-    Why {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-    },
-    /// Show how far a message has come at each member.
-    Info {
-        /// The message.
-        message: MessageRef,
-    },
-    /// Report how far each message comes, or stop reporting it.
-    Progress {
-        /// Whether to report it.
-        is_on: bool,
-    },
-    /// Answer a message in a group.
-    Reply {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-        /// The message to answer.
-        to: MessageRef,
-        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
-        text: Bytes,
-    },
-    /// Ring the terminal's bell for these messages.
-    Notify {
-        /// The messages.
-        of: Alerts,
-    },
-    /// Offer a file.
-    SendFile {
-        /// The conversations that the user may mean: a group that this node is in counts before a user.
-        chats: Vec<Chat>,
-        /// The file.
-        path: PathBuf,
-    },
-    /// List the known files.
-    Files,
-    /// Accept a file that another user has offered.
-    AcceptFile {
-        /// The file's number. `None` means the last one.
-        number: Option<u32>,
-        /// The directory or the new file to write to. `None` means the current directory.
-        path: Option<PathBuf>,
-    },
-    /// Stop the transfer of a file, or withdraw an offer.
-    CancelFile {
-        /// The file's number.
-        number: u32,
-    },
-    /// Write the messages of the current group to a file for ShiViz.
-    Export {
-        /// The file, which must not exist yet.
-        path: PathBuf,
-    },
-    /// Show earlier messages.
-    History {
-        /// The conversations to search: the first one with stored messages counts. Empty means the current group.
-        chats: Vec<Chat>,
-        /// The largest number of messages.
-        last: usize,
-        /// The part of the history.
-        part: HistoryPart,
-    },
-    /// Search all conversations.
-    Find {
-        /// The words that a message must contain, [folded](super::fold).
-        words: Vec<String>,
-    },
-    /// Let the others store a group's messages for this node's user while away, or no longer.
-    Keep {
-        /// The group.
-        group: GroupName,
-        /// Whether to store them from now on.
-        is_on: bool,
-    },
-    /// Leave a group.
-    Leave {
-        /// The group. `None` means the current one.
-        group: Option<GroupName>,
-    },
-    /// List users.
-    Users {
-        /// The pattern that names must match. `None` means all users.
-        pattern: Option<Pattern>,
-        /// List only names after this one, because an earlier list was too long.
-        after: Option<UserName>,
-    },
-    /// Delete the user's account at the tracker.
-    DeleteAccount {
-        /// The user's name.
-        name: UserName,
-        /// Whether the user has confirmed it.
-        is_confirmed: bool,
-    },
-    /// Look for a peer at an address.
-    Peer {
-        /// The peer's address.
-        host: HostName,
-    },
-    /// Show the code to compare with another user, or check that user's code.
-    Verify {
-        /// The other user.
-        user: UserName,
-        /// The code that the other user sees.
-        code: Option<String>,
-    },
-    /// Show the statistics of this run.
-    Figures,
-    /// Show the injected faults, after applying a change if there is one.
-    Fault {
-        /// The change.
-        change: Option<FaultChange>,
-    },
-    /// Leave all groups and end.
-    Quit,
-    /// Return help. The front end has already produced the text; the event only keeps the answers in order.
-    Help {
-        /// The command that the help is about.
-        topic: Option<&'static str>,
-        /// The help text.
-        text: String,
-    },
-    /// Report an invalid line. The front end has already produced the error; the event only keeps the answers in
-    /// order.
-    Refuse {
-        /// The error's code.
-        code: ErrorCode,
-        /// The error as a sentence for the user.
-        text: String,
-    },
-    /// The same for a line that may be meant to make another group current. No group is current afterwards.
-    RefuseJoin {
-        /// The error's code.
-        code: ErrorCode,
-        /// The error as a sentence for the user.
-        text: String,
-    },
-}
-
-/// A change of the injected faults.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FaultChange {
-    /// Add a rule.
-    Add(FaultRule),
-    /// Remove all rules.
-    Clear,
-}
 
 /// An event that a session reports. `re` is the number of the input line that it answers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -306,6 +82,56 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The new current group, if any.
         group: Option<GroupName>,
+    },
+    /// A private conversation is now the current one.
+    Talking {
+        /// The input line that this answers.
+        re: Option<u64>,
+        /// The other user.
+        user: UserName,
+    },
+    /// A reaction, an edit or a withdrawal has taken effect.
+    Amended {
+        /// The conversation.
+        chat: Chat,
+        /// The message concerned.
+        id: MessageId,
+        /// The user who has made the change.
+        from: UserName,
+        /// The change.
+        change: Change,
+    },
+    /// A user is shown under another display name from now on, or under the login name.
+    Named {
+        /// The user.
+        user: UserName,
+        /// The display name.
+        name: Option<DisplayName>,
+    },
+    /// A group has another title, or none.
+    Titled {
+        /// The group.
+        group: GroupName,
+        /// The user who has just set it, if one has.
+        from: Option<UserName>,
+        /// The title.
+        title: Option<Title>,
+    },
+    /// A request for the server of the page, which answers it. No front end gets this.
+    Door {
+        /// The input line to answer.
+        re: Option<u64>,
+        /// The request.
+        request: DoorRequest,
+    },
+    /// Browsers in the network can come in at an address, or no longer.
+    Entrance {
+        /// The input line that this answers.
+        re: Option<u64>,
+        /// The group that visitors may ask to join. `None` means the user's own page.
+        group: Option<GroupName>,
+        /// The address.
+        url: Option<String>,
     },
     /// This node's message has its id and is being sent.
     Sent {
@@ -519,6 +345,19 @@ pub enum SessionEvent {
         /// The cause of the end, if it was not a command.
         why: Option<String>,
     },
+}
+
+/// A request about the browsers that may come in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DoorRequest {
+    /// Let browsers ask to join a group, or no longer.
+    Visitors(GroupName, bool),
+    /// Admit the person with this login name or display name.
+    Admit(String),
+    /// Refuse such a person, or send such a visitor away.
+    Deny(String),
+    /// Let the user's other devices open the user's own page, or no longer.
+    Link(bool),
 }
 
 /// A group in a list of groups.

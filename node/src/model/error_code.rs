@@ -33,6 +33,14 @@ pub enum ErrorCode {
     NotAMember,
     /// The group is secret, and this node has no invitation.
     NotInvited,
+    /// The message is not stored here, or is withdrawn.
+    NoSuchMessage,
+    /// The user is not entitled to this.
+    NotAllowed,
+    /// Users can only be removed from a secret group whose founder is known.
+    NotSecret,
+    /// The page cannot be served.
+    WebUnavailable,
     /// This node is in the group already, or is still leaving it.
     AlreadyJoined,
     /// The group has ten members.
@@ -76,6 +84,10 @@ impl ErrorCode {
             ErrorCode::NotHere => "not_here",
             ErrorCode::NotAMember => "not_a_member",
             ErrorCode::NotInvited => "not_invited",
+            ErrorCode::NoSuchMessage => "no_such_message",
+            ErrorCode::NotAllowed => "not_allowed",
+            ErrorCode::NotSecret => "not_secret",
+            ErrorCode::WebUnavailable => "web_unavailable",
             ErrorCode::AlreadyJoined => "already_joined",
             ErrorCode::GroupFull => "group_full",
             ErrorCode::TooManyGroups => "too_many_groups",

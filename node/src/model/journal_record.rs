@@ -1,6 +1,6 @@
 //! The records that a session stores, and the state that a later session restores from them, as plain data.
 //!
-//! The store processes [`StoreTask`]s in order and answers with [`StoreReply`]s. Any prefix of the records is a valid
+//! The store processes its tasks in order. Any prefix of the records is a valid
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
 use std::cmp::Reverse;
@@ -17,6 +17,9 @@ use decury::order::Order;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::chat::Chat;
+use super::group_facts::StoredFacts;
+use super::person::Person;
+use super::short_text::DisplayName;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::fold::fold;
@@ -38,19 +41,6 @@ pub const KNOWN_USERS_MAX: usize = 4_096;
 /// The number of users whose addresses are remembered: those met last.
 pub const KNOWN_PEERS_MAX: usize = 32;
 
-/// A task for the store.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StoreTask {
-    /// Store a record. [`StoreReply::Stored`] follows later.
-    Append(JournalRecord),
-    /// Find earlier messages, including all records before this task. [`StoreReply::History`] answers it.
-    Query(HistoryQuery),
-    /// Find messages by their words, including all records before this task. [`StoreReply::Found`] answers it.
-    Search(SearchQuery),
-    /// Write a group's messages to a file, including all records before this task. [`StoreReply::Exported`] answers it.
-    Export(ExportRequest),
-}
-
 /// A record to store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JournalRecord {
@@ -63,6 +53,22 @@ pub enum JournalRecord {
         /// The group's key, if the group is secret. Another key means another group.
         key: Option<GroupKey>,
     },
+    /// A secret group continues under a new key, with its history.
+    Rekeyed {
+        /// The group.
+        group: GroupName,
+        /// The new key.
+        key: GroupKey,
+    },
+    /// What is known about a group that this node is in.
+    Facts {
+        /// The group.
+        group: GroupName,
+        /// The facts.
+        facts: Box<StoredFacts>,
+    },
+    /// What is known about a person.
+    Person(Box<Person>),
     /// The user's invitation to a group is pending, or no longer.
     Invited {
         /// The group.
@@ -106,6 +112,8 @@ pub enum JournalRecord {
         message: Box<StoredMessage>,
         /// Whether the message was sent before this node joined, or while it was disconnected.
         caught_up: bool,
+        /// The time of writing in microseconds since 1970, if it is known.
+        written_at: Option<u64>,
     },
     /// Messages of a group that count as known although they were not delivered here, and all earlier ones of their
     /// senders. Other members need not send them.
@@ -186,6 +194,17 @@ pub struct HistoryQuery {
     pub last: usize,
     /// The part of the history to read.
     pub part: HistoryPart,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
+}
+
+/// A request for one message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lookup {
+    /// The message with this id, in this conversation or in any. Groups come first.
+    Id(Option<Chat>, MessageId),
+    /// The latest message of a user in a conversation that is not withdrawn.
+    Latest(Chat, UserName),
 }
 
 /// A part of a conversation's history. It exists only where its message is stored.
@@ -221,11 +240,28 @@ pub struct HistoryEntry {
     pub text: Text,
 }
 
-/// A request to write a group's messages to a file for ShiViz.
+/// The format of an export.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExportFormat {
+    /// For people.
+    Text,
+    /// For programs.
+    Json,
+    /// For the tool ShiViz.
+    Shiviz,
+}
+
+/// A request to write a conversation's messages to a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportRequest {
-    /// The group.
-    pub group: GroupName,
+    /// The conversation.
+    pub chat: Chat,
+    /// The file's format.
+    pub format: ExportFormat,
+    /// The display names of users.
+    pub names: BTreeMap<UserName, DisplayName>,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
     /// The file as the user has typed it. It must not exist yet.
     pub path: PathBuf,
 }
@@ -237,6 +273,8 @@ pub struct SearchQuery {
     pub words: Vec<String>,
     /// The largest number of messages.
     pub last: usize,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
 }
 
 /// A message that a search has found.
@@ -251,8 +289,8 @@ pub struct FoundMessage {
 impl SearchQuery {
     /// Whether the text contains all words.
     pub fn matches(&self, text: &Text) -> bool {
-        let text = fold(&text.safe());
-        self.words.iter().all(|word| text.contains(word.as_str()))
+        let folded = fold(&text.safe());
+        !text.is_withdrawn() && self.words.iter().all(|word| folded.contains(word.as_str()))
     }
 
     /// Returns as many of these messages as are wanted: the latest ones, oldest first.
@@ -293,36 +331,6 @@ impl fmt::Display for HistoryExcess {
             "the stored messages exceed --history ({limit}): {effect}. --history {needed}M has room for all"
         )
     }
-}
-
-/// An answer of the store.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StoreReply {
-    /// This many records, counted from the first, are durable.
-    Stored(u64),
-    /// This many records wait in memory, because a reported problem prevents that they are saved.
-    Waiting(u64),
-    /// The answer to the oldest history request: the latest messages, oldest first. `None` if none are stored.
-    History(HistoryResult),
-    /// The answer to the oldest search, in the place of its request among those for the history.
-    Found(Result<Vec<FoundMessage>, StoreTrouble>),
-    /// The answer to the oldest export, in the place of its request among those for the history: the number of messages,
-    /// or the reason why the file cannot be written.
-    Exported(Result<usize, String>),
-    /// The same answer if the store has dropped the group's oldest messages.
-    ExportedRest {
-        /// The number of messages in the file.
-        count: usize,
-        /// The number of dropped messages.
-        missing: u64,
-    },
-    /// The store cannot save records at the moment. It tries again.
-    Trouble(StoreTrouble),
-    /// The store saves records again.
-    Working {
-        /// The number of messages that were delivered meanwhile and not saved.
-        lost: u64,
-    },
 }
 
 /// The result of a [`HistoryQuery`].
@@ -386,6 +394,12 @@ pub struct Restored {
     pub subscriptions: BTreeMap<(GroupName, UserName), Subscription>,
     /// For members who were away, the first message that their mailboxes may lack.
     pub backlogs: BTreeMap<(GroupName, UserName), MessageId>,
+    /// What is known about people.
+    pub people: Vec<Person>,
+    /// What is known about the groups that this node had not left.
+    pub facts: BTreeMap<GroupName, StoredFacts>,
+    /// The times at which the messages in `former` were written, as far as they are known.
+    pub written: BTreeMap<MessageId, u64>,
     /// Whether more messages are stored than the limit of this run allows.
     pub excess: Option<HistoryExcess>,
 }
@@ -470,7 +484,10 @@ impl Restored {
             files: Vec::new(),
             subscriptions: BTreeMap::new(),
             backlogs: BTreeMap::new(),
-            excess: None,
+            people: Vec::new(),
+facts: BTreeMap::new(),
+written: BTreeMap::new(),
+excess: None,
         }
     }
 

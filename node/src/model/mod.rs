@@ -2,6 +2,14 @@
 
 mod account_notice;
 mod alerts;
+mod amendment;
+pub mod charter;
+mod command;
+pub mod group_facts;
+mod people_notice;
+mod person;
+mod review;
+mod short_text;
 mod answer;
 mod api;
 mod chat;
@@ -21,14 +29,21 @@ mod program;
 #[cfg(test)]
 pub(crate) mod sample;
 mod sanitise;
+mod store_task;
 mod subscription;
 mod text;
 
 pub use account_notice::AccountNotice;
 pub use alerts::{Alerts, BadAlerts};
-pub use api::{
-    Command, FaultChange, GroupSummary, InputLine, MemberSummary, MessageRef, SessionEvent, UserSummary,
-};
+pub use amendment::{Amendment, Change, Original, RESPONSE_MAX};
+pub(crate) use amendment::Amending;
+pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
+pub use command::{Command, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response};
+pub use people_notice::PeopleNotice;
+pub use person::Person;
+pub use review::Review;
+pub use short_text::{BadShortText, DisplayName, Emoji, Title};
+pub(crate) use short_text::looks;
 pub use chat::Chat;
 pub use error_code::ErrorCode;
 pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
@@ -37,7 +52,8 @@ pub use file_report::{FileReport, FileState};
 pub use fold::fold;
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
 pub use invitation::{BadInvitation, INVITATION_MAX, Invitation, VERSION as INVITATION_VERSION};
-pub use journal_record::{HistoryPart, JournalRecord, Restored, StoreReply, StoreTask};
+pub use journal_record::{HistoryPart, JournalRecord, Restored};
+pub use store_task::{StoreReply, StoreTask};
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;
 pub use obstacle::Obstacle;

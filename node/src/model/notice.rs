@@ -14,6 +14,7 @@ use super::alerts::Alerts;
 use super::host_name::HostName;
 use super::journal_record::{HistoryExcess, StoreTrouble};
 use super::obstacle::Obstacle;
+use super::people_notice::PeopleNotice;
 
 /// A notice for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -207,6 +208,8 @@ pub enum Notice {
     },
     /// Something about the user's account at the tracker.
     Account(AccountNotice),
+    /// Something about a person.
+    People(PeopleNotice),
     /// Messages are not being saved at the moment.
     StoreTrouble {
         /// The reason.
@@ -280,6 +283,7 @@ impl Notice {
             Notice::NameTaken { .. } => "name_taken",
             Notice::SignedInElsewhere => "signed_in_elsewhere",
             Notice::Account(account) => account.kind(),
+Notice::People(people) => people.kind(),
             Notice::KeyChanged { .. } => "key_changed",
             Notice::VerifyCode { .. } => "verify_code",
             Notice::Verified { .. } => "verified",
@@ -326,6 +330,7 @@ impl Notice {
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
             Notice::Account(account) => account.group(),
+Notice::People(ref people) => people.about().0,
             Notice::TrackerLost
             | Notice::TrackerBack { .. }
             | Notice::TrackerFull { .. }
@@ -371,6 +376,7 @@ impl Notice {
             | Notice::Verified { user }
             | Notice::Outbox { user, .. } => Some(*user),
             Notice::Account(account) => account.user(),
+Notice::People(people) => people.about().1,
             _ => None,
         }
     }

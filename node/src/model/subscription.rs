@@ -42,3 +42,20 @@ impl Subscription {
         Some(Subscription { key: UserKey(key), ticket: Ticket(rest.try_into().ok()?) })
     }
 }
+
+impl Ticket {
+    /// The part that stays the same when the group gets a new key.
+    pub(crate) fn root(&self) -> &[u8] {
+        &self.0[..24]
+    }
+
+    /// Returns the ticket for letters with messages that were sent while the group had this id.
+    ///
+    /// A receiver who has not got that key yet must not take them, or it would pass them on to a removed user.
+    pub(crate) fn under(mut self, group: decury::base::id::GroupId) -> Ticket {
+        if !self.0.starts_with(&group.0.to_le_bytes()) {
+            self.0[24..].copy_from_slice(&group.0.to_le_bytes());
+        }
+        self
+    }
+}

@@ -7,9 +7,11 @@
 use std::borrow::Cow;
 
 use bytes::Bytes;
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, UserName};
 use unicode_segmentation::UnicodeSegmentation as _;
 
+use super::amendment::Change;
+use super::short_text::{DisplayName, Emoji};
 use super::file_offer::{FileHash, FileOffer};
 use super::sanitise::is_unsafe;
 
@@ -27,18 +29,72 @@ pub struct Text {
     bytes: Bytes,
     reply_to: Option<MessageId>,
     offer: Option<Box<FileOffer>>,
+    revision: Option<Box<Revision>>,
+    /// The time of writing by the author's clock, in microseconds since 1970, if it is known.
+    pub written_at: Option<u64>,
+    /// The author's display name, if there is one to show.
+    pub display_name: Option<DisplayName>,
+}
+
+/// What has happened to a message since it was written.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Revision {
+    is_edited: bool,
+    is_withdrawn: bool,
+    reactions: Vec<(UserName, Emoji)>,
 }
 
 impl Text {
     /// Creates a text from arbitrary bytes. The offer of a file becomes a description of the file.
     pub fn new(bytes: Bytes) -> Text {
         match FileOffer::decode(&bytes) {
-            None => Text { bytes, reply_to: None, offer: None },
+            None => Text::plain(bytes),
             Some(offer) => {
-                let title = format!("file: {}", offer.title());
-                Text { bytes: title.into(), reply_to: None, offer: Some(Box::new(offer)) }
+                let title = Text::plain(format!("file: {}", offer.title()).into());
+                Text { offer: Some(Box::new(offer)), ..title }
             }
         }
+    }
+
+    /// Creates a text that offers no file, whatever it looks like.
+    pub fn plain(bytes: Bytes) -> Text {
+        Text { bytes, reply_to: None, offer: None, revision: None, written_at: None, display_name: None }
+    }
+
+    /// Creates what is left of a withdrawn message.
+    pub fn withdrawn() -> Text {
+        let revision = Some(Box::new(Revision { is_withdrawn: true, ..Revision::default() }));
+        Text { revision, ..Text::plain(Bytes::from_static(b"(withdrawn)")) }
+    }
+
+    /// Sets the time of writing.
+    pub fn written(self, written_at: Option<u64>) -> Text {
+        Text { written_at, ..self }
+    }
+
+    /// Applies a change that stands.
+    pub(super) fn apply(&mut self, by: UserName, change: Change) {
+        match change {
+            Change::React(None) => {}
+            Change::React(Some(emoji)) => self.revision.get_or_insert_default().reactions.push((by, emoji)),
+            Change::Edit(text) => (self.bytes, self.revision.get_or_insert_default().is_edited) = (text, true),
+            Change::Unsend => *self = Text::withdrawn().written(self.written_at),
+        }
+    }
+
+    /// Whether the author has changed the text.
+    pub fn is_edited(&self) -> bool {
+        self.revision.as_ref().is_some_and(|revision| revision.is_edited)
+    }
+
+    /// Whether the author has withdrawn the message.
+    pub fn is_withdrawn(&self) -> bool {
+        self.revision.as_ref().is_some_and(|revision| revision.is_withdrawn)
+    }
+
+    /// Returns the reaction of each user who has one.
+    pub fn reactions(&self) -> &[(UserName, Emoji)] {
+        self.revision.as_ref().map_or(&[], |revision| &revision.reactions)
     }
 
     /// Returns the file that this message offers, if any.

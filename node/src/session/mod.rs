@@ -19,6 +19,7 @@
 
 mod account;
 mod context;
+mod facts;
 mod files;
 mod groups;
 mod keeper;
@@ -31,6 +32,7 @@ mod router;
 use std::net::SocketAddr;
 
 use decury::base::address::Addresses;
+use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
@@ -38,11 +40,12 @@ use decury::endpoint;
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use files::{FileReply, FileTask, FoundFile};
 
-use crate::model::{Restored, SessionEvent, journal_record};
+use crate::model::{Invitation, Restored, SessionEvent, journal_record};
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
 use account::tracker_adoption::TrackerAdoption;
 use context::{Core, Part, SessionPhase};
+use facts::Facts;
 use files::Files;
 use groups::{Groups, JoinIntent};
 use keeper::Keeper;
@@ -63,6 +66,7 @@ use private::PrivateMessages;
 use queries::history_query::HistoryQueries;
 use queries::list_requests::ListRequests;
 use queries::progress::Progress;
+use queries::responses::Responses;
 use queries::shown_events::ShownEvents;
 use router::WaitingLines;
 
@@ -75,6 +79,7 @@ pub struct Session {
     core: Core,
     faults: FaultInjector,
     groups: Groups,
+    facts: Facts,
     files: Files,
     keeper: Keeper,
     keep_checks: KeepChecks,
@@ -91,6 +96,7 @@ pub struct Session {
     deletion: AccountDeletion,
     sign_in: SignInStatus,
     history: HistoryQueries,
+    responses: Responses,
     waiting: WaitingLines,
     addresses: OwnAddresses,
     address_book: AddressBook,
@@ -123,6 +129,8 @@ impl Session {
         private,
         files,
         history,
+        responses,
+        facts,
         lists,
         deletion,
         groups,
@@ -144,10 +152,14 @@ impl Session {
     /// refuses the sign-in, the session ends instead.
     pub fn new(mut config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
         let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
-        let core = Core::new(config, &mut restored, now);
+        let mut core = Core::new(config, &mut restored, now);
+        core.refresh_people(now);
+        core.restore_labels(&mut restored);
         restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
         let mut session = Session {
             nearby: Nearby::new(&core, now),
+            facts: Facts::new(&mut core, &mut restored),
+            responses: Responses::default(),
             core,
             faults,
             groups: Groups::new(restored.pending.keys().copied().collect()),
@@ -172,7 +184,7 @@ impl Session {
             name_conflicts: NameConflicts::default(),
             foreign_traffic: ForeignTraffic::default(),
             sleep: SleepDetector::new(now),
-            shown: ShownEvents::new(std::mem::take(&mut restored.unshown)),
+            shown: ShownEvents::new(std::mem::take(&mut restored.unshown), std::mem::take(&mut restored.written)),
             progress: Progress::default(),
         };
         session.lookups.start(&session.core.config, now);
@@ -201,6 +213,7 @@ impl Session {
         }
         for journal_record::StoredGroup { group, order, key } in restored.groups {
             self.core.secrets.set(group, key, order);
+            self.core.push(context::Effect::Rekeyed(group));
             self.groups.join(&mut self.core, now, group, JoinIntent::new(None, Some(order)));
         }
         self.groups.restore_current(restored.current);
@@ -234,6 +247,23 @@ impl Session {
         self.settle(now);
     }
 
+    /// Sets the time of day at which the session's clock was zero, in microseconds since 1970.
+    ///
+    /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
+    pub fn set_epoch(&mut self, now: Instant, epoch: u64) {
+        self.core.set_epoch(now, epoch);
+    }
+
+    /// Makes the user a visitor, who exchanges private messages only with members of the user's groups. Call this first.
+    pub fn confine(&mut self) {
+        self.core.is_visitor = true;
+    }
+
+    /// Returns an invitation to a group that this node is in.
+    pub fn invitation(&self, group: GroupName) -> Option<Invitation> {
+        self.groups.view(&self.core, group).map(|view| self.core.invitation(group, view.order))
+    }
+
     /// Tells the peers how many bytes the socket's receive buffer holds.
     pub fn set_receive_buffer(&mut self, bytes: usize) {
         self.core.endpoint.set_receive_buffer(bytes);
@@ -265,7 +295,7 @@ impl Session {
     }
 
     fn has_room(&self) -> bool {
-        let has_room = self.core.queued() < EVENTS_MAX && self.history.has_room();
+        let has_room = self.core.queued() < EVENTS_MAX && self.history.has_room() && self.responses.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }
 
@@ -284,7 +314,8 @@ impl Session {
     /// Deliveries wait for this call. If it is not made, their senders have to wait as well. Once the event has reached
     /// the user, [`Session::handle_shown`] must be called.
     pub fn poll_event(&mut self, now: Instant) -> Option<SessionEvent> {
-        let event = self.next_event(now)?;
+        let mut event = self.next_event(now)?;
+        self.core.add_names(&mut event);
         self.files.note_offer(&mut self.core, &event);
         self.groups.note_shown(&event);
         self.shown.report(now, &event);

@@ -1,4 +1,4 @@
-//! Writes a group's messages to a new file, one by one. The file gets its name only when it is complete.
+//! Writes a conversation's messages to a new file, one by one. The file gets its name only when it is complete.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind};
@@ -8,16 +8,16 @@ use decury_cli::{private_file, typed_path};
 
 use super::shiviz::ShivizLog;
 use crate::model::StoreReply;
-use crate::model::journal_record::HistoryEntry;
+use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
+use super::transcript::Transcript;
 
-/// Exports messages to a path as the user has typed it. The store has dropped `missing` earlier ones.
-pub(super) fn export(
-    typed: &Path,
-    messages: impl Iterator<Item = io::Result<HistoryEntry>>,
-    missing: u64,
-) -> StoreReply {
-    let written = typed_path::absolute(typed).map_err(|error| error.to_string()).and_then(|path| {
-        write(&path, messages).map_err(|error| match error.kind() {
+/// Takes the next message of an export.
+type Add<'a> = &'a mut dyn FnMut(HistoryEntry) -> io::Result<()>;
+
+/// Exports the messages that `read` passes on. The store has dropped `missing` earlier ones.
+pub(super) fn export(request: &ExportRequest, missing: u64, read: impl FnOnce(Add<'_>) -> io::Result<()>) -> StoreReply {
+    let written = typed_path::absolute(&request.path).map_err(|error| error.to_string()).and_then(|path| {
+        write(&path, request, read).map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists if path.is_dir() => {
                 format!("{} is a directory; name a new file", path.display())
             }
@@ -32,14 +32,18 @@ pub(super) fn export(
     }
 }
 
-fn write(path: &Path, messages: impl Iterator<Item = io::Result<HistoryEntry>>) -> io::Result<usize> {
+fn write(path: &Path, request: &ExportRequest, read: impl FnOnce(Add<'_>) -> io::Result<()>) -> io::Result<usize> {
     must_be_new(path)?;
     let (draft, file) = Draft::beside(path)?;
-    let mut log = ShivizLog::new(BufWriter::new(file))?;
-    for message in messages {
-        log.add(&message?)?;
-    }
-    let (output, count) = log.finish();
+    let (output, count) = if request.format == ExportFormat::Shiviz {
+        let mut log = ShivizLog::new(BufWriter::new(file))?;
+        read(&mut |message| log.add(&message))?;
+        log.finish()
+    } else {
+        let mut transcript = Transcript::new(BufWriter::new(file), request)?;
+        read(&mut |message| transcript.add(&message))?;
+        transcript.finish()?
+    };
     output.into_inner()?.sync_all()?;
     // Unlike a new name, a link replaces no file that has appeared meanwhile. Some file systems have no links.
     fs::hard_link(&draft.0, path).or_else(|_| must_be_new(path).and_then(|()| fs::rename(&draft.0, path)))?;
@@ -76,7 +80,9 @@ mod tests {
     fn a_failed_export_leaves_nothing_and_replaces_nothing() {
         let scratch = ScratchDir::new();
         let old = scratch.write("old.log", 3);
-        let failure = |path: &Path, messages: Vec<_>| match export(path, messages.into_iter(), 0) {
+        let (chat, format) = (crate::model::Chat::Group("g".parse().unwrap()), ExportFormat::Shiviz);
+        let request = |path: &Path| ExportRequest { chat, format, names: [].into(), hidden: Vec::new(), path: path.into() };
+        let failure = |path: &Path, read: Vec<io::Result<()>>| match export(&request(path), 0, |_| read.into_iter().collect()) {
             StoreReply::Exported(Err(why)) => why,
             reply => panic!("{reply:?}"),
         };

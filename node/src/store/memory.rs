@@ -1,23 +1,23 @@
 //! A store in memory, for tests, simulations, and users who want to keep nothing on the disk.
 
+mod conversation;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::limits::{GROUPS_MAX, STORE_BYTES, STORE_MESSAGES};
-use decury::endpoint::{Former, StoredMessage, VectorClock};
+use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{GroupKey, UserSecret};
 use decury::order::Order;
 
 use crate::model::journal_record::{
-    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, HistoryResult, KNOWN_PEERS_MAX, SENDERS_MAX,
+    FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, KNOWN_PEERS_MAX, Lookup, SENDERS_MAX,
     SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
 };
-use crate::model::payload::group_codec;
-use crate::model::{Chat, HistoryPart, JournalRecord, Restored, Text};
+use crate::model::{Chat, JournalRecord, Original, Restored, Review, StoreReply};
+use conversation::StoredChat;
 
-/// The number of messages in one conversation. The oldest are dropped first.
-const MESSAGES_MAX: usize = HISTORY_QUERY_MAX;
 /// The number of conversations with stored messages.
 const CHATS_MAX: usize = 4 * GROUPS_MAX;
 
@@ -26,9 +26,8 @@ const CHATS_MAX: usize = 4 * GROUPS_MAX;
 pub struct Memory {
     me: UserName,
     restored: Restored,
-    chats: BTreeMap<Chat, VecDeque<HistoryEntry>>,
-    /// The number of messages that each of these conversations has lost.
-    dropped: BTreeMap<Chat, u64>,
+    chats: BTreeMap<Chat, StoredChat>,
+    reviews: Vec<Review>,
     /// The latest messages of each group, for other members.
     recent: BTreeMap<GroupName, RecentMessages>,
     /// The messages that the user may not have seen.
@@ -50,7 +49,7 @@ impl Memory {
             me,
             restored: Restored::nothing(user),
             chats: BTreeMap::new(),
-            dropped: BTreeMap::new(),
+            reviews: Vec::new(),
             recent: BTreeMap::new(),
             unshown: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -83,7 +82,11 @@ impl Memory {
         let restored = &mut self.restored;
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(group, order, key),
+            JournalRecord::Rekeyed { group, key } => self.rekeyed(group, key),
+            JournalRecord::Facts { group, facts } => _ = restored.facts.insert(group, *facts),
+            JournalRecord::Person(person) => replace(&mut restored.people, (*person).clone(), |old| old.key == person.key),
             JournalRecord::Left { group } => {
+                restored.facts.remove(&group);
                 restored.groups.retain(|place| place.group != group);
                 restored.subscriptions.retain(|(its, _), _| *its != group);
                 restored.backlogs.retain(|(its, _), _| *its != group);
@@ -106,26 +109,13 @@ impl Memory {
             }
             JournalRecord::TrackerAdopted(tracker) => restored.adopted = tracker,
             JournalRecord::Bound { port } => restored.port = Some(port),
-            JournalRecord::Delivered { group, message, caught_up } => {
-                let StoredMessage { id, from, ref payload, ref clock, proven, .. } = *message;
-                // A record about what is known follows history.
-                if !caught_up {
-                    note_known(restored, group, &[id]);
-                }
-                let text = group_codec::decode(payload);
-                let entry = HistoryEntry { id, from, at, caught_up, clock: clock.clone(), proven, text };
-                let is_new = self.add_message(Chat::Group(group), entry);
-                if is_new {
-                    self.note_unshown(Chat::Group(group), (*message).clone());
-                    self.add_recent(group, *message);
-                }
-                return is_new;
+            JournalRecord::Delivered { group, message, caught_up, written_at } => {
+                return self.delivered(at, group, *message, caught_up, written_at);
             }
             JournalRecord::Known { group, last } => note_known(restored, group, &last),
             JournalRecord::PrivateSent { to, id, text } => {
                 restored.outbox.push(UnconfirmedMessage { to, id, text: text.clone() });
-                let (from, text) = (self.me, Text::new(text));
-                return self.add_message(Chat::User(to), private(id, from, at, text));
+                return self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text), at, false, None);
             }
             JournalRecord::Settled { id } => restored.outbox.retain(|message| message.id != id),
             JournalRecord::PrivateReceived { from, id, text } => return self.received(at, from, id, text),
@@ -156,13 +146,54 @@ impl Memory {
         if restored.last_private.len() > SENDERS_MAX {
             restored.last_private.remove(0);
         }
-        let message = StoredMessage::direct(id, from, text.clone());
-        let text = Text::new(text);
-        let is_new = self.add_message(Chat::User(from), private(id, from, at, text));
+        let message = StoredMessage::direct(id, from, text);
+        let is_new = self.add_message(Chat::User(from), &message, at, false, None);
         if is_new {
             self.note_unshown(Chat::User(from), message);
+            self.erase(Chat::User(from));
         }
         is_new
+    }
+
+    fn delivered(&mut self, at: u64, group: GroupName, message: StoredMessage, caught_up: bool, written_at: Option<u64>) -> bool {
+        // A record about what is known follows history.
+        if !caught_up {
+            note_known(&mut self.restored, group, &[message.id]);
+        }
+        let is_new = self.add_message(Chat::Group(group), &message, at, caught_up, written_at);
+        if is_new {
+            self.restored.written.extend(written_at.map(|at| (message.id, at)));
+            self.note_unshown(Chat::Group(group), message.clone());
+            self.add_recent(group, message);
+            self.erase(Chat::Group(group));
+        }
+        is_new
+    }
+
+    /// Erases the other copies of the texts that the last review has erased.
+    fn erase(&mut self, chat: Chat) {
+        for (id, content) in self.reviews.last().into_iter().flat_map(|review| &review.erased) {
+            let mut recent = if let Chat::Group(group) = chat { self.recent.get_mut(&group) } else { None };
+            let copies = recent.iter_mut().flat_map(|recent| &mut recent.messages);
+            for message in copies.chain(self.unshown.get_mut(&chat).into_iter().flatten()).filter(|copy| copy.id == *id) {
+                (message.payload, message.proof) = (content.clone(), None);
+            }
+            if let Some(recent) = recent {
+                recent.bytes = recent.messages.iter().map(|message| message.payload.len()).sum();
+            }
+        }
+    }
+
+    /// Returns the answers that follow from the records since the last call.
+    pub fn take_reviews(&mut self) -> impl Iterator<Item = StoreReply> + use<> {
+        std::mem::take(&mut self.reviews).into_iter().map(|review| StoreReply::Reviewed(Box::new(review)))
+    }
+
+    fn rekeyed(&mut self, group: GroupName, key: GroupKey) {
+        if let Some(place) = self.restored.groups.iter_mut().find(|place| place.group == group) {
+            place.key = Some(key);
+            self.restored.former.entry(group).and_modify(|former| former.group = place.id());
+        }
     }
 
     fn joined(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) {
@@ -186,6 +217,7 @@ impl Memory {
             && let Some(first) = recent.messages.pop_front()
         {
             recent.bytes -= first.payload.len();
+            self.restored.written.remove(&first.id);
         }
     }
 
@@ -200,6 +232,41 @@ impl Memory {
         }
     }
 
+    fn add_message(&mut self, chat: Chat, message: &StoredMessage, at: u64, caught_up: bool, written_at: Option<u64>) -> bool {
+        if self.chats.len() >= CHATS_MAX && !self.chats.contains_key(&chat) {
+            self.chats.pop_first();
+        }
+        let stored = self.chats.entry(chat).or_insert_with(|| StoredChat::new(chat));
+        let is_new = !stored.has(message.id);
+        if is_new {
+            self.reviews.extend(stored.add(message, at, caught_up, written_at));
+        }
+        is_new
+    }
+
+    /// Returns the lines of a conversation, oldest first, and the number of dropped ones.
+    pub fn messages(&self, chat: Chat, hidden: &[UserName]) -> (Vec<HistoryEntry>, u64) {
+        self.chats.get(&chat).map(|stored| (stored.lines(hidden).collect(), stored.dropped)).unwrap_or_default()
+    }
+
+    /// Returns the latest messages that match, oldest first.
+    pub fn search(&self, query: &SearchQuery) -> Vec<FoundMessage> {
+        let all = self.chats.iter().flat_map(|(&chat, stored)| {
+            stored.lines(&query.hidden).map(move |message| FoundMessage { chat, message })
+        });
+        query.latest(all.filter(|found| query.matches(&found.message.text)).collect())
+    }
+
+    /// Finds earlier messages.
+    pub fn query(&self, query: &HistoryQuery) -> HistoryResult {
+        Ok(query.chats.iter().find_map(|chat| Some((*chat, self.chats.get(chat)?.read(query)?))))
+    }
+
+    /// Finds one message, and the highest version among the user's own amendments of it.
+    pub fn look_up(&self, lookup: Lookup) -> Option<(Original, u64)> {
+        self.chats.values().find_map(|stored| stored.look_up(self.me, lookup))
+    }
+
     fn note_unshown(&mut self, chat: Chat, message: StoredMessage) {
         let unshown = self.unshown.entry(chat).or_default();
         unshown.push_back(message);
@@ -208,64 +275,6 @@ impl Memory {
         }
     }
 
-    fn add_message(&mut self, chat: Chat, entry: HistoryEntry) -> bool {
-        if self.chats.len() >= CHATS_MAX
-            && !self.chats.contains_key(&chat)
-            && let Some((first, _)) = self.chats.pop_first()
-        {
-            self.dropped.remove(&first);
-        }
-        let messages = self.chats.entry(chat).or_default();
-        let is_new = messages.iter().all(|known| known.id != entry.id);
-        if is_new {
-            messages.push_back(entry);
-            if messages.len() > MESSAGES_MAX {
-                messages.pop_front();
-                *self.dropped.entry(chat).or_default() += 1;
-            }
-        }
-        is_new
-    }
-
-    /// Returns the stored messages of a conversation, oldest first, and the number of dropped ones.
-    pub fn messages(&self, chat: Chat) -> (impl Iterator<Item = &HistoryEntry>, u64) {
-        (self.chats.get(&chat).into_iter().flatten(), self.dropped.get(&chat).copied().unwrap_or_default())
-    }
-
-    /// Returns the latest messages that match, oldest first.
-    pub fn search(&self, query: &SearchQuery) -> Vec<FoundMessage> {
-        let all = self
-            .chats
-            .iter()
-            .flat_map(|(&chat, messages)| messages.iter().map(move |message| (chat, message)));
-        let found = all.filter(|(_, message)| query.matches(&message.text));
-        query.latest(found.map(|(chat, message)| FoundMessage { chat, message: message.clone() }).collect())
-    }
-
-    /// Finds earlier messages.
-    pub fn query(&self, query: &HistoryQuery) -> HistoryResult {
-        let read = |chat: &Chat| {
-            let messages = self.chats.get(chat)?;
-            let place = |id| messages.iter().position(|message| message.id == id);
-            let (first, end) = match query.part {
-                HistoryPart::Latest => (messages.len().saturating_sub(query.last), messages.len()),
-                HistoryPart::Before(id) => {
-                    let end = place(id)?;
-                    (end.saturating_sub(query.last), end)
-                }
-                HistoryPart::After(id) => {
-                    let first = place(id)? + 1;
-                    (first, messages.len().min(first + query.last))
-                }
-            };
-            Some((*chat, messages.range(first..end).cloned().collect()))
-        };
-        Ok(query.chats.iter().find_map(read))
-    }
-}
-
-fn private(id: MessageId, from: UserName, at: u64, text: Text) -> HistoryEntry {
-    HistoryEntry { id, from, at, caught_up: false, clock: VectorClock::default(), proven: true, text }
 }
 
 /// Adds an item in place of the one that it replaces.

@@ -15,6 +15,8 @@ mod file;
 pub mod memory;
 #[cfg(feature = "io")]
 mod shiviz;
+#[cfg(feature = "io")]
+mod transcript;
 
 #[cfg(feature = "io")]
 pub(crate) use file::format::FORMAT;

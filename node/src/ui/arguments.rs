@@ -9,7 +9,7 @@ use super::words::{
     CommandError, bare, chats, group_name, is_keyword, is_quote, is_secret_option, name_and_order, on_or_off,
     path, shortened, split_word, user_name, without_margins,
 };
-use crate::model::journal_record::{HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
+use crate::model::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::model::{
     Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, Chat, Command, ErrorCode, FaultChange,
     HistoryPart, HostName, MessageRef, fold, sanitise,
@@ -45,7 +45,7 @@ pub(super) fn message(to: Option<Chat>, text: &str) -> Result<Command, CommandEr
 }
 
 /// Replaces the unsafe characters in each line of a message, and checks its length.
-fn safe_text(text: &str) -> Result<Bytes, CommandError> {
+pub(super) fn safe_text(text: &str) -> Result<Bytes, CommandError> {
     let safe = text.lines().map(sanitise).collect::<Vec<_>>().join("\n");
     match (safe.len() <= MESSAGE_MAX, text.len() <= MESSAGE_MAX) {
         (true, _) => Ok(safe.into()),
@@ -150,12 +150,22 @@ impl Arguments<'_> {
     /// Parses the format of an export, and the whole text after it as the file's path.
     pub(super) fn export(self) -> Result<Command, CommandError> {
         let (format, rest) = split_word(self.text);
-        match (is_keyword(format, "shiviz"), path(rest)) {
-            (true, "") => Err(self.wrong("no file given")),
-            (true, path) => Ok(Command::Export { path: path.into() }),
-            (false, "") => Err(self.wrong("expected a format and a file")),
-            (false, _) => Err(self.wrong(&format!("unknown format {}", shortened(format)))),
+        let formats = [("text", ExportFormat::Text), ("json", ExportFormat::Json), ("shiviz", ExportFormat::Shiviz)];
+        match (formats.into_iter().find(|(name, _)| is_keyword(format, name)), path(rest)) {
+            (Some(_), "") => Err(self.wrong("no file given")),
+            (Some((_, format)), path) => Ok(Command::Export { chat: None, format, path: path.into() }),
+            (None, "") => Err(self.wrong("expected a format and a file")),
+            (None, _) => Err(self.wrong(&format!("unknown format {}", shortened(format)))),
         }
+    }
+
+    /// Parses the conversation to switch to.
+    pub(super) fn switch(mut self) -> Result<Command, CommandError> {
+        let command = match self.words.clone().next().is_some_and(|word| bare(word).starts_with('@')) {
+            true => Command::TalkTo { user: self.user()? },
+            false => Command::Switch { group: self.group()? },
+        };
+        self.end(command)
     }
 
     /// Parses the receivers that a name may mean, and the whole text after it as the file's path.

@@ -6,9 +6,9 @@ use decury::base::id::UserName;
 /// is reserved for errors.
 const COLOURS: [u8; 8] = [32, 33, 34, 35, 36, 92, 94, 95];
 
-/// Formats a name in its colour, and resets the colour after it.
-pub(super) fn of(name: UserName) -> String {
-    format!("\x1b[{}m{name}\x1b[0m", COLOURS[usize::from(hash(name.as_str())) % COLOURS.len()])
+/// Formats a user's shown name in the user's colour, and resets the colour after it.
+pub(super) fn of(name: UserName, shown: &str) -> String {
+    format!("\x1b[{}m{shown}\x1b[0m", COLOURS[usize::from(hash(name.as_str())) % COLOURS.len()])
 }
 
 /// Formats a line in a weaker shade of the text's colour.

@@ -1,5 +1,7 @@
 //! The table of commands: names, usage, meaning and parser. Help uses the same table.
 
+mod people;
+
 use std::fmt::Write as _;
 
 use super::arguments::Arguments;
@@ -38,15 +40,12 @@ static COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         names: &["w", "switch"],
-        brief: "switch to another group",
+        brief: "switch to a group or a person",
         aliases: &["goto"],
-        usage: "!w GROUP",
-        about: "switch to another group: your text then goes there",
+        usage: "!w GROUP|@USER",
+        about: "switch to another group, or to your private conversation with @USER: your text then goes there",
         example: "!w lobby",
-        parse: Some(|mut arguments| {
-            let group = arguments.group()?;
-            arguments.end(Command::Switch { group })
-        }),
+        parse: Some(|arguments| arguments.switch()),
     },
     CommandSpec {
         names: &["invite"],
@@ -211,11 +210,12 @@ static COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         names: &["export"],
-        brief: "write a group's messages for ShiViz",
+        brief: "write a conversation to a file",
         aliases: &[],
-        usage: "!export shiviz FILE",
-        about: "write all messages of the current group to a new FILE, for the tool ShiViz, which draws who knew what when",
-        example: "!export shiviz lobby.log",
+        usage: "!export text|json|shiviz FILE",
+        about: "write all messages of the current conversation to a new FILE: as text, as JSON, or for the tool ShiViz, \
+                which draws who knew what when",
+        example: "!export text lobby.txt",
         parse: Some(|arguments| arguments.export()),
     },
     CommandSpec {
@@ -348,13 +348,17 @@ static COMMANDS: &[CommandSpec] = &[
     later(&["lab"], "!lab", "simulate a network"),
 ];
 
+fn commands() -> impl Iterator<Item = &'static CommandSpec> + Clone {
+    COMMANDS.iter().chain(people::COMMANDS)
+}
+
 const fn later(names: &'static [&'static str], usage: &'static str, about: &'static str) -> CommandSpec {
     CommandSpec { names, aliases: &[], usage, brief: about, about, example: usage, parse: None }
 }
 
 /// Returns the names of the commands in this version.
 pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
-    COMMANDS.iter().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
+    commands().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
 }
 
 /// Returns the possible values of an argument, as the command's usage names them: `GROUP`, `USER`, or words to choose
@@ -420,7 +424,7 @@ pub(super) fn is_near_group_change(name: &str) -> bool {
 }
 
 fn group_changes() -> impl Iterator<Item = &'static str> {
-    let specs = COMMANDS.iter().filter(|spec| changes_group(spec));
+    let specs = commands().filter(|spec| changes_group(spec));
     specs.flat_map(|spec| spec.names.iter().chain(spec.aliases)).copied()
 }
 
@@ -457,15 +461,15 @@ fn help(topic: Option<&str>) -> Result<Command, CommandError> {
 
 /// Lists the commands on one small screen: the everyday ones with their usage, and the others by name.
 fn overview() -> String {
-    const EVERYDAY: [&str; 14] =
-        ["j", "w", "invite", "p", "re", "g", "lm", "u", "send", "accept", "h", "find", "e", "q"];
+    const EVERYDAY: [&str; 16] =
+        ["j", "w", "invite", "visitors", "nick", "p", "re", "g", "lm", "u", "send", "accept", "h", "find", "e", "q"];
     let mut text = String::from("type a line to send it to the current group, or use a command:\n");
     let everyday = || EVERYDAY.into_iter().filter_map(find);
     let width = everyday().map(|spec| spec.usage.len()).max().unwrap_or_default();
     for spec in everyday() {
         _ = writeln!(text, "  {:<width$}  {}", spec.usage, spec.brief);
     }
-    let others = COMMANDS.iter().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
+    let others = commands().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
     for (label, some) in
         ["more:"].into_iter().chain(std::iter::repeat("")).zip(Vec::from_iter(others).chunks(8))
     {
@@ -481,7 +485,7 @@ fn overview() -> String {
 /// Finds a command by any of its names, in capitals or not.
 fn find(name: &str) -> Option<&'static CommandSpec> {
     let is_meant = |known: &&str| known.eq_ignore_ascii_case(name);
-    COMMANDS.iter().find(|spec| spec.names.iter().chain(spec.aliases).any(is_meant))
+    commands().find(|spec| spec.names.iter().chain(spec.aliases).any(is_meant))
 }
 
 /// Creates the error for an unknown command.
@@ -500,7 +504,7 @@ mod tests {
     #[test]
     fn no_two_commands_share_a_name() {
         let mut names: Vec<_> =
-            COMMANDS.iter().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
+            commands().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
         let all = names.len();
         names.sort();
         names.dedup();
@@ -511,14 +515,14 @@ mod tests {
     fn the_list_of_commands_fits_a_terminal() {
         let text = overview();
         assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
-        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
+        for spec in commands().filter(|spec| spec.parse.is_some()) {
             assert!(text.split_whitespace().any(|word| word.strip_prefix('!') == Some(spec.names[0])));
         }
     }
 
     #[test]
     fn every_example_of_this_version_parses() {
-        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
+        for spec in commands().filter(|spec| spec.parse.is_some()) {
             assert!(parse('!', &spec.example[1..]).is_ok(), "{}", spec.example);
         }
     }

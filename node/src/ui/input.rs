@@ -12,7 +12,7 @@ use super::command_table;
 use super::line_kind::{self, LineKind};
 use super::line_reader::InputText;
 use super::words::{CommandError, is_secret_option};
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, sanitise};
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response, sanitise};
 
 /// The length in bytes from which a damaged invitation in a sentence counts as one, with its prefix.
 const DAMAGED_MIN: usize = 24;
@@ -45,10 +45,15 @@ pub fn parse(line: InputText<'_>) -> Option<Command> {
 
 /// Parses a line that is typed in a conversation, which takes the place of the current group.
 ///
-/// Text answers the message `reply_to`, if the conversation is a group.
+/// Text answers the message `reply_to`.
 pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<Command> {
     let mut command = parse_text(line)?;
     match (&mut command, chat, reply_to) {
+        (Command::Send { group: None, text }, Chat::User(_), Some(id)) => {
+            return Some(private_reply(chat, MessageRef::Id(id), text.clone()));
+        }
+        (Command::Reply { group: None, to, text }, Chat::User(_), _) => return Some(private_reply(chat, *to, text.clone())),
+        (Command::Export { chat: its, .. } | Command::People(PeopleCommand::Respond { chat: its, .. }), ..) => *its = Some(chat),
         (Command::Send { group: None, text }, Chat::User(to), _) => {
             return Some(Command::Private { to, text: text.clone() });
         }
@@ -61,6 +66,7 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<C
             | Command::Invite { group }
             | Command::Members { group }
             | Command::Why { group }
+            | Command::People(PeopleCommand::Manage(group, _))
             | Command::Leave { group },
             Chat::Group(open),
             _,
@@ -69,6 +75,11 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<C
         _ => {}
     }
     Some(command)
+}
+
+/// Returns the command that answers a message in a private conversation.
+pub fn private_reply(chat: Chat, to: MessageRef, text: bytes::Bytes) -> Command {
+    Command::People(PeopleCommand::Respond { chat: Some(chat), message: Some(to), response: Response::Reply(text) })
 }
 
 /// Refuses a text in which a later line is a command that chooses other readers.

@@ -2,6 +2,8 @@
 //!
 //! Every object has `event` and `at` (Unix microseconds). An answer also has `re`, the number of the line it answers.
 
+mod people;
+
 use std::borrow::Cow;
 use std::io::{self, Write};
 use std::net::SocketAddr;
@@ -11,6 +13,7 @@ use decury::endpoint::{Cause, HeldMessage, Message, Reached, Spread, VectorClock
 use decury_tracker::protocol::figures::{Figures, Readable};
 use serde::{Serialize, Serializer};
 
+use self::people::JsonText;
 use super::{FrontEnd, qr_code};
 use crate::model::journal_record::{FoundMessage, HistoryEntry};
 use crate::model::{
@@ -107,11 +110,8 @@ enum Fields<'a> {
         to: UserName,
         #[serde(serialize_with = "display")]
         id: MessageId,
-        text: Cow<'a, str>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        file: Option<FileHash>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        file_name: Option<&'a str>,
+        #[serde(flatten)]
+        text: JsonText<'a>,
         stored: bool,
     },
     Receipt {
@@ -132,13 +132,8 @@ enum Fields<'a> {
         from: UserName,
         #[serde(serialize_with = "display")]
         id: MessageId,
-        text: Cow<'a, str>,
-        #[serde(serialize_with = "display_some", skip_serializing_if = "Option::is_none")]
-        reply_to: Option<MessageId>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        file: Option<FileHash>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        file_name: Option<&'a str>,
+        #[serde(flatten)]
+        text: JsonText<'a>,
         order: &'static str,
         seq: u64,
         #[serde(serialize_with = "as_map", skip_serializing_if = "VectorClock::is_empty")]
@@ -151,6 +146,7 @@ enum Fields<'a> {
         #[serde(skip_serializing_if = "is_true")]
         proven: bool,
     },
+    People(serde_json::Value),
     File(JsonFile<'a>),
     Files {
         files: Vec<JsonFile<'a>>,
@@ -291,13 +287,8 @@ struct JsonPast<'a> {
     #[serde(serialize_with = "display")]
     id: MessageId,
     from: UserName,
-    text: Cow<'a, str>,
-    #[serde(serialize_with = "display_some", skip_serializing_if = "Option::is_none")]
-    reply_to: Option<MessageId>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    file: Option<FileHash>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    file_name: Option<&'a str>,
+    #[serde(flatten)]
+    text: JsonText<'a>,
     at: u64,
     caught_up: bool,
     #[serde(serialize_with = "as_map", skip_serializing_if = "VectorClock::is_empty")]
@@ -351,29 +342,14 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         SessionEvent::Sent { re, group, id } => ("sent", *re, Fields::Sent { group: *group, id: *id }),
         SessionEvent::PrivateSent { re, to, id } => ("sent", *re, Fields::SentTo { to: *to, id: *id }),
         SessionEvent::Private { from, to, id, text, stored, .. } => {
-            ("private", None, private(*from, *to, *id, text, *stored))
+            ("private", None, Fields::Private { from: *from, to: *to, id: *id, text: text.into(), stored: *stored })
         }
         SessionEvent::Stored { id, to, .. } => ("receipt", None, receipt(*id, "stored", *to)),
         SessionEvent::Receipt { id, by, .. } => ("receipt", None, receipt(*id, "delivered", *by)),
-        SessionEvent::Message { message, order, text, .. } => {
-            let Message { group, from, id, ref clock, position, uniform, caught_up, proven, .. } = *message;
-            let fields = Fields::Message {
-                group,
-                from,
-                id,
-                text: text.safe(),
-                reply_to: text.reply_to(),
-                file: text.file(),
-                file_name: text.file_name(),
-                order: order.as_str(),
-                seq: id.count,
-                clock,
-                position,
-                uniform,
-                caught_up,
-                proven,
-            };
-            ("message", None, fields)
+        SessionEvent::Message { message, order, text, .. } => ("message", None, delivered(message, *order, text)),
+        SessionEvent::Talking { .. } | SessionEvent::Amended { .. } | SessionEvent::Named { .. } | SessionEvent::Titled { .. } | SessionEvent::Door { .. } | SessionEvent::Entrance { .. } => {
+            let (name, re, fields) = people::fields(event);
+            (name, re, Fields::People(fields))
         }
         SessionEvent::File { re, file: report } => ("file", *re, Fields::File(file(report))),
         SessionEvent::Files { re, files } => ("files", *re, all_files(files)),
@@ -396,6 +372,23 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         SessionEvent::Figures { re, figures } => ("stats", *re, Fields::Figures((&**figures).into())),
         SessionEvent::Bye { figures, why } => ("bye", None, bye(figures, why.as_deref())),
     }
+}
+
+fn delivered<'a>(message: &'a Message, order: decury::order::Order, text: &'a Text) -> Fields<'a> {
+            let Message { group, from, id, ref clock, position, uniform, caught_up, proven, .. } = *message;
+Fields::Message {
+                group,
+                from,
+                id,
+                text: text.into(),
+                order: order.as_str(),
+                seq: id.count,
+                clock,
+                position,
+                uniform,
+                caught_up,
+                proven,
+            }
 }
 
 fn progress(group: GroupName, id: MessageId, by: UserName, state: Spread) -> Fields<'static> {
@@ -465,18 +458,6 @@ fn group_members(group: GroupName, members: &[MemberSummary]) -> Fields<'static>
 
 fn receipt(id: MessageId, state: &'static str, by: UserName) -> Fields<'static> {
     Fields::Receipt { id, state, by }
-}
-
-fn private(from: UserName, to: UserName, id: MessageId, text: &Text, stored: bool) -> Fields<'_> {
-    Fields::Private {
-        from,
-        to,
-        id,
-        text: text.safe(),
-        file: text.file(),
-        file_name: text.file_name(),
-        stored,
-    }
 }
 
 fn user(user: &UserSummary) -> JsonUser {
@@ -569,8 +550,7 @@ fn spread_name(spread: Spread) -> &'static str {
 
 fn remembered(past: &HistoryEntry) -> JsonPast<'_> {
     let &HistoryEntry { id, from, at, caught_up, ref clock, proven, ref text } = past;
-    let (reply_to, file, file_name, text) = (text.reply_to(), text.file(), text.file_name(), text.safe());
-    JsonPast { id, from, text, reply_to, file, file_name, at, caught_up, clock, proven }
+    JsonPast { id, from, text: text.into(), at, caught_up, clock, proven }
 }
 
 fn group(group: &GroupSummary) -> JsonGroup {

@@ -5,21 +5,22 @@ use std::io::{self, Write};
 use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, Message, MissingNumber, Reached, Spread, WaitsFor};
+use decury::endpoint::{Cause, Message};
 use decury_tracker::protocol::figures::Figures;
 use unicode_bidi::Direction;
 
 use super::file_lines::{self, FileLines};
+use super::lists::{faults_listed, groups_listed, held_listed, members_listed, spread_listed};
 use super::mentions::mentions;
 use super::model::{Model, SharedModel};
 use super::nearby_lines::NearbyLines;
 use super::print_notice::{error_line, is_about_presence, notice_line, print_line};
 use super::quotes::Quotes;
 use super::sleep_summary::AbsenceSummary;
-use super::{FrontEnd, colour, figures, markup, qr_code};
+use super::{FrontEnd, colour, figures, markup, people_lines, qr_code};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{
-    Alerts, Chat, FaultRule, GroupSummary, HostName, Invitation, MemberSummary, Notice, Program,
+    Alerts, Change, Chat, HostName, Invitation, Notice, Program,
     SessionEvent, Text, UserSummary,
 };
 
@@ -80,7 +81,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats the sender's name before a message.
     fn speaker(&self, name: UserName) -> String {
-        if self.settings.colours { colour::of(name) } else { name.to_string() }
+        let shown = self.model.read(|model| model.name(name));
+        if self.settings.colours { colour::of(name, &shown) } else { shown }
     }
 
     /// Formats a message's text. Further lines are indented, so that none looks like another message.
@@ -99,7 +101,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats a message's text behind what it answers.
     fn answer(&self, text: &Text) -> String {
-        match self.quotes.of(text) {
+        match text.reply_to().map(|id| self.quotes.of(id)) {
             Some(quote) => format!("(to {quote}) {}", self.text(text)),
             None => self.text(text),
         }
@@ -179,7 +181,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Files { files, .. } => Some(file_lines::listed(self.me(), files)),
             SessionEvent::Groups { groups, .. } => Some(groups_listed(groups)),
             SessionEvent::Users { users, more_after, .. } => Some(self.users(users, *more_after)),
-            SessionEvent::Members { group, members, .. } => Some(members_listed(*group, members)),
+            SessionEvent::Members { group, members, .. } => Some(self.model.read(|model| members_listed(*group, members, model))),
             SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting)),
             SessionEvent::Info { members, .. } => Some(spread_listed(members)),
             SessionEvent::Invite { group, text, .. } => Some(self.invitation(*group, text)),
@@ -201,7 +203,14 @@ impl<M: Write, T: Write> LineMode<M, T> {
             | SessionEvent::Progress { .. }
             | SessionEvent::PrivateSent { .. }
             | SessionEvent::Receipt { late: None, .. } => None,
+            SessionEvent::Talking { .. } | SessionEvent::Titled { .. } | SessionEvent::Entrance { .. } => {
+                let terminal = self.settings.interactive.then_some(self.settings.dims);
+                self.model.read(|model| people_lines::words(event, model, terminal))
+            }
             SessionEvent::Message { .. }
+            | SessionEvent::Amended { .. }
+            | SessionEvent::Named { .. }
+            | SessionEvent::Door { .. }
             | SessionEvent::Private { .. }
             | SessionEvent::File { .. }
             | SessionEvent::Nearby { .. } => None,
@@ -248,8 +257,10 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// Formats earlier messages, one per line.
     fn history<'a>(&self, messages: impl Iterator<Item = (Chat, &'a HistoryEntry)>) -> Option<String> {
         let line = |(chat, past): (Chat, &HistoryEntry)| {
-            let (time, mark) = ((self.settings.time)(past.at), marks(past.caught_up, false, past.proven));
-            format!("{time} {}{mark} {}: {}", place(chat), self.speaker(past.from), self.answer(&past.text))
+            let time = (self.settings.time)(past.text.written_at.unwrap_or(past.at));
+            let (mark, text) = (marks(past.caught_up, false, past.proven), self.answer(&past.text));
+            let revisions = self.model.read(|model| people_lines::revisions(&past.text, model));
+            format!("{time} {}{mark} {}: {text}{revisions}", place(chat), self.speaker(past.from))
         };
         let lines: Vec<String> = messages.map(line).collect();
         (!lines.is_empty()).then(|| lines.join("\n"))
@@ -270,13 +281,14 @@ impl<M: Write, T: Write> LineMode<M, T> {
                 if self.settings.colours && self.is_mentioned(*from, text) {
                     label = colour::inverted(&label);
                 }
-                (!typed_here)
-                    .then(|| format!("{label}{marks} {}: {}", self.speaker(*from), self.answer(text)))
+                let time = self.time_if(*caught_up, text);
+                (!typed_here).then(|| format!("{time}{label}{marks} {}: {}", self.speaker(*from), self.answer(text)))
             }
-            SessionEvent::Private { from, text, again, .. } => {
-                let mark = if *again { " (earlier)" } else { "" };
-                Some(format!("[private]{mark} {}: {}", self.speaker(*from), self.text(text)))
+            SessionEvent::Private { from, text, again, stored, .. } => {
+                let (time, mark) = (self.time_if(*again || *stored, text), if *again { " (earlier)" } else { "" });
+                Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
             }
+            SessionEvent::Amended { chat, id, from, change } => Some(self.amended(*chat, *id, *from, change)),
             SessionEvent::History { chat, messages, .. } => {
                 self.history(messages.iter().map(|past| (*chat, past)))
             }
@@ -285,6 +297,23 @@ impl<M: Write, T: Write> LineMode<M, T> {
             }
             _ => None,
         }
+    }
+
+    /// Formats the time at which a late message was written, for a person who takes all others to be new.
+    fn time_if(&self, is_late: bool, text: &Text) -> String {
+        let at = text.written_at.filter(|_| is_late && self.settings.interactive);
+        at.map_or(String::new(), |at| format!("{} ", (self.settings.time)(at)))
+    }
+
+    fn amended(&self, chat: Chat, id: MessageId, from: UserName, change: &Change) -> String {
+        let quote = self.quotes.of(id);
+        let what = match change {
+            Change::React(Some(emoji)) => format!("reacts with {emoji} to {quote}"),
+            Change::React(None) => format!("no longer reacts to {quote}"),
+            Change::Edit(text) => format!("(edits {quote}) {}", self.text(&Text::plain(text.clone()))),
+            Change::Unsend => "has withdrawn a message".to_owned(),
+        };
+        format!("{} * {} {what}", place(chat), self.speaker(from))
     }
 
     /// Whether another user names this one.
@@ -375,6 +404,11 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
                 self.typed_elsewhere.remove(id);
                 self.quotes.add(*id, *from, text);
             }
+            SessionEvent::Private { id, from, text, .. } => self.quotes.add(*id, *from, text),
+            SessionEvent::Amended { id, change: Change::Unsend, .. } => self.quotes.remove(*id),
+            SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
+                self.quotes.add(*id, *from, &Text::plain(text.clone()));
+            }
             _ => {}
         }
         if let Some(message) = message {
@@ -409,97 +443,6 @@ fn place(chat: Chat) -> String {
 
 fn listed<T: ToString>(items: &[T]) -> String {
     items.iter().map(T::to_string).collect::<Vec<_>>().join(", ")
-}
-
-fn groups_listed(groups: &[GroupSummary]) -> String {
-    if groups.is_empty() {
-        return "no groups yet; create one with !j lobby".to_owned();
-    }
-    let line = |group: &GroupSummary| {
-        let GroupSummary { name, order, members, limit, is_open } = group;
-        format!(
-            "#{name} ({order}, {members} of {limit}), {}",
-            if *is_open { "open" } else { "by invitation" }
-        )
-    };
-    let lines: Vec<String> = groups.iter().map(line).collect();
-    format!("groups (join one with !j GROUP):\n  {}", lines.join("\n  "))
-}
-
-fn members_listed(group: GroupName, members: &[MemberSummary]) -> String {
-    // If this node is not in the group, it has no contact with many of the members and needs none.
-    let outside = members.iter().all(|member| member.reached != Reached::Me);
-    let line = |member: &MemberSummary| {
-        let how = match member.reached {
-            Reached::Me => return format!("{} (you)", member.name),
-            _ if member.obstacle.is_some() => {
-                let why = member.obstacle.map(|obstacle| obstacle.to_string()).unwrap_or_default();
-                return format!("{} (unreachable: {why})", member.name);
-            }
-            Reached::No if outside => return member.name.to_string(),
-            Reached::No => return format!("{} (unreachable)", member.name),
-            Reached::Direct => "direct".to_owned(),
-            Reached::Via(relay) => format!("via {relay}"),
-            Reached::Relay => "over the tracker".to_owned(),
-        };
-        let how = if member.is_verified { format!("verified, {how}") } else { how };
-        match member.rtt {
-            Some(rtt) => format!("{} ({how}, {:.1} ms)", member.name, rtt.as_secs_f64() * 1000.0),
-            None => format!("{} ({how})", member.name),
-        }
-    };
-    if members.is_empty() {
-        return format!("#{group} has no members");
-    }
-    let lines: Vec<String> = members.iter().map(line).collect();
-    format!("in #{group}:\n  {}", lines.join("\n  "))
-}
-
-/// Formats the held messages of a group. Messages from one sender that wait for the same input share a line.
-fn held_listed(group: GroupName, waiting: &[HeldMessage]) -> String {
-    if waiting.is_empty() {
-        return format!("no messages are waiting in #{group}");
-    }
-    let runs = waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for));
-    let lines: Vec<String> = runs.map(held_in_words).collect();
-    lines.join("\n")
-}
-
-fn spread_listed(members: &[(UserName, Spread)]) -> String {
-    if members.is_empty() {
-        return "no member is known to lack this message".to_owned();
-    }
-    let line = |&(name, spread): &(UserName, Spread)| match spread {
-        Spread::Sent => format!("{name} does not have it yet"),
-        Spread::Stored => format!("{name} is away, and it is stored"),
-        Spread::Held => format!("{name} has received it, and it waits there"),
-        Spread::Delivered => format!("{name} has it"),
-    };
-    members.iter().map(line).collect::<Vec<_>>().join("\n")
-}
-
-fn held_in_words(run: &[HeldMessage]) -> String {
-    let Some(first) = run.first() else { return String::new() };
-    let held = match run.len() {
-        1 => format!("1 message from {} is", first.from),
-        n => format!("{n} messages from {} are", first.from),
-    };
-    match first.waits_for {
-        WaitsFor::Message(of, MissingNumber::Count(count)) => {
-            format!("{held} waiting for {of}'s message {count}")
-        }
-        WaitsFor::View => format!("{held} waiting for the members to agree who is in the group"),
-        WaitsFor::Past => format!("{held} waiting for earlier messages"),
-        waits_for => format!("{held} waiting for {waits_for}"),
-    }
-}
-
-fn faults_listed(rules: &[FaultRule]) -> String {
-    if rules.is_empty() {
-        return "no active faults".to_owned();
-    }
-    let lines: Vec<String> = rules.iter().map(FaultRule::words).collect();
-    format!("active faults, on incoming data (!fault clear removes them):\n  {}", lines.join("\n  "))
 }
 
 #[cfg(test)]

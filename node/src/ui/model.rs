@@ -7,7 +7,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::order::Order;
 
-use crate::model::{Notice, SessionEvent};
+use crate::model::{Chat, DisplayName, Notice, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.
 const NAMES_MAX: usize = 4_096;
@@ -18,6 +18,9 @@ pub struct Model {
     me: Option<UserName>,
     has_tracker: bool,
     current: Option<GroupName>,
+    /// The user that typed text goes to, in the place of a group.
+    current_user: Option<UserName>,
+    names: BTreeMap<UserName, DisplayName>,
     groups: BTreeMap<GroupName, ModelGroup>,
     heard_of_groups: BTreeSet<GroupName>,
     known_users: BTreeSet<UserName>,
@@ -71,8 +74,14 @@ impl Model {
             }
             SessionEvent::Current { re, group } => {
                 self.answer(*re);
-                self.current = *group;
+                (self.current, self.current_user) = (*group, None);
             }
+            SessionEvent::Talking { re, user } => {
+                self.answer(*re);
+                (self.current, self.current_user) = (None, Some(*user));
+            }
+            SessionEvent::Named { user, name: Some(name) } => _ = self.names.insert(*user, name.clone()),
+            SessionEvent::Named { user, name: None } => _ = self.names.remove(user),
             SessionEvent::Error { re, .. } => {
                 self.answer(*re);
                 if re.is_some() && *re == self.chosen_by {
@@ -102,7 +111,7 @@ impl Model {
 
     /// Makes a group current because the line `re` asks for that. The next lines go there, unless that one is refused.
     pub fn expect(&mut self, re: Option<u64>, group: Option<GroupName>) {
-        (self.chosen_by, self.current) = (re, group);
+        (self.chosen_by, self.current, self.current_user) = (re, group, None);
     }
 
     /// Returns this node's user, once known.
@@ -118,6 +127,16 @@ impl Model {
     /// Returns the group that typed text goes to.
     pub fn current(&self) -> Option<GroupName> {
         self.current
+    }
+
+    /// Returns the conversation that typed text goes to.
+    pub fn current_chat(&self) -> Option<Chat> {
+        self.current.map(Chat::Group).or(self.current_user.map(Chat::User))
+    }
+
+    /// Returns a user's name as people read it.
+    pub fn name(&self, user: UserName) -> String {
+        self.names.get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
     }
 
     /// Returns a group that this node is in.

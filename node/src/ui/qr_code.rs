@@ -7,7 +7,7 @@ const BORDER: usize = 2;
 
 /// Returns the rows of a text's QR code, in which `#` is a dark square, or `None` if the text is too long.
 ///
-/// The text appears in capitals, because they need less room.
+/// An invitation appears in capitals, because they need less room.
 pub(super) fn rows(text: &str) -> Option<Vec<String>> {
     let code = encode(text)?;
     let square = |place| if code[place] == Color::Dark { '#' } else { ' ' };
@@ -16,7 +16,8 @@ pub(super) fn rows(text: &str) -> Option<Vec<String>> {
 }
 
 fn encode(text: &str) -> Option<QrCode> {
-    QrCode::with_error_correction_level(text.to_ascii_uppercase(), EcLevel::L).ok()
+    let text = if text.starts_with("decury:") { text.to_ascii_uppercase() } else { text.to_owned() };
+    QrCode::with_error_correction_level(text, EcLevel::L).ok()
 }
 
 /// Draws a text as a QR code, or returns `None` if it is too long.

@@ -22,10 +22,13 @@ impl Quotes {
         self.0.push_back((id, format!("{from}: {}", text.excerpt())));
     }
 
-    /// Describes what a text answers, if it does.
-    pub(super) fn of(&self, text: &Text) -> Option<String> {
-        let id = text.reply_to()?;
-        let known = self.0.iter().rev().find(|(known, _)| *known == id);
-        Some(known.map_or("an earlier message".to_owned(), |(_, quote)| quote.clone()))
+    /// Forgets a message.
+    pub(super) fn remove(&mut self, id: MessageId) {
+        self.0.retain(|(known, _)| *known != id);
+    }
+
+    /// Describes a message.
+    pub(super) fn of(&self, id: MessageId) -> &str {
+        self.0.iter().rfind(|(known, _)| *known == id).map_or("an earlier message", |(_, quote)| quote)
     }
 }

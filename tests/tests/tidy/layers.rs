@@ -41,7 +41,7 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 9] = [
+const SESSION: [(&str, &[&str]); 10] = [
     ("context", &[]),
     ("account", &["context"]),
     ("files", &["context"]),
@@ -49,6 +49,7 @@ const SESSION: [(&str, &[&str]); 9] = [
     ("mail", &["context"]),
     ("network", &["context"]),
     ("private", &["context", "mail"]),
+    ("facts", &["context", "mail", "groups"]),
     ("keeper", &["context", "mail", "groups"]),
     ("queries", &["context", "groups", "keeper"]),
 ];

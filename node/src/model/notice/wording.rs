@@ -68,6 +68,7 @@ impl fmt::Display for Notice {
             | Notice::Exported { .. }
             | Notice::HistoryExcess(_)
             | Notice::Outbox { .. } => self.fmt_store(f),
+            Notice::People(people) => people.fmt(f),
             Notice::Progress { is_on } => f.write_str(progress(*is_on)),
             Notice::Alerts { of } => of.fmt(f),
             Notice::Away { slept } => write!(f, "you were away for {}", in_words(*slept)),

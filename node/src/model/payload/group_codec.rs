@@ -7,6 +7,7 @@ use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use decury::chat;
 
+use super::extra::Extra;
 use crate::model::file_offer::FileOffer;
 use crate::model::subscription::Subscription;
 use crate::model::text::Text;
@@ -15,6 +16,8 @@ use crate::model::text::Text;
 const FILE: u8 = 2;
 /// A member's subscription to the group's messages while away, or nothing to end it.
 const SUBSCRIPTION: u8 = 3;
+/// An [`Extra`].
+const EXTRA: u8 = 4;
 
 const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
@@ -45,6 +48,16 @@ pub(crate) fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
     }
 }
 
+/// Encodes a content that release 0.1.0 does not know.
+pub(crate) fn encode_extra(extra: &Extra) -> Bytes {
+    with_kind(EXTRA, &extra.encode())
+}
+
+/// Returns such a content, if the message has one.
+pub(crate) fn extra(payload: &Bytes) -> Option<Extra> {
+    payload.first().filter(|kind| **kind == EXTRA).and_then(|_| Extra::decode(&payload.slice(1..)))
+}
+
 fn with_kind(kind: u8, content: &[u8]) -> Bytes {
     let mut payload = BytesMut::with_capacity(1 + content.len());
     payload.put_u8(kind);
@@ -62,6 +75,9 @@ pub(crate) fn decode(payload: &Bytes) -> Text {
     if let Some(line) = chat::read(payload) {
         let text = Text::new(payload.slice_ref(line.bytes));
         return line.reply_to.into_iter().fold(text, Text::answering);
+    }
+    if let Some(extra) = extra(payload) {
+        return extra.into_text();
     }
     match payload.first() {
         Some(&FILE) => Text::new(payload.slice(1..)),

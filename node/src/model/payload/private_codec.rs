@@ -1,12 +1,15 @@
 //! The payload of a private message: its id and its text.
 //!
 //! The id stays the same however often the message is sent, so a receiver detects a duplicate in any conversation.
+//! Its number only has to rise, so it is the time of writing. Release 0.1.0 counts from 1.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
+use super::extra::Extra;
 use crate::model::subscription::Ticket;
+use crate::model::text::Text;
 
 /// Payload with an id, followed by the text.
 const WITH_ID: u8 = 1;
@@ -17,6 +20,9 @@ const OF_GROUP: u8 = 2;
 pub(crate) const BEFORE_MAX: usize = 16;
 /// The largest size of what precedes the messages in a group's letter.
 pub(crate) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * MessageId::BYTES;
+
+/// The lowest number of a message that is a time, in microseconds since 1970. This is in 2001.
+const TIMES_FROM: u64 = 1_000_000_000_000_000;
 
 /// Begins a letter that names the message before it. Other letters begin with a random key.
 const AFTER: &[u8] = b"after:";
@@ -36,6 +42,12 @@ pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
 pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
     let (id, text) = payload.strip_prefix(&[WITH_ID])?.split_at_checked(MessageId::BYTES)?;
     (1..=MESSAGE_MAX).contains(&text.len()).then_some((MessageId::from_bytes(id)?, payload.slice_ref(text)))
+}
+
+/// Returns a private message as it is shown.
+pub fn text(id: MessageId, bytes: Bytes) -> Text {
+    let text = Extra::decode(&bytes).map_or_else(|| Text::new(bytes), Extra::into_text);
+    text.written(Some(id.count).filter(|count| *count >= TIMES_FROM))
 }
 
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.

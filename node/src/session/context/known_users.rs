@@ -45,6 +45,10 @@ impl KnownUsers {
         self.get(user).map(|known| known.key).or_else(|| self.others.get(&user).copied())
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &KnownUser> {
+        self.users.values()
+    }
+
     /// Whether there is room for another user.
     pub(crate) fn has_room(&self) -> bool {
         self.users.len() < KNOWN_USERS_MAX

@@ -15,6 +15,11 @@ impl LetterKeys {
         LetterKeys(user)
     }
 
+    /// Returns the user's secret key, to sign with.
+    pub(crate) fn user(&self) -> &UserSecret {
+        &self.0
+    }
+
     /// Opens a letter from a user with this key.
     pub(crate) fn open(&self, from: UserName, key: UserKey, to: UserName, letter: &[u8]) -> Option<Vec<u8>> {
         open_letter(&self.0, key, &purpose(from, to), letter)

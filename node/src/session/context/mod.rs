@@ -7,7 +7,9 @@ mod duplicates;
 mod figures;
 mod journal;
 mod known_users;
+mod labels;
 mod letter_keys;
+mod people;
 mod part;
 mod phase;
 mod secret_groups;
@@ -29,7 +31,8 @@ use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::model::invitation::most_useful;
-use crate::model::{ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
+use crate::model::payload::{self, private_codec};
+use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use figures::RunStatistics;
@@ -59,6 +62,10 @@ pub(crate) struct Core {
     pub(crate) me: UserKey,
     pub(crate) letters: LetterKeys,
     pub(crate) secrets: SecretGroups,
+    pub(crate) people: people::People,
+    /// Whether the user is a visitor, who only has to do with the members of one group.
+    pub(crate) is_visitor: bool,
+    sending_times: labels::SendingTimes,
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
@@ -109,6 +116,9 @@ impl Core {
         Core {
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
+            people: people::People::new(std::mem::take(&mut restored.people)),
+            is_visitor: false,
+            sending_times: labels::SendingTimes::default(),
             config,
             endpoint,
             tracker: TrackerClient::new(tracker, now),
@@ -232,11 +242,11 @@ impl Core {
     }
 
     /// Records a delivery. Lines may wait for the user's last message to be in the history.
-    pub(crate) fn record_delivery(&mut self, group: GroupName, message: StoredMessage, caught_up: bool) {
+    pub(crate) fn record_delivery(&mut self, group: GroupName, message: StoredMessage, caught_up: bool, written_at: Option<u64>) {
         if self.undelivered.get(&group) == Some(&message.id) {
             self.stop_awaiting(group);
         }
-        self.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up });
+        self.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up, written_at });
     }
 
     /// Whether a message of the user to this group has not been delivered here yet.
@@ -255,6 +265,15 @@ impl Core {
         self.figures.sent(None);
         self.append(JournalRecord::PrivateSent { to, id, text });
         self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
+    }
+
+    /// Records a private message from another user, and shows it once it is durable. It may have been `stored` in the mailbox.
+    pub(crate) fn record_private(&mut self, from: UserName, id: MessageId, text: Bytes, stored: bool) {
+        self.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
+        if payload::hidden(Chat::User(from), &text).is_none() {
+            let (to, text) = (self.config.name, private_codec::text(id, text));
+            self.emit_when_stored(SessionEvent::Private { from, to, id, text, stored, again: false });
+        }
     }
 
     /// Accepts a private message once all records so far are durable.

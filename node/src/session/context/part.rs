@@ -1,5 +1,6 @@
 //! The interface between a session and its parts.
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
@@ -8,6 +9,8 @@ use decury::machine::Wakeup;
 
 use super::Core;
 use crate::model::obstacle::AbsenceCause;
+use crate::model::payload::extra::Extra;
+use crate::model::payload::note::Note;
 use crate::model::{Chat, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -58,6 +61,22 @@ pub(crate) enum Effect {
     },
     /// It is time to report how far the latest messages have come.
     ProgressDue,
+    /// The store has found the message that a line responds to, so the response can be sent.
+    Respond {
+        re: Option<u64>,
+        chat: Chat,
+        extra: Extra,
+    },
+    /// A user with this key has left a note in the mailbox.
+    Note(UserName, UserKey, Box<Note>),
+    /// Peers may lack the facts of a group.
+    ShareFacts,
+    /// A group has a new key, or other users are entitled to it.
+    Rekeyed(GroupName),
+    /// This node's user has been removed from a group.
+    Expelled(GroupName),
+    /// A user must get this private message.
+    Tell(UserName, Bytes),
 }
 
 /// The result of a search for a user.
@@ -82,6 +101,8 @@ pub(crate) struct Label {
     pub(crate) group: Option<GroupName>,
     /// The last message in the letter.
     pub(crate) id: MessageId,
+    /// Whether the letter has a note instead: about that group, or about its sender.
+    pub(crate) is_note: bool,
 }
 
 /// The part that has asked the tracker, and the only one to get the answer.

@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Protection;
-use decury::identity::{GroupKey, SecretRng};
+use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
 
 use super::config::SessionConfig;
+use crate::model::Subscription;
+use crate::model::charter::Charter;
 
 /// The secret groups that this node is in, joining, or returning to.
 #[derive(Clone, Debug)]
@@ -19,6 +21,8 @@ pub(crate) struct SecretGroups {
     keys: BTreeMap<GroupName, (GroupKey, Order)>,
     /// The names of all secret groups of this run, which no tracker may learn.
     names: BTreeSet<GroupName>,
+    /// For each group that has changed its key: its earlier ids, and the users who may have the present key.
+    lineages: BTreeMap<GroupName, (Vec<GroupId>, BTreeSet<UserKey>)>,
     rng: SecretRng,
 }
 
@@ -29,14 +33,43 @@ impl SecretGroups {
             // Only tests have no keys. They can predict everything.
             Protection::Plain(node) => SecretRng::from_seed([node.0 as u8; 32]),
         };
-        SecretGroups { keys: BTreeMap::new(), names: BTreeSet::new(), rng }
+        SecretGroups { keys: BTreeMap::new(), names: BTreeSet::new(), lineages: BTreeMap::new(), rng }
     }
 
     /// Creates the key of a new group, unless there is one.
-    pub(crate) fn create(&mut self, group: GroupName, order: Order) {
+    pub(crate) fn create(&mut self, group: GroupName, order: Order, founder: UserKey) {
         if !self.contains(group) {
-            let key = GroupKey::from_bytes(self.rng.bytes());
+            let key = Charter::first_key(founder, self.random());
             self.set(group, Some(key), order);
+        }
+    }
+
+    /// Returns secret bytes for a key.
+    pub(crate) fn random(&mut self) -> [u8; 16] {
+        self.rng.bytes()
+    }
+
+    /// Notes the ids that a group has had, and who may have its present key.
+    pub(crate) fn set_lineage(&mut self, group: GroupName, earlier: Vec<GroupId>, entitled: BTreeSet<UserKey>) {
+        self.lineages.remove(&group);
+        self.lineages.extend((!earlier.is_empty()).then_some((group, (earlier, entitled))));
+    }
+
+    /// Returns the ids that a group had under earlier keys.
+    pub(crate) fn earlier(&self, group: GroupName) -> &[GroupId] {
+        self.lineages.get(&group).map_or(&[], |(earlier, _)| earlier)
+    }
+
+    /// Returns the present id of a secret group.
+    pub(crate) fn present_id(&self, group: GroupName) -> Option<GroupId> {
+        self.keys.get(&group).map(|(key, order)| key.group(*order))
+    }
+
+    /// Returns a subscription as it holds under the group's present key, unless its user may not have that key.
+    pub(crate) fn renewed(&self, group: GroupName, Subscription { key, ticket }: Subscription) -> Option<Subscription> {
+        match self.lineages.get(&group).zip(self.present_id(group)) {
+            None => Some(Subscription { key, ticket }),
+            Some(((_, entitled), id)) => entitled.contains(&key).then(|| Subscription { key, ticket: ticket.under(id) }),
         }
     }
 
@@ -54,6 +87,7 @@ impl SecretGroups {
     /// Forgets the key of a group that this node has left for good.
     pub(crate) fn forget(&mut self, group: GroupName) {
         self.keys.remove(&group);
+        self.lineages.remove(&group);
     }
 
     /// Returns the key of a secret group.

@@ -51,6 +51,7 @@ impl Core {
                 log::warn!("not remembering the key of {user}: too many users are known; !verify still works")
             }
             Some(known) if known.key != key && self.known_users.insert_other(other, key) => {
+                self.people.is_stale = true;
                 self.notice(None, Notice::KeyChanged { user: other });
             }
             Some(_) => {}
@@ -60,6 +61,7 @@ impl Core {
     fn know_user(&mut self, known: KnownUser) {
         self.endpoint.expect_user(known.user, known.key);
         self.known_users.insert(known);
+        self.people.is_stale = true;
         self.append(JournalRecord::UserKeyKnown(known));
     }
 

@@ -37,6 +37,10 @@ impl KnownFiles {
         self.files.get_mut(&number)
     }
 
+    pub(super) fn remove(&mut self, number: u32) {
+        self.files.remove(&number);
+    }
+
     /// Returns all files, the oldest first.
     pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = &FileReport> {
         self.files.values()

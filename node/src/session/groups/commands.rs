@@ -76,7 +76,7 @@ impl Groups {
             return false;
         }
         if self.get(group).is_none() {
-            core.secrets.create(group, order.unwrap_or_default());
+            core.secrets.create(group, order.unwrap_or_default(), core.me);
         } else if !core.secrets.contains(group) {
             self.refuse_second(core, re, group);
             return false;

@@ -16,6 +16,7 @@ use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
+use decury::identity::GroupKey;
 use decury::order::Order;
 use decury::wire::membership::Refusal;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
@@ -83,6 +84,19 @@ impl Groups {
         let join =
             JoinGroup { name: group, id: core.secrets.id(group, order), order, contacts: vec![contact] };
         self.enter(core, now, intent, join)
+    }
+
+    /// Continues a group under a new key. Lines wait until this node is in it again.
+    pub(crate) fn follow(&mut self, core: &mut Core, now: Instant, group: GroupName, key: GroupKey, order: Order) {
+        core.ask_to_leave(now, group);
+        core.secrets.set(group, Some(key), order);
+        core.append(JournalRecord::Rekeyed { group, key });
+        match self.get(group) {
+            Some(GroupState::Member { .. }) => self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order)))),
+            Some(&GroupState::Joining { intent, .. }) => self.leave(core, now, group, Leave::Retry(intent)),
+            Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => self.join(core, now, group, intent),
+            Some(GroupState::Leaving(_)) | None => {}
+        }
     }
 
     /// Repeats the requests that no tracker has answered, now that this node is signed in.
@@ -203,7 +217,7 @@ impl Groups {
     fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let joined = match core.secrets.key(group) {
-            Some(key) => core.endpoint.join_secret(now, join, key),
+            Some(key) => core.endpoint.join_successor(now, join, key, core.secrets.earlier(group).to_vec()),
             None => core.endpoint.join_through(now, join),
         };
         let Err(error) = joined else {

@@ -16,7 +16,7 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::model::{ErrorCode, JournalRecord, MessageRef, Notice, SessionEvent};
+use crate::model::{Chat, ErrorCode, JournalRecord, MessageRef, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use join::node_contact;
 use state::Leave;
@@ -33,6 +33,8 @@ pub(crate) struct Groups {
     unreported: BTreeSet<GroupName>,
     /// The group that typed text goes to. This node is in it or is joining it.
     current: Option<GroupName>,
+    /// The user that typed text goes to, in the place of a group.
+    current_user: Option<UserName>,
     /// The latest line that has asked for another current group. Earlier ones that still wait no longer decide that.
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
@@ -78,6 +80,11 @@ impl Groups {
         joined.map(|(group, _)| *group)
     }
 
+    /// Returns the view of a group, if this node is in it under its present key.
+    pub(crate) fn view(&self, core: &Core, group: GroupName) -> Option<ViewInfo> {
+        core.endpoint.view(group).filter(|_| self.is_member(group))
+    }
+
     pub(crate) fn is_member(&self, group: GroupName) -> bool {
         self.get(group).is_some_and(GroupState::is_member)
     }
@@ -110,6 +117,23 @@ impl Groups {
         self.current
     }
 
+    /// Returns the conversation that typed text goes to.
+    pub(crate) fn current_chat(&self) -> Option<Chat> {
+        self.current.map(Chat::Group).or(self.current_user.map(Chat::User))
+    }
+
+    /// Makes a private conversation current if this line decides that, and confirms it.
+    pub(crate) fn talk_to(&mut self, core: &mut Core, re: Option<u64>, user: UserName) {
+        if user == core.config.name {
+            return core.error(re, ErrorCode::BadCommand, format!("you are {user}; name another user"));
+        }
+        if re == self.chosen_by {
+            self.set_current(core, None);
+            (self.is_chosen, self.current_user) = (true, Some(user));
+        }
+        core.emit(SessionEvent::Talking { re, user });
+    }
+
     /// Sets the group that typed text goes to. While the session leaves its groups, the change is not recorded, since
     /// no user asked for it.
     fn set_current(&mut self, core: &mut Core, group: Option<GroupName>) {
@@ -135,14 +159,14 @@ impl Groups {
     /// Makes a group current if this line decides that. Any line does while there has been no choice at all.
     pub(crate) fn choose(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
         if re == self.chosen_by || (self.chosen_by.is_none() && self.current.is_none()) {
-            self.is_chosen = true;
+            (self.is_chosen, self.current_user) = (true, None);
             self.set_current(core, Some(group));
         }
     }
 
     /// Makes no group current, and reports that if one was.
     fn clear_current(&mut self, core: &mut Core) {
-        if self.current.is_some() {
+        if self.current_user.take().is_some() || self.current.is_some() {
             self.set_current(core, None);
             core.emit(SessionEvent::Current { re: None, group: None });
         }

@@ -36,8 +36,20 @@ pub(super) struct KeptMessage {
 }
 
 impl KeptMessage {
-    pub(super) fn of(message: &StoredMessage, at: Instant) -> KeptMessage {
-        KeptMessage { id: message.id, at, bytes: message.encode().into() }
+    pub(super) fn of(message: &StoredMessage, label: Option<&Bytes>, at: Instant) -> KeptMessage {
+        let mut bytes = message.encode();
+        bytes.extend(label.into_iter().flat_map(|label| message.label(label.clone()).encode()));
+        KeptMessage { id: message.id, at, bytes: bytes.into() }
+    }
+
+    /// Gives the message another content, if it is this one.
+    pub(super) fn replace(&mut self, id: MessageId, payload: &Bytes) {
+        if self.id == id
+            && let Some([message, label @ ..]) = StoredMessage::decode_all(&self.bytes).as_deref()
+        {
+            let message = StoredMessage { payload: payload.clone(), proof: None, ..message.clone() };
+            *self = KeptMessage::of(&message, label.first().map(|label| &label.payload), self.at);
+        }
     }
 }
 
@@ -117,6 +129,11 @@ impl AbsentMember {
             self.bytes += message.bytes.len();
             self.queue.push_back(message);
         }
+    }
+
+    pub(super) fn replace(&mut self, id: MessageId, payload: &Bytes) {
+        self.queue.iter_mut().for_each(|message| message.replace(id, payload));
+        self.bytes = self.queue.iter().map(|message| message.bytes.len()).sum();
     }
 
     /// Returns when it is this member's turn to store the next message.

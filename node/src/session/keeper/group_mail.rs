@@ -45,6 +45,8 @@ enum LetterPlace {
     Group(GroupName),
     /// A group that the user has joined on another computer.
     OtherComputer,
+    /// A group under a key that this node has not got yet.
+    LaterKey,
     /// The ticket is forged, or the user has left the group.
     Nowhere,
 }
@@ -69,7 +71,8 @@ impl GroupMail {
         for letter in letters {
             let GroupLetter { content: GroupContent { ticket, before, messages }, numbers } = letter;
             let place = match keeper.group_of(core, ticket) {
-                Some(group) => LetterPlace::Group(group),
+                Some(group) if is_of_known_key(core, group, ticket) => LetterPlace::Group(group),
+                Some(_) => LetterPlace::LaterKey,
                 None => self.place(core, ticket, groups),
             };
             match (place, StoredMessage::decode_all(&messages)) {
@@ -78,6 +81,7 @@ impl GroupMail {
                     self.has_unclaimed |= !groups.is_member(group);
                     self.letters.push(OpenLetter { group, before, messages, numbers });
                 }
+                (LetterPlace::LaterKey, Some(_)) => self.has_unclaimed = true,
                 (LetterPlace::OtherComputer, Some(_)) => {
                     self.has_unclaimed = true;
                     if !groups.is_joining() && !std::mem::replace(&mut self.has_reported, true) {
@@ -140,4 +144,10 @@ impl GroupMail {
         }
         has_delivered
     }
+}
+
+/// Whether a letter has only messages that were sent under the group's present key here, or an earlier one.
+fn is_of_known_key(core: &Core, group: GroupName, ticket: Ticket) -> bool {
+    let mut ids = core.secrets.present_id(group).into_iter().chain(core.secrets.earlier(group).iter().copied());
+    core.letters.group_of(ticket).is_some() || ids.any(|id| ticket.under(id) == ticket)
 }

@@ -59,8 +59,9 @@ impl KeptGroup {
             // A crash came before the message was saved.
             None => return,
         };
-        let waiting: Vec<_> =
-            messages[passed..].iter().map(|message| KeptMessage::of(message, now)).collect();
+        let labelled = messages[passed..].chunk_by(|_, next| next.is_label());
+        let kept = |both: &[StoredMessage]| Some(KeptMessage::of(both.first()?, both.get(1).map(|it| &it.payload), now));
+        let waiting: Vec<_> = labelled.filter_map(kept).collect();
         if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
             waiting.into_iter().for_each(|message| absent.push(message));
@@ -137,8 +138,8 @@ impl KeptGroup {
     }
 
     /// Adds a message, which the first member stores at this time.
-    pub(super) fn push(&mut self, core: &mut Core, at: Instant, group: GroupName, message: &StoredMessage) {
-        let message = KeptMessage::of(message, at);
+    pub(super) fn push(&mut self, core: &mut Core, group: GroupName, message: KeptMessage) {
+        let at = message.at;
         self.forget_caught_up(at);
         // The newest messages are those that a crash most likely costs, and `recent` has them.
         self.returned.retain(|_, (_, absent)| absent.has_room(&message));
@@ -152,6 +153,13 @@ impl KeptGroup {
         {
             self.recent.pop_front();
         }
+    }
+
+    /// Gives a waiting message another content.
+    pub(super) fn replace(&mut self, id: MessageId, payload: &bytes::Bytes) {
+        let returned = self.returned.values_mut().map(|(_, absent)| absent);
+        self.absent.values_mut().chain(returned).for_each(|absent| absent.replace(id, payload));
+        self.recent.iter_mut().for_each(|message| message.replace(id, payload));
     }
 
     /// Reports this user's subscription to the other members.

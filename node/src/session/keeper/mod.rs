@@ -15,6 +15,7 @@ pub(crate) mod report;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
@@ -27,7 +28,7 @@ use crate::model::{
 };
 use crate::session::context::{Answer, Asker, Core, Label, Part};
 use crate::session::mail::Outbox;
-use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, LetterContent};
+use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use kept_group::KeptGroup;
 use latest::LatestMessages;
@@ -68,10 +69,10 @@ impl Keeper {
         keeper
     }
 
-    /// Returns the group for which this node's user has given this ticket.
+    /// Returns the group for which this node's user has given this ticket, under whichever key.
     pub(crate) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
         let is_mine =
-            |kept: &KeptGroup| kept.subscriptions.get(&core.config.name).is_some_and(|w| w.ticket == ticket);
+            |kept: &KeptGroup| kept.subscriptions.get(&core.config.name).is_some_and(|own| own.ticket.root() == ticket.root());
         self.groups.iter().find(|(_, kept)| is_mine(kept)).map(|(group, _)| *group)
     }
 
@@ -119,7 +120,7 @@ impl Keeper {
         core: &mut Core,
         now: Instant,
         group: GroupName,
-        message: &StoredMessage,
+        (message, label): (&StoredMessage, Option<&Bytes>),
         caught_up: bool,
     ) {
         if let Some(subscription) = group_codec::subscription(&message.payload).filter(|_| message.proven) {
@@ -128,11 +129,11 @@ impl Keeper {
         self.latest.entry(group).or_default().note(message.id);
         if caught_up {
             // A new member learns the subscriptions later.
-            self.groups.entry(group).or_default().push(core, now + HISTORY_AFTER, group, message);
+            self.groups.entry(group).or_default().push(core, group, KeptMessage::of(message, label, now + HISTORY_AFTER));
         } else if let Some(kept) = self.groups.get_mut(&group)
             && kept.subscriptions.keys().any(|user| *user != core.config.name)
         {
-            kept.push(core, now, group, message);
+            kept.push(core, group, KeptMessage::of(message, label, now));
         }
     }
 
@@ -144,6 +145,7 @@ impl Keeper {
         user: UserName,
         subscription: Option<Subscription>,
     ) {
+        let subscription = subscription.and_then(|subscription| core.secrets.renewed(group, subscription));
         let kept = self.groups.entry(group).or_default();
         let former = match subscription {
             Some(_)
@@ -159,13 +161,28 @@ impl Keeper {
             return;
         }
         core.append(JournalRecord::Subscription { group, user, subscription });
-        if user == core.config.name && core.journal.returns_to(group) {
+        if user == core.config.name && core.journal.returns_to(group) && former.is_some() != subscription.is_some() {
             core.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: subscription.is_some() }));
         }
         if let Some(view) = core.endpoint.view(group) {
             kept.update(core, now, &view, &[], self.latest.entry(group).or_default());
             kept.save_backlogs(core, group);
         }
+    }
+
+    /// Ends the subscriptions of users who may not have a group's present key, and binds the others to that key.
+    pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+        for (user, subscription) in self.groups.get(&group).map(|kept| kept.subscriptions.clone()).unwrap_or_default() {
+            self.note_subscription(core, now, group, user, Some(subscription));
+        }
+        if let Some(kept) = self.groups.get_mut(&group) {
+            kept.absent.retain(|user, _| kept.subscriptions.contains_key(user));
+        }
+    }
+
+    /// Gives a message that waits for absent members another content.
+    pub(crate) fn replace(&mut self, group: GroupName, id: MessageId, payload: &Bytes) {
+        self.groups.get_mut(&group).into_iter().for_each(|kept| kept.replace(id, payload));
     }
 
     /// Handles a datagram if it is a report of another member. Returns whether it is one.
@@ -331,6 +348,6 @@ fn post(
     absent.stage = KeeperStage::Waiting { until: now };
     let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
     let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
-    outbox.post(core, now, Label { to, key, group: Some(group), id }, &[], &payload);
+    outbox.post(core, now, Label { to, key, group: Some(group), id, is_note: false }, &[], &payload);
     absent.stage = KeeperStage::Posting(content);
 }

@@ -18,7 +18,8 @@ use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
 use crate::model::payload::private_codec::{self, GroupContent};
-use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent, Text};
+use crate::model::{AccountNotice, Notice};
+use crate::model::payload::note::Note;
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -248,7 +249,10 @@ impl Inbox {
         }
         let payload = core.letters.open(from, key, to, sealed).unwrap_or_default();
         if let Some(content) = private_codec::group_letter(&payload) {
-            return OpenedLetter::OfGroup(content);
+            let Some(note) = Note::from_letter(&content) else { return OpenedLetter::OfGroup(content) };
+            self.unannounced = self.unannounced.saturating_sub(1);
+            core.push(Effect::Note(from, key, Box::new(note)));
+            return OpenedLetter::Done;
         }
         let Some((id, text)) = private_codec::decode(payload.into()) else {
             log::warn!("dropped a letter from {from} that does not open");
@@ -256,12 +260,10 @@ impl Inbox {
         };
         // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
         core.note_key(from, key);
-        if core.journal.note_letter(from, id) {
+        if core.journal.note_letter(from, id) && !core.is_blocked(from, Some(key)) {
             self.announce_count(core);
             core.note_seen(from);
-            core.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
-            let text = Text::new(text);
-            core.emit_when_stored(SessionEvent::Private { from, to, id, text, stored: true, again: false });
+            core.record_private(from, id, text, true);
         }
         OpenedLetter::Done
     }

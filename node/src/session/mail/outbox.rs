@@ -2,17 +2,20 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::identity::UserKey;
 use decury::base::time::Instant;
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
+use crate::model::payload::note::Note;
 use crate::session::context::{Answer, Asker, Core, Effect, Label};
 use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 
-/// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group.
+/// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group,
+/// and as many with notes.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Outbox(BTreeMap<(UserName, Option<GroupName>), Posting>);
+pub(crate) struct Outbox(BTreeMap<(UserName, Option<GroupName>, bool), Posting>);
 
 #[derive(Clone, Debug)]
 struct Posting {
@@ -39,11 +42,17 @@ impl Outbox {
         }
     }
 
+    /// Posts a note about a group, or about this node's user.
+    pub(crate) fn post_note(&mut self, core: &mut Core, now: Instant, (to, key): (UserName, UserKey), group: Option<GroupName>, note: &Note) {
+        let id = MessageId { sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX }, count: 0 };
+        self.post(core, now, Label { to, key, group, id, is_note: true }, &[], &note.to_letter());
+    }
+
     fn post_next(&mut self, core: &mut Core, now: Instant, label: Label, mut rest: VecDeque<LetterPart>) {
         let Some(part) = rest.pop_front() else { return core.push(Effect::Posted(label, Ok(()))) };
         let question =
             core.ask(now, Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });
-        self.0.insert((label.to, label.group), Posting { label, question, rest });
+        self.0.insert((label.to, label.group, label.is_note), Posting { label, question, rest });
     }
 
     pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
@@ -65,9 +74,9 @@ pub(crate) fn seal(
     envelope: &[u8],
     payload: &[u8],
 ) -> Option<VecDeque<LetterPart>> {
-    let Label { to, key, group, mut id } = label;
+    let Label { to, key, group, mut id, is_note } = label;
     let letter = [envelope, &core.letters.seal(core.config.name, to, key, payload)?].concat();
-    if group.is_some() {
+    if group.is_some() || is_note {
         // After a restart, the same messages may be sealed into other bytes, and the tracker would mix two letters that
         // share an id. The end of the seal depends on all bytes.
         id.count = u64::from_le_bytes(*letter.last_chunk()?);

@@ -12,7 +12,8 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use super::PrivateMessages;
 use super::queue::QueueStage;
 use crate::model::payload::private_codec;
-use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent, Text};
+use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent};
+use crate::model::payload::note::Note;
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -52,7 +53,11 @@ impl PrivateMessages {
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
-        outbox.post(core, now, Label { to, key, group: None, id }, &envelope, &payload);
+        if let Some(name) = core.own_name().filter(|name| self.introduced.get(&to) != Some(name)).cloned() {
+            outbox.post_note(core, now, (to, key), None, &Note::Name(name.clone()));
+            self.introduced.insert(to, name);
+        }
+        outbox.post(core, now, Label { to, key, group: None, id, is_note: false }, &envelope, &payload);
         self.queues.set_stage(to, QueueStage::Posting);
     }
 
@@ -68,7 +73,7 @@ impl PrivateMessages {
         match result {
             Ok(()) => {
                 if let Some(text) = self.queues.note_stored(to, id) {
-                    core.emit(SessionEvent::Stored { id, to, text: Text::new(text) });
+                    core.emit(SessionEvent::Stored { id, to, text: private_codec::text(id, text) });
                 }
                 return self.write_letters(core, outbox, now, to, key);
             }
@@ -93,7 +98,7 @@ impl PrivateMessages {
     /// Handles a receipt from the mailbox: the receiver's node has the message on its disk.
     pub(crate) fn handle_receipt(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(message) = self.queues.settle(by, id) {
-            core.emit(SessionEvent::Receipt { id, by, late: Some(Text::new(message.text)) });
+            core.emit(SessionEvent::Receipt { id, by, late: Some(private_codec::text(id, message.text)) });
         }
     }
 }

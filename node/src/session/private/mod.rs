@@ -14,6 +14,7 @@
 mod letters;
 mod queue;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -27,7 +28,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use crate::model::journal_record::UnconfirmedMessage;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
-use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent, Text};
+use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent, DisplayName};
 use crate::session::context::{Core, Effect, Part, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -42,6 +43,8 @@ const SOUGHT_FOR: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug)]
 pub(crate) struct PrivateMessages {
     queues: PrivateQueues,
+    /// The display name that each user's mailbox has got in this run.
+    introduced: BTreeMap<UserName, DisplayName>,
 }
 
 impl PrivateMessages {
@@ -49,7 +52,7 @@ impl PrivateMessages {
     pub(crate) fn new(outbox: Vec<UnconfirmedMessage>) -> PrivateMessages {
         let mut queues = PrivateQueues::default();
         queues.restore(outbox);
-        PrivateMessages { queues }
+        PrivateMessages { queues, introduced: BTreeMap::new() }
     }
 
     /// Whether a message to this user has not been sent yet.
@@ -77,10 +80,15 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
+        } else if core.is_visitor && core.known_users.key(to).is_none() {
+            core.error(re, ErrorCode::NoSuchUser, format!("{to} is no member of your group; message not sent"));
+        } else if core.is_blocked(to, None) && re.is_some() {
+            core.error(re, ErrorCode::NotAllowed, format!("you have blocked {to}; to write, first type !unblock {to}"));
         } else if self.queues.is_full(to, text.len()) {
             let text = format!("too many messages are waiting for {to}; message not sent");
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
+            self.queues.skip_to(core.time_of_day(now));
             let id = self.queues.next_id(to, || core.endpoint.reserve_id());
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
                 self.look_for(core, now, to);
@@ -222,7 +230,7 @@ impl PrivateMessages {
     fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(PrivateMessage { id, text, status, .. }) = self.queues.confirm(by, id) {
             let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Stored);
-            let late = is_late.then(|| Text::new(text));
+            let late = is_late.then(|| private_codec::text(id, text));
             core.emit(SessionEvent::Receipt { id, by, late });
         }
     }
@@ -230,12 +238,12 @@ impl PrivateMessages {
     /// A conversation is over before all of it was confirmed.
     fn handle_unconfirmed(&mut self, core: &mut Core, now: Instant, to: UserName) {
         for PrivateMessage { re, id, text, .. } in self.queues.interrupt(now, to) {
-            let text = Text::new(text).excerpt();
+            let text = private_codec::text(id, text).excerpt();
             let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
             core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
-            let text = Text::new(text).excerpt();
+            let text = private_codec::text(id, text).excerpt();
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
             core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
@@ -245,7 +253,7 @@ impl PrivateMessages {
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
-            let text = Text::new(text.clone()).excerpt();
+            let text = private_codec::text(id, text.clone()).excerpt();
             let text = match core.journal.is_in_trouble() {
                 true => format!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
                 false if core.config.is_guest => {
@@ -282,7 +290,7 @@ impl Part for PrivateMessages {
         for (message, stage) in self.queues.give_up() {
             match stage {
                 QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
-                    let (to, text) = (message.to, Text::new(message.text).excerpt());
+                    let (to, text) = (message.to, private_codec::text(message.id, message.text).excerpt());
                     let text = format!("{text} was not sent, because you quit before {to} was found");
                     core.error(message.re, ErrorCode::TrackerUnavailable, text);
                 }
@@ -313,11 +321,14 @@ fn receive(
         && core.journal.note_private(from, id, id_here.sender)
     {
         core.note_received(now, None, id_here, sent_at);
-        core.note_seen(from);
-        core.note_key_of(id_here.sender.incarnation);
-        core.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
-        let (to, text) = (core.config.name, Text::new(text));
-        core.emit_when_stored(SessionEvent::Private { from, to, id, text, stored: false, again: false });
+        let is_welcome = !core.is_visitor || core.known_users.key(from).is_some();
+        if is_welcome {
+            core.note_seen(from);
+            core.note_key_of(id_here.sender.incarnation);
+        }
+        if is_welcome && !core.is_blocked(from, None) {
+            core.record_private(from, id, text, false);
+        }
     }
     core.accept_when_stored(now, id_here);
 }

@@ -143,6 +143,11 @@ impl PrivateQueues {
         })
     }
 
+    /// Gives the next message at least this number.
+    pub(super) fn skip_to(&mut self, count: u64) {
+        self.count = self.count.max(count.saturating_sub(1));
+    }
+
     /// Returns the id of the next message. `sender` provides a unique sender.
     pub(super) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
         // A user with a marked name may later get the messages that wait for the plain name. After a higher number of

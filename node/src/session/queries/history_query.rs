@@ -60,19 +60,20 @@ impl HistoryQueries {
             chats,
             last: last.min(HISTORY_QUERY_MAX),
             part,
+            hidden: core.people.blocked(),
         }));
     }
 
     /// Requests the messages with these words from the store. Call this only if there is room.
     pub(crate) fn search(&mut self, core: &mut Core, re: Option<u64>, words: Vec<String>) {
         self.queries.push_back(PendingQuery { re, chats: Vec::new() });
-        core.journal.request(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX }));
+        core.journal.request(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX, hidden: core.people.blocked() }));
     }
 
-    /// Writes the messages of a group to a file. Call this only if there is room.
+    /// Writes the messages of a conversation to a file. Call this only if there is room.
     pub(crate) fn export(&mut self, core: &mut Core, re: Option<u64>, request: ExportRequest) {
         self.is_exporting = true;
-        self.queries.push_back(PendingQuery { re, chats: vec![Chat::Group(request.group)] });
+        self.queries.push_back(PendingQuery { re, chats: vec![request.chat] });
         core.journal.request(StoreTask::Export(request));
     }
 
@@ -147,20 +148,20 @@ pub(crate) fn chats_or_current(
     core: &mut Core,
     re: Option<u64>,
     mut chats: Vec<Chat>,
-    current: Option<GroupName>,
+    current: Option<Chat>,
 ) -> Option<Vec<Chat>> {
     if chats.is_empty() {
-        let Some(group) = current else {
+        let Some(chat) = current else {
             let text = "no current group; use !h GROUP or !h USER";
             core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
             return None;
         };
-        chats.push(Chat::Group(group));
+        chats.push(chat);
     }
     Some(chats)
 }
 
-fn unreadable(core: &mut Core, re: Option<u64>, trouble: StoreTrouble) {
+pub(super) fn unreadable(core: &mut Core, re: Option<u64>, trouble: StoreTrouble) {
     let text = format!("cannot read earlier messages: {trouble}");
     core.error(re, ErrorCode::StoreUnavailable, text);
 }

@@ -16,8 +16,8 @@ use decury::endpoint::Message;
 use decury::machine::Wakeup;
 
 use crate::model::journal_record::{UNSHOWN_MAX, UnshownMessages};
-use crate::model::payload::group_codec;
-use crate::model::{Chat, JournalRecord, Notice, SessionEvent, Text};
+use crate::model::payload::{self, group_codec, private_codec};
+use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// Time after which the store learns what is shown: one record for each conversation, however many messages came.
@@ -28,6 +28,8 @@ const RECORD_AFTER: Duration = Duration::from_millis(100);
 pub(crate) struct ShownEvents {
     /// Messages that the former run may not have shown.
     former: Vec<UnshownMessages>,
+    /// The times at which they were written.
+    written: BTreeMap<MessageId, u64>,
     /// The number of events reported so far.
     reported: u64,
     /// The records that follow when these events are shown, by the event's number.
@@ -40,8 +42,8 @@ pub(crate) struct ShownEvents {
 }
 
 impl ShownEvents {
-    pub(crate) fn new(former: Vec<UnshownMessages>) -> ShownEvents {
-        ShownEvents { former, ..ShownEvents::default() }
+    pub(crate) fn new(former: Vec<UnshownMessages>, written: BTreeMap<MessageId, u64>) -> ShownEvents {
+        ShownEvents { former, written, ..ShownEvents::default() }
     }
 
     /// Notes that the front end gets this event.
@@ -86,7 +88,9 @@ impl ShownEvents {
 impl Part for ShownEvents {
     /// Shows the messages that the former run may not have shown.
     fn announce(&mut self, core: &mut Core) {
+        let written = std::mem::take(&mut self.written);
         for UnshownMessages { chat, order, mut messages } in std::mem::take(&mut self.former) {
+            messages.retain(|it| payload::hidden(chat, &it.payload).is_none() && !core.is_blocked(it.from, None));
             let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
             messages.drain(..surplus);
             if let Chat::Group(group) = chat
@@ -98,7 +102,7 @@ impl Part for ShownEvents {
                 let (id, from) = (message.id, message.from);
                 core.emit(match chat {
                     Chat::User(_) => {
-                        let text = Text::new(message.payload);
+                        let text = private_codec::text(id, message.payload);
                         SessionEvent::Private {
                             from,
                             to: core.config.name,
@@ -111,7 +115,7 @@ impl Part for ShownEvents {
                     Chat::Group(group) => {
                         // This run has no view yet.
                         let message = message.caught_up(group, ViewId { number: 0, coordinator: id.sender });
-                        let text = group_codec::decode(&message.payload);
+                        let text = group_codec::decode(&message.payload).written(written.get(&id).copied());
                         SessionEvent::Message { message, order, text, again: true }
                     }
                 });

@@ -1,14 +1,16 @@
 //! Passes each input line to the part of the session that executes it.
 
+use std::path::PathBuf;
+
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
-use crate::model::journal_record::ExportRequest;
+use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::{
-    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, SessionEvent,
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Response, SessionEvent,
 };
 use crate::session::context::Part;
 use crate::session::queries::history_query::chats_or_current;
@@ -19,8 +21,8 @@ use crate::session::{Session, groups};
 impl Command {
     /// Whether the lines after this one are meant for another group than those before it.
     pub fn changes_group(&self) -> bool {
-        use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch};
-        matches!(self, Join { .. } | CreateSecret { .. } | Accept { .. } | Switch { .. } | RefuseJoin { .. })
+        use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch, TalkTo};
+        matches!(self, Join { .. } | CreateSecret { .. } | Accept { .. } | Switch { .. } | TalkTo { .. } | RefuseJoin { .. })
     }
 
     /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
@@ -51,7 +53,7 @@ impl Session {
     fn execute(&mut self, now: Instant, request: InputLine) {
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
-            self.waiting.defer(&mut self.core, WaitingLine::AfterLeave(request));
+            self.waiting.defer(&mut self.core, WaitingLine::Again(request));
         } else {
             self.route(now, request);
         }
@@ -76,9 +78,10 @@ impl Session {
             }
             Command::Invite { group } => self.act_on(now, re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(now, re, &invitation),
-            Command::Send { group, text } => {
-                self.act_on(now, re, group, GroupAction::Send(group_codec::encode(&text)))
-            }
+            Command::TalkTo { user } => self.groups.talk_to(core, re, user),
+            Command::People(command) => self.route_people(now, re, command),
+            Command::Report(event) => core.emit(*event),
+            Command::Send { group, text } => self.send(now, re, group, text),
             Command::Private { to, text } => self.write(now, re, to, text),
             Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
             Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
@@ -88,13 +91,9 @@ impl Session {
             },
             Command::Notify { of } => core.notice(re, Notice::Alerts { of }),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
-            Command::Reply { group, to, text } => self.reply(now, re, group, to, &text),
+            Command::Reply { group, to, text } => self.reply(now, re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
-            Command::Export { path } => {
-                if let Some(group) = self.groups.target(core, re, None) {
-                    self.export(re, ExportRequest { group, path });
-                }
-            }
+            Command::Export { chat, format, path } => self.begin_export(re, chat, format, path),
             Command::SendFile { chats, path } => {
                 self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
             }
@@ -149,7 +148,7 @@ impl Session {
             WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
             WaitingLine::Search { re, words } => self.search(re, words),
             WaitingLine::Export { re, request } => self.export(re, request),
-            WaitingLine::AfterLeave(line) => self.execute(now, line),
+            WaitingLine::Again(line) => self.execute(now, line),
         }
     }
 
@@ -161,17 +160,32 @@ impl Session {
         }
     }
 
-    /// Answers a message in a group.
+    /// Sends a text to a group, by default to the current conversation.
+    fn send(&mut self, now: Instant, re: Option<u64>, group: Option<GroupName>, text: Bytes) {
+        match (group, self.groups.current_chat()) {
+            (None, Some(Chat::User(to))) => self.write(now, re, to, text),
+            _ => self.act_on(now, re, group, GroupAction::Send(group_codec::encode(&text))),
+        }
+    }
+
+    /// Answers a message in its group, or in private if it was private.
     fn reply(
         &mut self,
         now: Instant,
         re: Option<u64>,
         group: Option<GroupName>,
         to: MessageRef,
-        text: &[u8],
+        text: Bytes,
     ) {
-        match self.groups.resolve_answered(&self.core, group, to) {
-            Ok(id) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, text))),
+        let answered = self.groups.resolve_answered(&self.core, group, to);
+        let may_be_private = match (self.groups.current_chat(), to) {
+            (Some(Chat::User(_)), _) | (None, MessageRef::Id(_)) => true,
+            (_, MessageRef::Id(_)) => answered.is_err(),
+            (_, MessageRef::LatestOf(_)) => false,
+        };
+        match answered {
+            _ if group.is_none() && may_be_private => self.respond(re, None, Some(to), Response::Reply(text)),
+            Ok(id) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
             Err(text) => self.core.error(re, ErrorCode::BadCommand, text),
         }
     }
@@ -199,7 +213,7 @@ impl Session {
     ///
     /// The answer includes everything that the user typed there before, so the request may have to wait for it.
     fn query_history(&mut self, re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart) {
-        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current()) else { return };
+        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current_chat()) else { return };
         if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
             return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
         }
@@ -217,10 +231,19 @@ impl Session {
         self.history.search(&mut self.core, re, words);
     }
 
-    /// Writes a group's messages to a file, once this node is in the group and the user's earlier lines are delivered.
+    /// Exports a conversation, by default the current one.
+    fn begin_export(&mut self, re: Option<u64>, chat: Option<Chat>, format: ExportFormat, path: PathBuf) {
+        let chat = chat.or(self.groups.current_chat());
+        let Some(chat) = chat.or_else(|| self.groups.target(&mut self.core, re, None).map(Chat::Group)) else { return };
+        let (names, hidden) = (self.core.people.names().clone(), self.core.people.blocked());
+        self.export(re, ExportRequest { chat, format, names, hidden, path });
+    }
+
+    /// Writes a conversation to a file, once this node is in its group and the user's earlier lines are delivered.
     fn export(&mut self, re: Option<u64>, request: ExportRequest) {
-        let is_behind = !self.groups.is_member(request.group) && self.groups.get(request.group).is_some()
-            || self.is_history_behind(Chat::Group(request.group))
+        let is_joining = |group| !self.groups.is_member(group) && self.groups.get(group).is_some();
+        let is_behind = matches!(request.chat, Chat::Group(group) if is_joining(group))
+            || self.is_history_behind(request.chat)
             || !self.files.is_idle(&self.core);
         if is_behind || !self.history.has_room() {
             return self.waiting.defer(&mut self.core, WaitingLine::Export { re, request });
@@ -229,7 +252,7 @@ impl Session {
     }
 
     /// Whether a message that the user typed for this conversation is not in its history yet.
-    fn is_history_behind(&self, chat: Chat) -> bool {
+    pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
         let is_sending = match chat {
             Chat::Group(group) if !self.groups.is_member(group) => return false,
             Chat::Group(group) => self.core.awaits_delivery(group),

@@ -77,6 +77,8 @@ impl Session {
                 self.history.handle_history(core, answer, |group| self.groups.is_member(group));
             }
             StoreReply::Found(found) => self.history.handle_found(core, found),
+            StoreReply::LookedUp(found) => self.responses.handle_found(core, now, found),
+            StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported, 0),
             StoreReply::ExportedRest { count, missing } => {
                 self.history.handle_exported(core, Ok(count), missing)
@@ -84,7 +86,7 @@ impl Session {
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),
             StoreReply::Working { lost } => core.notice(None, Notice::StoreBack { lost }),
         }
-        core.push(Effect::RetryLines);
+        self.core.push(Effect::RetryLines);
         self.settle(now);
     }
 }

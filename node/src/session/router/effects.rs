@@ -18,6 +18,8 @@ impl Session {
                 self.handle_effect(now, effect);
             } else if let Some(event) = self.core.tracker.poll_event() {
                 self.handle_tracker(now, event);
+            } else if self.core.refresh_people(now) {
+                self.core.push(Effect::ShareFacts);
             } else if self.core.endpoint.take_peers_changed() {
                 self.handle_peer_changes(now);
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
@@ -38,11 +40,14 @@ impl Session {
                 self.nearby.update(core, now);
                 if !core.journal.returns_to(group) {
                     self.keeper.forget(group);
+                    self.facts.forget(group);
                 }
             }
             Effect::Locate(user) => self.reachability.locate(core, now, user),
             Effect::Located(user, place) => self.private.handle_located(core, outbox, now, user, place),
             Effect::Posted(label, result) => match label.group {
+                Some(group) if label.is_note => self.facts.handle_posted(core, group, label.key, result),
+                None if label.is_note => {}
                 Some(group) => self.keeper.handle_posted(core, outbox, now, (group, label.to), result),
                 None => self.private.handle_posted(core, outbox, now, label, result),
             },
@@ -54,6 +59,15 @@ impl Session {
                 self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer)));
             }
             Effect::Offer { re, chat: Chat::User(to), offer } => self.write(now, re, to, offer.encode()),
+            Effect::Respond { re, chat: Chat::Group(group), extra } => {
+                self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_extra(&extra)));
+            }
+            Effect::Respond { re, chat: Chat::User(to), extra } => self.write(now, re, to, extra.encode()),
+            Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
+            Effect::ShareFacts => self.facts.share(core, &self.groups, now),
+            Effect::Rekeyed(group) => self.keeper.handle_rekeyed(core, now, group),
+            Effect::Expelled(group) => self.act_on(now, None, Some(group), GroupAction::Leave),
+            Effect::Tell(to, text) => self.write(now, None, to, text),
             Effect::ProgressDue => self.progress.look(core, &self.keeper, now),
         }
     }
@@ -62,6 +76,7 @@ impl Session {
         let core = &mut self.core;
         self.groups.handle_peer_changes(core, now);
         core.note_keys();
+        core.push(Effect::ShareFacts);
         self.peers.update(core);
         self.nearby.update(core, now);
         self.groups.find_conflicts(core);

@@ -4,8 +4,11 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, Event, Message, StoredMessage, ViewInfo};
 
-use crate::model::payload::group_codec;
-use crate::model::{JournalRecord, Notice, SessionEvent};
+use crate::model::payload::extra::Extra;
+use crate::model::payload::note::Note;
+use crate::model::payload::stamp::Stamp;
+use crate::model::payload::{self, group_codec};
+use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
 use crate::session::Session;
 use crate::session::context::{Effect, SessionPhase};
 
@@ -53,7 +56,10 @@ impl Session {
             Event::View { group, view, joined, left, cause } => {
                 self.groups.report(core, now, group, &view);
                 self.note_view(now, group, &view, if cause == Cause::Leave { &left } else { &[] });
-                self.core.emit(SessionEvent::View { group, view, joined, left, cause });
+                self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
+                if self.groups.is_member(group) {
+                    self.facts.handle_view(&mut self.core, &mut self.groups, now, group, &view);
+                }
                 self.sleep.note_view(&mut self.core, now, group, cause);
             }
             Event::Left { group, clean } => self.groups.handle_end(core, now, group, clean),
@@ -70,11 +76,26 @@ impl Session {
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => core.notice(None, Notice::HistoryGap { group }),
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
-            Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => {
-                self.private.handle_event(core, now, event);
+            Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => self.handle_private(now, event),
+            Event::PrivateWritable { to } => {
+                self.private.look_again(core, now, |other, _| other == to);
+                core.push(Effect::ShareFacts);
             }
-            Event::PrivateWritable { to } => self.private.look_again(core, now, |other, _| other == to),
         }
+    }
+
+    /// Handles an event of a private conversation, which carries messages and notes.
+    fn handle_private(&mut self, now: Instant, event: Event) {
+        if let Event::Private { from, id, payload, .. } = &event
+            && let Some(note) = Note::decode(payload)
+            && let Some(key) = self.core.endpoint.certificate(id.sender.incarnation).map(|its| its.user)
+        {
+            self.handle_note(now, *from, key, note);
+        }
+        if let Event::Unconfirmed { to, .. } = event {
+            self.facts.handle_unconfirmed(&mut self.core, to);
+        }
+        self.private.handle_event(&mut self.core, now, event);
     }
 
     fn deliver(&mut self, now: Instant, message: Message) {
@@ -84,11 +105,21 @@ impl Session {
         if caught_up {
             core.note_seen(from);
         }
-        self.keeper.handle_message(core, now, group, &stored, caught_up);
-        self.groups.note_latest(group, from, id);
-        core.record_delivery(group, stored, caught_up);
-        let (order, text) = (self.groups.order(core, group), group_codec::decode(&message.payload));
-        core.emit(SessionEvent::Message { message, order, text, again: false });
+        let label = core.label(&message);
+        let written_at = label.as_ref().and_then(|label| Stamp::micros(label));
+        self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
+        core.record_delivery(group, stored, caught_up, written_at);
+        match payload::hidden(Chat::Group(group), &message.payload) {
+            Some(Extra::Title(version, title)) => self.facts.handle_title(core, now, group, from, (version, title)),
+            // The store reports what an amendment changes.
+            Some(_) => {}
+            None if core.is_blocked(from, message.proof.as_ref().map(|proof| proof.author)) => {}
+            None => {
+                self.groups.note_latest(group, from, id);
+                let (order, text) = (self.groups.order(core, group), group_codec::decode(&message.payload));
+                core.emit(SessionEvent::Message { message, order, text: text.written(written_at), again: false });
+            }
+        }
     }
 
     /// Handles this node's first view of a group.
@@ -97,7 +128,9 @@ impl Session {
             self.note_view(now, group, &view, &[]);
             let core = &mut self.core;
             let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
-            self.groups.handle_joined(core, now, group, view);
+            self.groups.handle_joined(core, now, group, view.clone());
+            self.facts.show_title(core, group);
+            self.facts.handle_view(core, &mut self.groups, now, group, &view);
             if has_letters || self.keeper.is_subscribed(core, group) {
                 self.inbox.rewind(core, now);
             }

@@ -43,7 +43,7 @@ impl Session {
             GroupAction::Switch | GroupAction::Why | GroupAction::Invite => {
                 self.lists.reject(core, now, re, group, false);
             }
-            GroupAction::Send(_) | GroupAction::Keep { .. } => core.not_a_member(re, group),
+            GroupAction::Send(_) | GroupAction::Keep { .. } | GroupAction::Manage(_) => core.not_a_member(re, group),
             GroupAction::Members => self.lists.list_members(core, now, re, group),
         }
     }
@@ -104,6 +104,7 @@ impl Session {
                     }
                 }
             }
+            GroupAction::Manage(what) => self.manage(now, re, group, what),
             GroupAction::Members => emit_own_members(core, re, group, self.reachability.absent_from(group)),
             GroupAction::Why => {
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })

@@ -8,6 +8,7 @@ mod driver;
 mod effects;
 mod events;
 mod group_lines;
+mod people;
 mod phases;
 mod tracker_events;
 mod waiting_lines;

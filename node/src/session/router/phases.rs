@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use decury::base::time::Instant;
 use decury::endpoint::Event;
 
+use crate::model::{Notice, PeopleNotice};
 use crate::session::Session;
 use crate::session::context::{Ending, Part, SessionPhase};
 
@@ -44,6 +45,9 @@ impl Session {
     pub(crate) fn start(&mut self, tracker: Option<SocketAddr>) {
         let earlier = self.core.start(tracker);
         self.for_each_part(|part, core| part.announce(core));
+        for user in self.core.people.blocked() {
+            self.core.notice(None, Notice::People(PeopleNotice::Blocked(user, true)));
+        }
         self.core.requeue(earlier);
     }
 

@@ -71,6 +71,7 @@ impl Session {
         }
         self.sleep.handle_timeout(&mut self.core, now);
         self.groups.handle_signed_in(&mut self.core, now);
+        self.facts.post(&mut self.core, &mut self.outbox, now);
     }
 
     fn handle_answer(&mut self, now: Instant, answer: Answer) {

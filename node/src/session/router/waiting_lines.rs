@@ -9,7 +9,7 @@ use decury::endpoint::SendError;
 use decury::order::Order;
 
 use crate::model::journal_record::ExportRequest;
-use crate::model::{Chat, ErrorCode, HistoryPart, InputLine};
+use crate::model::{Chat, ErrorCode, HistoryPart, InputLine, Management};
 use crate::session::context::{Core, Part};
 
 /// The number of lines that can wait. Further lines fail with `busy`.
@@ -42,7 +42,7 @@ impl WaitingLines {
             WaitingLine::History { .. }
             | WaitingLine::Search { .. }
             | WaitingLine::Export { .. }
-            | WaitingLine::AfterLeave(_) => false,
+            | WaitingLine::Again(_) => false,
         };
         self.lines.iter().any(waits_for_room)
     }
@@ -110,6 +110,7 @@ pub(crate) enum GroupAction {
     Members,
     Why,
     Keep { is_on: bool },
+    Manage(Management),
     Leave,
 }
 
@@ -126,8 +127,8 @@ pub(crate) enum WaitingLine {
     Search { re: Option<u64>, words: Vec<String> },
     /// The export waits until the earlier lines are in the history.
     Export { re: Option<u64>, request: ExportRequest },
-    /// The join waits until this node has left another group of that name.
-    AfterLeave(InputLine),
+    /// The line waits for the end of another group of that name, or for the history that it refers to.
+    Again(InputLine),
 }
 
 impl WaitingLine {
@@ -135,7 +136,7 @@ impl WaitingLine {
     fn re(&self) -> Option<u64> {
         match self {
             WaitingLine::Task(task) => task.re,
-            WaitingLine::AfterLeave(line) => line.re,
+            WaitingLine::Again(line) => line.re,
             WaitingLine::Private { re, .. }
             | WaitingLine::History { re, .. }
             | WaitingLine::Export { re, .. }
@@ -147,7 +148,7 @@ impl WaitingLine {
     fn is_for(&self, group: GroupName) -> bool {
         match self {
             WaitingLine::Task(task) => task.group == group,
-            WaitingLine::Export { request, .. } => request.group == group,
+            WaitingLine::Export { request, .. } => request.chat == Chat::Group(group),
             _ => false,
         }
     }

@@ -2,24 +2,22 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Known, StoredMessage};
 use decury::identity::GroupKey;
 use decury::order::Order;
-use rusqlite::{Error, OptionalExtension as _, Statement, ToSql, Transaction, params};
+use rusqlite::{Error, Statement, ToSql, Transaction, params};
 
 use super::offered_files;
-use super::row::{COUNT_BITS, entry, number, parsed, proof_column};
-use super::search::search;
-use crate::model::journal_record::{
-    HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress,
-};
-use crate::model::{Chat, HistoryPart, JournalRecord, StoreReply, StoreTask};
+use super::reading::{self, Talk};
+use super::row::{COUNT_BITS, chat_key, id_columns, number, parsed, proof_column};
+use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress};
+use crate::model::payload::{self, extra::Extra};
+use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
 /// The fixed part of a message's size in bytes. Its text and its clock add to this.
 const MESSAGE_COST: u64 = 64;
-/// The most bytes of text in one answer.
-const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
 /// The number of full private conversations that the file has room for. Everyone in reach can begin one.
@@ -40,6 +38,8 @@ struct StoredChat {
     bytes: u64,
     known: Known,
     is_changed: bool,
+    /// Whether an amendment may have come before its message.
+    has_amendments: bool,
 }
 
 impl StoredChat {
@@ -65,6 +65,7 @@ pub(super) struct Batch<'a> {
     cache: &'a mut StoredChats,
     /// The time of the last task.
     at: i64,
+    answers: Vec<StoreReply>,
 }
 
 impl<'a> Batch<'a> {
@@ -75,11 +76,11 @@ impl<'a> Batch<'a> {
         cache: &'a mut StoredChats,
     ) -> Result<Batch<'a>, Error> {
         let insert =
-            transaction.prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")?;
+            transaction.prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)")?;
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
         }
-        Ok(Batch { transaction, insert, me, history, cache, at: 0 })
+        Ok(Batch { transaction, insert, me, history, cache, at: 0, answers: Vec::new() })
     }
 
     /// Executes all tasks and returns the answers to the requests among them.
@@ -87,26 +88,31 @@ impl<'a> Batch<'a> {
         mut self,
         tasks: impl Iterator<Item = &'t (u64, StoreTask)>,
     ) -> Result<Vec<StoreReply>, Error> {
-        let mut answers = Vec::new();
         for (at, task) in tasks {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
             match task {
                 StoreTask::Append(record) => self.append(record)?,
-                StoreTask::Query(query) => answers.push(StoreReply::History(Ok(self.query(query)?))),
+                StoreTask::Query(query) => self.answers.push(StoreReply::History(Ok(reading::query(self.transaction, query)?))),
+                StoreTask::Lookup(lookup) => self.answers.push(StoreReply::LookedUp(Ok(reading::look_up(self.transaction, self.me, *lookup)?))),
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => {}
                 StoreTask::Search(query) => {
-                    answers.push(StoreReply::Found(Ok(search(self.transaction, query)?)));
+                    self.answers.push(StoreReply::Found(Ok(reading::search(self.transaction, query)?)));
                 }
             }
         }
         self.settle()?;
-        Ok(answers)
+        Ok(self.answers)
     }
 
     fn append(&mut self, record: &JournalRecord) -> Result<(), Error> {
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(*group, *order, *key),
+            JournalRecord::Rekeyed { group, key } => self.set_of_group("secret", *group, &key.to_bytes()),
+            JournalRecord::Facts { group, facts } => {
+                self.set_of_group("facts", *group, &postcard::to_stdvec(facts).unwrap_or_default())
+            }
+            JournalRecord::Person(person) => self.person(person),
             JournalRecord::Left { group } => self.left(*group),
             JournalRecord::Invited { group, addresses } => {
                 let words =
@@ -130,33 +136,20 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
-            JournalRecord::Delivered { group, message, caught_up } => {
-                self.add_message(Chat::Group(*group), message, *caught_up)
+            JournalRecord::Delivered { group, message, caught_up, written_at } => {
+                self.add_message(Chat::Group(*group), message, *caught_up, *written_at)
             }
             JournalRecord::Known { group, last } => {
                 let stored = self.stored(Chat::Group(*group))?;
                 last.iter().for_each(|&id| stored.note_known(id));
                 Ok(())
             }
-            JournalRecord::PrivateSent { to, id, text } => {
-                let (incarnation, joined, count) = columns(*id);
-                let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
-                           VALUES (?, ?, ?, ?, ?)";
-                let row = params![incarnation, joined, count, to.as_str(), &text[..]];
-                self.transaction.execute(sql, row)?;
-                self.add_message(Chat::User(*to), &StoredMessage::direct(*id, self.me, text.clone()), false)
-            }
+JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
-                self.transaction.execute(sql, columns(*id)).map(drop)
+                self.transaction.execute(sql, id_columns(*id)).map(drop)
             }
-            JournalRecord::PrivateReceived { from, id, text } => {
-                let (incarnation, joined, count) = columns(*id);
-                let at = self.next_recency()?;
-                let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
-                self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
-                self.add_message(Chat::User(*from), &StoredMessage::direct(*id, *from, text.clone()), false)
-            }
+JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from, *id, text),
             JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
                 let sql = "INSERT OR REPLACE INTO subscriptions VALUES (?, ?, ?)";
                 let row = params![group.as_str(), user.as_str(), subscription.encode()];
@@ -173,6 +166,35 @@ impl<'a> Batch<'a> {
         }
     }
 
+fn private_sent(&mut self, to: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
+                let (incarnation, joined, count) = id_columns(id);
+                let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
+                           VALUES (?, ?, ?, ?, ?)";
+                let row = params![incarnation, joined, count, to.as_str(), &text[..]];
+                self.transaction.execute(sql, row)?;
+                self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text.clone()), false, None)
+            }
+
+fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
+                let (incarnation, joined, count) = id_columns(id);
+                let at = self.next_recency()?;
+                let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
+                self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
+                self.add_message(Chat::User(from), &StoredMessage::direct(id, from, text.clone()), false, None)
+            }
+
+    fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
+        let sql = format!("UPDATE talks SET {column} = ? WHERE kind = 0 AND name = ?");
+        self.transaction.execute(&sql, params![value, group.as_str()]).map(drop)
+    }
+
+    fn person(&self, person: &Person) -> Result<(), Error> {
+        let Person { key, name, display_name, named_at, has_card, is_blocked } = person;
+        let display_name = display_name.as_ref().map(|name| name.as_str());
+        let row = params![key.0, name.as_str(), display_name, named_at.cast_signed(), has_card, is_blocked];
+        self.transaction.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?)", row).map(drop)
+    }
+
     /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.
     fn next_recency(&mut self) -> Result<i64, Error> {
         let sql = "SELECT coalesce(max(at), 0) FROM (SELECT at FROM heard UNION ALL SELECT at FROM known)";
@@ -185,7 +207,7 @@ impl<'a> Batch<'a> {
 
     fn left(&self, group: GroupName) -> Result<(), Error> {
         let statements = [
-            "UPDATE talks SET joined = 0 WHERE kind = 0 AND name = ?",
+            "UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?",
             "DELETE FROM subscriptions WHERE talk = ?",
             "DELETE FROM backlogs WHERE talk = ?",
         ];
@@ -194,7 +216,7 @@ impl<'a> Batch<'a> {
 
     fn backlog(&self, group: GroupName, user: UserName, first: Option<MessageId>) -> Result<(), Error> {
         let (group, user) = (group.as_str(), user.as_str());
-        let Some((incarnation, joined, count)) = first.map(columns) else {
+        let Some((incarnation, joined, count)) = first.map(id_columns) else {
             let sql = "DELETE FROM backlogs WHERE talk = ? AND user = ?";
             return self.transaction.execute(sql, [group, user]).map(drop);
         };
@@ -234,7 +256,7 @@ impl<'a> Batch<'a> {
         self.transaction.execute(sql, params![KNOWN_PEERS_MAX as i64]).map(drop)
     }
 
-    fn add_message(&mut self, chat: Chat, message: &StoredMessage, caught_up: bool) -> Result<(), Error> {
+    fn add_message(&mut self, chat: Chat, message: &StoredMessage, caught_up: bool, written_at: Option<u64>) -> Result<(), Error> {
         let (at, id, clock) = (self.at, message.id, message.clock.to_string());
         let stored = self.stored(chat)?;
         let place = stored.message(stored.last + 1);
@@ -243,8 +265,12 @@ impl<'a> Batch<'a> {
         if matches!(chat, Chat::Group(_)) && !caught_up {
             stored.note_known(id);
         }
-        let (incarnation, joined, count) = columns(id);
+        let (incarnation, joined, count) = id_columns(id);
         let (from, text) = (message.from.as_str(), &message.payload[..]);
+        let target = payload::hidden(chat, &message.payload).map(|extra| match extra {
+            Extra::Amendment(amendment) => Some(amendment.target),
+            _ => None,
+        });
         let row = params![
             place,
             incarnation,
@@ -257,11 +283,26 @@ impl<'a> Batch<'a> {
             clock,
             message.proven,
             proof_column(message.proof.as_deref()),
+            written_at.map(u64::cast_signed),
+            target.map(|target| target.map(|id| id.to_string()).unwrap_or_default()),
         ];
         if self.insert.execute(row)? > 0 {
             let stored = self.stored(chat)?;
             stored.last += 1;
             stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
+            stored.has_amendments |= target.is_some();
+            if let Some(original) = target.unwrap_or(Some(id)).filter(|_| stored.has_amendments) {
+                self.review(chat, original, id)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
+        let (db, stored) = (self.transaction, self.stored(chat)?);
+        if let Some((review, growth)) = (Talk { db, chat, number: stored.number }).review(original, new)? {
+            stored.bytes = stored.bytes.saturating_add_signed(growth);
+            self.answers.push(StoreReply::Reviewed(Box::new(review)));
         }
         Ok(())
     }
@@ -270,7 +311,7 @@ impl<'a> Batch<'a> {
     /// and never too little.
     fn shown(&mut self, chat: Chat, id: MessageId) -> Result<(), Error> {
         let number = self.stored(chat)?.number;
-        let (incarnation, joined, count) = columns(id);
+        let (incarnation, joined, count) = id_columns(id);
         let sql = "UPDATE talks SET shown = max(shown, message.number - (talks.number << 40)) FROM messages AS message
                    WHERE talks.number = ?1 AND message.number >> 40 = ?1
                    AND message.incarnation = ?2 AND message.joined = ?3 AND message.count = ?4";
@@ -282,13 +323,15 @@ impl<'a> Batch<'a> {
         match self.cache.rows.entry(chat) {
             Entry::Occupied(known) => Ok(known.into_mut()),
             Entry::Vacant(new) => {
-                let (kind, name) = key(&chat);
+                let (kind, name) = chat_key(&chat);
                 let sql = "INSERT OR IGNORE INTO talks (kind, name) VALUES (?, ?)";
                 self.transaction.execute(sql, params![kind, name])?;
-                let sql = "SELECT number, last, bytes FROM talks WHERE kind = ? AND name = ?";
+                let sql = "SELECT number, last, bytes,
+                           EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > '')
+                           FROM talks WHERE kind = ? AND name = ?";
                 let stored = self.transaction.query_row(sql, params![kind, name], |row| {
                     let (number, last, bytes) = (row.get(0)?, row.get(1)?, number(row, 2)?);
-                    Ok(StoredChat { number, last, bytes, known: Known::new(), is_changed: false })
+                    Ok(StoredChat { number, last, bytes, known: Known::new(), is_changed: false, has_amendments: row.get(3)? })
                 })?;
                 Ok(new.insert(stored))
             }
@@ -311,7 +354,7 @@ impl<'a> Batch<'a> {
             }
             update.execute(params![stored.last, stored.bytes.cast_signed(), stored.number])?;
             for (sender, count) in std::mem::take(&mut stored.known) {
-                let (incarnation, joined, count) = columns(MessageId { sender, count });
+                let (incarnation, joined, count) = id_columns(MessageId { sender, count });
                 know.execute(params![stored.number, incarnation, joined, count, at])?;
             }
             stored.is_changed = false;
@@ -336,58 +379,6 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
-    fn query(&self, query: &HistoryQuery) -> Result<Option<(Chat, Vec<HistoryEntry>)>, Error> {
-        for chat in &query.chats {
-            if let Some(messages) = self.read(chat, query.last.min(HISTORY_QUERY_MAX), query.part)? {
-                return Ok(Some((*chat, messages)));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Returns messages of a conversation, oldest first.
-    ///
-    /// Returns `None` if the conversation has no messages, or not the one next to which the part is.
-    fn read(&self, chat: &Chat, count: usize, part: HistoryPart) -> Result<Option<Vec<HistoryEntry>>, Error> {
-        let (kind, name) = key(chat);
-        let sql = "SELECT number FROM talks WHERE kind = ? AND name = ?";
-        let number = self.transaction.query_row(sql, params![kind, name], |row| row.get::<_, i64>(0));
-        let Some(number) = number.optional()? else { return Ok(None) };
-        let (mut first, mut end) = (number << COUNT_BITS, (number + 1) << COUNT_BITS);
-        let is_forward = matches!(part, HistoryPart::After(_));
-        if let HistoryPart::Before(id) | HistoryPart::After(id) = part {
-            let Some(place) = self.place(number, id)? else { return Ok(None) };
-            if is_forward { first = place + 1 } else { end = place }
-        }
-        let mut select = self.transaction.prepare(&format!(
-            "SELECT incarnation, joined, count, sender, at, caught_up, text, proven, clock FROM messages \
-             WHERE number >= ? AND number < ? ORDER BY number {} LIMIT ?",
-            if is_forward { "ASC" } else { "DESC" }
-        ))?;
-        let mut rows = select.query(params![first, end, count as i64])?;
-        let (mut messages, mut bytes) = (Vec::new(), 0);
-        while let Some(row) = rows.next()? {
-            let message = entry(row, chat)?;
-            bytes += message.text.size();
-            if bytes > HISTORY_QUERY_BYTES {
-                break;
-            }
-            messages.push(message);
-        }
-        if !is_forward {
-            messages.reverse();
-        }
-        Ok((part != HistoryPart::Latest || !messages.is_empty()).then_some(messages))
-    }
-
-    /// Returns a message's number in the table.
-    fn place(&self, talk: i64, id: MessageId) -> Result<Option<i64>, Error> {
-        let (incarnation, joined, count) = columns(id);
-        let mut select = self.transaction.prepare(
-            "SELECT number FROM messages WHERE number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?",
-        )?;
-        select.query_row(params![talk, incarnation, joined, count], |row| row.get(0)).optional()
-    }
 }
 
 /// Deletes the oldest messages of a conversation until the rest fits. Reads only the rows that it deletes.
@@ -409,13 +400,3 @@ fn trim(transaction: &Transaction<'_>, stored: &mut StoredChat, history: u64) ->
     transaction.execute("DELETE FROM messages WHERE number BETWEEN ? AND ?", params![first, upto]).map(drop)
 }
 
-fn key(chat: &Chat) -> (i64, &str) {
-    match chat {
-        Chat::Group(group) => (0, group.as_str()),
-        Chat::User(user) => (1, user.as_str()),
-    }
-}
-
-fn columns(id: MessageId) -> (i64, u32, i64) {
-    (id.sender.incarnation.0.cast_signed(), id.sender.join, id.count.cast_signed())
-}

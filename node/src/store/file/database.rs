@@ -11,22 +11,24 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::limits::{STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{GroupKey, UserKey, UserSecret};
-use decury_cli::database::DatabaseError;
+use decury_cli::database::{DatabaseError, explain};
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
-use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
+use rusqlite::{Connection, Error, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
+use super::reading::Talk;
 use super::row::{
-    COUNT_BITS, author_proof, chat, entry, message_id, number, parsed, pending_invitation, subscription,
+    COUNT_BITS, author_proof, chat, message_id, number, parsed, pending_invitation, subscription,
 };
 use super::{limit, offered_files};
 use crate::model::journal_record::{
     ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
     UnconfirmedMessage, UnshownMessages,
 };
-use crate::model::{Chat, Restored, StoreReply, StoreTask};
+use crate::model::{Chat, Person, Restored, StoreReply, StoreTask};
+use crate::model::group_facts::StoredFacts;
 use crate::store::export::export;
 
 /// The number of members of one group whose last message is remembered.
@@ -58,6 +60,8 @@ impl Database {
             tidy(start)?;
             Ok(restored)
         })?;
+        // A withdrawn text must not stay in free space.
+        connection.pragma_update(None, "secure_delete", true).map_err(|error| explain(path, &error))?;
         let history = limit::in_force(history, restored.excess);
         Ok((Database { connection, me, history, cache: StoredChats::default() }, restored))
     }
@@ -98,34 +102,28 @@ impl Database {
         if done.is_err() {
             self.cache = StoredChats::default();
         }
+        let erases = |answer: &StoreReply| matches!(answer, StoreReply::Reviewed(review) if !review.erased.is_empty());
+        if done.iter().flatten().any(erases)
+            && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
+        {
+            log::warn!("a withdrawn text stays in the store's log for now: {error}");
+        }
         done
     }
 
-    /// Writes a group's messages to a file as it reads them. Gives up once `is_closing` is set.
-    pub(super) fn export(
-        &self,
-        request: &ExportRequest,
-        is_closing: &AtomicBool,
-    ) -> Result<StoreReply, Error> {
-        let sql = "SELECT number, last - (SELECT count(*) FROM messages WHERE number >> 40 = talks.number)
-                   FROM talks WHERE kind = 0 AND name = ?";
-        let talk = self
-            .connection
-            .query_row(sql, [request.group.as_str()], |row| Ok((row.get(0)?, number(row, 1)?)));
-        let (talk, missing): (Option<i64>, u64) = talk.optional()?.unwrap_or_default();
-        let mut select = self.connection.prepare(
-            "SELECT incarnation, joined, count, sender, at, caught_up, text, proven, clock FROM messages
-             WHERE number >= ?1 << ?2 AND number < (?1 + 1) << ?2 ORDER BY number",
-        )?;
-        let rows =
-            select.query_map(params![talk, COUNT_BITS], |row| entry(row, &Chat::Group(request.group)))?;
-        let messages = rows.map(|row| match is_closing.load(Ordering::Relaxed) {
-            true => Err(io::Error::other("the node ends")),
-            false => {
-                row.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}")))
-            }
-        });
-        Ok(export(&request.path, messages, missing))
+    /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.
+    pub(super) fn export(&self, request: &ExportRequest, is_closing: &AtomicBool) -> Result<StoreReply, Error> {
+        let Some(talk) = Talk::of(&self.connection, request.chat)? else { return Ok(export(request, 0, |_| Ok(()))) };
+        let sql = "SELECT last - (SELECT count(*) FROM messages WHERE number >> 40 = ?1) FROM talks WHERE number = ?1";
+        let missing = self.connection.query_row(sql, [talk.number], |row| number(row, 0))?;
+        Ok(export(request, missing, |add| {
+            let mut written = Ok(());
+            let read = talk.scan(talk.whole(), true, &request.hidden, |line| {
+                written = if is_closing.load(Ordering::Relaxed) { Err(io::Error::other("the node ends")) } else { add(line) };
+                written.is_ok()
+            });
+            read.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}"))).and(written)
+        }))
     }
 }
 
@@ -191,6 +189,9 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         unshown: unshown(db, me)?,
         files: offered_files::all(db)?,
         excess: None,
+        people: people(db)?,
+        facts: facts(db)?,
+        written: written(db)?,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
             Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
         })?
@@ -202,6 +203,32 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         .into_iter()
         .collect(),
     })
+}
+
+fn people(db: &Connection) -> Result<Vec<Person>, Error> {
+    list(db, "SELECT key, name, display_name, named_at, has_card, blocked FROM people", |row| {
+        let display_name = row.get::<_, Option<String>>(2)?.and_then(|name| name.parse().ok());
+        let (key, name, named_at) = (UserKey(row.get(0)?), parsed(row, 1)?, number(row, 3)?);
+        Ok(Person { key, name, display_name, named_at, has_card: row.get(4)?, is_blocked: row.get(5)? })
+    })
+}
+
+fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
+    let all = list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
+        let facts = postcard::from_bytes(&row.get::<_, Vec<u8>>(1)?);
+        Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
+    });
+    Ok(all?.into_iter().collect())
+}
+
+/// Reads when the messages that other members may get were written.
+fn written(db: &Connection) -> Result<BTreeMap<MessageId, u64>, Error> {
+    let sql = format!(
+        "SELECT m.incarnation, m.joined, m.count, m.written FROM talks AS t CROSS JOIN messages AS m
+         WHERE t.joined > 0 AND m.written IS NOT NULL
+         AND m.number BETWEEN (t.number << 40) + max(0, t.last - {STORE_MESSAGES}) AND (t.number << 40) + t.last"
+    );
+    Ok(list(db, &sql, |row| Ok((message_id(row)?, number(row, 3)?)))?.into_iter().collect())
 }
 
 /// Reads the key of a secret group.

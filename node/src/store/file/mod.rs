@@ -10,7 +10,8 @@ mod offered_files;
 #[cfg(test)]
 mod opening_tests;
 mod row;
-mod search;
+mod reading;
+mod amending;
 #[cfg(test)]
 mod tests;
 mod worker;
@@ -28,8 +29,7 @@ use decury::identity::UserSecret;
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
-use crate::model::journal_record::ExportRequest;
-use crate::model::{Chat, Restored, StoreReply, StoreTask};
+use crate::model::{Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 use crate::store::memory::Memory;
 use crate::wake::LoopWaker;
@@ -170,12 +170,14 @@ impl Store {
                     memory.append(at, record);
                     *records += 1;
                     replies.push_back(StoreReply::Stored(*records));
+                    replies.extend(memory.take_reviews());
                 }
                 StoreTask::Query(query) => replies.push_back(StoreReply::History(memory.query(&query))),
-                StoreTask::Export(ExportRequest { group, path }) => {
-                    let (messages, missing) = memory.messages(Chat::Group(group));
-                    replies.push_back(export(&path, messages.cloned().map(Ok), missing));
+                StoreTask::Export(request) => {
+                    let (lines, missing) = memory.messages(request.chat, &request.hidden);
+                    replies.push_back(export(&request, missing, |add| lines.into_iter().try_for_each(add)));
                 }
+                StoreTask::Lookup(lookup) => replies.push_back(StoreReply::LookedUp(Ok(memory.look_up(lookup)))),
                 StoreTask::Search(query) => replies.push_back(StoreReply::Found(Ok(memory.search(&query)))),
             },
         }

@@ -9,8 +9,8 @@ use rusqlite::types::{FromSql, Type};
 use rusqlite::{Error, Row};
 
 use crate::model::journal_record::HistoryEntry;
-use crate::model::payload::group_codec;
-use crate::model::{Chat, Subscription, Text};
+use crate::model::payload::{group_codec, private_codec};
+use crate::model::{Chat, Subscription};
 
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;
@@ -63,30 +63,35 @@ pub(super) fn chat(row: &Row<'_>, column: usize) -> Result<Chat, Error> {
     Ok(if kind == 0 { Chat::Group(parsed(row, column + 1)?) } else { Chat::User(parsed(row, column + 1)?) })
 }
 
-/// Reads a message from a row with the columns incarnation, joined, count, sender, at, caught_up, text, proven and clock.
-pub(super) fn entry(row: &Row<'_>, chat: &Chat) -> Result<HistoryEntry, Error> {
-    Ok(HistoryEntry {
-        id: message_id(row)?,
-        from: parsed(row, 3)?,
-        at: number(row, 4)?,
-        caught_up: row.get(5)?,
-        text: text(row, chat)?,
-        proven: row.get(7)?,
-        clock: parsed(row, 8)?,
-    })
-}
-
-/// Reads the text of such a row.
-pub(super) fn text(row: &Row<'_>, chat: &Chat) -> Result<Text, Error> {
-    let payload: Vec<u8> = row.get(6)?;
-    Ok(match chat {
-        Chat::Group(_) => group_codec::decode(&payload.into()),
-        Chat::User(_) => Text::new(payload.into()),
-    })
-}
-
 /// Reads the message id in the first three columns.
 pub(super) fn message_id(row: &Row<'_>) -> Result<MessageId, Error> {
     let sender = MemberId { incarnation: Incarnation(number(row, 0)?), join: get(row, 1)? };
     Ok(MessageId { sender, count: number(row, 2)? })
+}
+
+/// The columns that [`entry`] reads.
+pub(super) const ENTRY: &str = "incarnation, joined, count, sender, at, caught_up, text, proven, clock, written";
+
+/// Reads a message as it was written.
+pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
+    let (id, payload) = (message_id(row)?, get::<Vec<u8>>(row, 6)?.into());
+    let text = match chat {
+        Chat::Group(_) => group_codec::decode(&payload).written(get::<Option<i64>>(row, 9)?.map(i64::cast_unsigned)),
+        Chat::User(_) => private_codec::text(id, payload),
+    };
+    let (from, at, clock) = (parsed(row, 3)?, number(row, 4)?, parsed(row, 8)?);
+    Ok(HistoryEntry { id, from, at, caught_up: row.get(5)?, text, proven: row.get(7)?, clock })
+}
+
+/// Returns the columns `kind` and `name` of a conversation.
+pub(super) fn chat_key(chat: &Chat) -> (i64, &str) {
+    match chat {
+        Chat::Group(group) => (0, group.as_str()),
+        Chat::User(user) => (1, user.as_str()),
+    }
+}
+
+/// Returns the columns `incarnation`, `joined` and `count` of an id.
+pub(super) fn id_columns(id: MessageId) -> (i64, u32, i64) {
+    (id.sender.incarnation.0.cast_signed(), id.sender.join, id.count.cast_signed())
 }

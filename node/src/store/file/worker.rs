@@ -158,6 +158,7 @@ impl Worker {
                 }
                 (Ok(answers), _) => answers.into_iter().for_each(|answer| self.reply(answer)),
                 (Err(error), StoreTask::Search(_)) => self.reply(StoreReply::Found(Err(trouble(&error)))),
+                (Err(error), StoreTask::Lookup(_)) => self.reply(StoreReply::LookedUp(Err(trouble(&error)))),
                 (Err(error), _) => self.reply(StoreReply::History(Err(trouble(&error)))),
             }
         }
@@ -194,7 +195,7 @@ pub(super) fn size(task: &StoreTask) -> usize {
         StoreTask::Append(
             JournalRecord::PrivateSent { text, .. } | JournalRecord::PrivateReceived { text, .. },
         ) => text.len(),
-        StoreTask::Append(_) | StoreTask::Query(_) | StoreTask::Search(_) | StoreTask::Export(_) => 0,
+        _ => 0,
     };
     text + size_of::<StoreTask>()
 }

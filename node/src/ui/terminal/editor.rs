@@ -8,7 +8,6 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use decury::base::id::GroupName;
 use decury_cli::platform::{signals, terminal};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode};
@@ -25,7 +24,7 @@ use super::line_history::{LINES_MAX, LineHistory};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
 use super::terminal_modes::Modes;
-use crate::model::{Command, ErrorCode, InputLine};
+use crate::model::{Chat, Command, ErrorCode, InputLine};
 use crate::ui::model::{Model, SharedModel};
 use crate::ui::suggest::meant;
 use crate::ui::threads::Requests;
@@ -121,7 +120,7 @@ impl LineEditor {
         while self.screen.begin() {
             let prompt = match &self.asked {
                 Some((_, question)) => question.prompt(),
-                None => prompt(self.model.read(|model| model.current())),
+                None => prompt(self.model.read(|model| model.current_chat())),
             };
             let line = self.editor.readline(&prompt);
             if self.screen.finish().is_err() {
@@ -201,7 +200,7 @@ impl LineEditor {
                     self.model.expect(re, Some(*group));
                 }
                 Command::Accept { invitation } => self.model.expect(re, Some(invitation.group)),
-                Command::RefuseJoin { .. } => self.model.expect(re, None),
+                Command::RefuseJoin { .. } | Command::TalkTo { .. } => self.model.expect(re, None),
                 _ => {}
             }
             if command.changes_group() || matches!(command, Command::Leave { .. }) {
@@ -226,11 +225,15 @@ impl Drop for LineEditor {
     }
 }
 
-/// Returns the prompt with the group that the line goes to, once that is known.
-fn prompt(group: Option<GroupName>) -> String {
-    let Some(group) = group else { return "> ".to_owned() };
-    match group.as_str().get(..PROMPT_NAME) {
-        Some(start) if group.as_str().len() > PROMPT_NAME => format!("{start}..> "),
+/// Returns the prompt with the conversation that the line goes to, once that is known.
+fn prompt(chat: Option<Chat>) -> String {
+    let group = match chat {
+        None => return "> ".to_owned(),
+        Some(Chat::Group(group)) => group.to_string(),
+        Some(Chat::User(user)) => format!("@{user}"),
+    };
+    match group.get(..PROMPT_NAME) {
+        Some(start) if group.len() > PROMPT_NAME => format!("{start}..> "),
         _ => format!("{group}> "),
     }
 }
@@ -239,9 +242,9 @@ fn prompt(group: Option<GroupName>) -> String {
 ///
 /// It keeps the old prompt's width, since the editor relies on that until the next line. If the group's name does not
 /// fit, the prompt omits it until then.
-fn redrawn(prompt_before: &str, group: Option<GroupName>) -> String {
+fn redrawn(prompt_before: &str, chat: Option<Chat>) -> String {
     let width = prompt_before.len();
-    let now = Some(prompt(group)).filter(|now| now.len() <= width).unwrap_or_else(|| prompt(None));
+    let now = Some(prompt(chat)).filter(|now| now.len() <= width).unwrap_or_else(|| prompt(None));
     format!("{now:>width$}")
 }
 
@@ -281,7 +284,7 @@ impl Highlighter for Drawing {
         // In a window that has become narrower, rows of the old line may be left below.
         let mut drawn = ERASE_BELOW.to_owned() + &self.screen.draw();
         let prompt = match is_own && prompt.ends_with("> ") {
-            true => Cow::Owned(redrawn(prompt, self.model.read(|model| model.current()))),
+            true => Cow::Owned(redrawn(prompt, self.model.read(|model| model.current_chat()))),
             false => Cow::Borrowed(prompt),
         };
         let mut end = RowEnd::new(self.columns.get(), self.widths);
@@ -335,9 +338,9 @@ mod tests {
     #[test]
     fn a_prompt_names_the_group_and_stays_short() {
         assert_eq!(prompt(None), "> ");
-        assert_eq!(prompt(Some("lobby".parse().unwrap())), "lobby> ");
-        assert_eq!(prompt(Some("sixteen-letters.".parse().unwrap())), "sixteen-letters.> ");
-        assert_eq!(prompt(Some("x".repeat(50).parse().unwrap())), format!("{}..> ", "x".repeat(16)));
+        assert_eq!(prompt(Some(Chat::Group("lobby".parse().unwrap()))), "lobby> ");
+        assert_eq!(prompt(Some(Chat::Group("sixteen-letters.".parse().unwrap()))), "sixteen-letters.> ");
+        assert_eq!(prompt(Some(Chat::Group("x".repeat(50).parse().unwrap()))), format!("{}..> ", "x".repeat(16)));
     }
 
     #[test]

@@ -8,6 +8,7 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- joined its groups, and is 0 after it has left. `last` is the number of messages so far, and `bytes` the size of those
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
+-- `facts` has a group's title, charter and members (`StoredFacts` in postcard).
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -19,13 +20,16 @@ CREATE TABLE talks (
     since INTEGER NOT NULL DEFAULT 1,
     shown INTEGER NOT NULL DEFAULT 0,
     secret BLOB,
+    facts BLOB,
     UNIQUE (kind, name)
 );
 
 -- Messages in the order of delivery. `number` is the conversation's number times 2^40, plus a count. So each conversation
 -- is stored in one place, with the oldest message first. In groups, `text` begins with the message's kind. `clock` looks
 -- like 'ann:3 bob:0', and is empty for private messages. `proven` is 0 if another member could have changed or invented
--- the message. `proof` is the author's signature.
+-- the message. `proof` is the author's signature, and `written` the time of writing in a group. `amends` is not null for a message
+-- that is no line of the conversation: it has the id of the message that it changes, or is empty if it changes none.
+-- `amended` is 1 if others may change this one.
 CREATE TABLE messages (
     number INTEGER PRIMARY KEY,
     incarnation INTEGER NOT NULL,
@@ -37,7 +41,10 @@ CREATE TABLE messages (
     text BLOB NOT NULL,
     clock TEXT NOT NULL DEFAULT '',
     proven INTEGER NOT NULL DEFAULT 1,
-    proof BLOB
+    proof BLOB,
+    written INTEGER,
+    amends TEXT,
+    amended INTEGER NOT NULL DEFAULT 0
 );
 
 -- The last known message of each member, even if it is no longer stored. All earlier ones are known too.
@@ -125,3 +132,16 @@ CREATE TABLE backlogs (
 
 -- No message is stored twice.
 CREATE UNIQUE INDEX message_ids ON messages (number >> 40, incarnation, joined, count);
+
+CREATE INDEX amendments ON messages (number >> 40, amends) WHERE amends > '';
+
+-- Display names and blocks, by key. `named_at` is when the user was last known to have that name. `has_card` is 0 for
+-- a user who may run release 0.1.0.
+CREATE TABLE people (
+    key BLOB PRIMARY KEY,
+    name TEXT NOT NULL,
+    display_name TEXT,
+    named_at INTEGER NOT NULL,
+    has_card INTEGER NOT NULL,
+    blocked INTEGER NOT NULL
+) WITHOUT ROWID;

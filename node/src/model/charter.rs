@@ -1,0 +1,279 @@
+//! Who may remove users from a secret group, who has been removed, and the key that follows from that.
+//!
+//! A charter is a set of signed entries that only grows, so members who exchange theirs end with the same one. Each
+//! removal brings a secret that the removed user does not get, and the group's key is a hash of all of them. So removals
+//! on two sides of a partition need no agreement. Each key ends in a hash of the founder's key, which proves the founder to
+//! all who have it.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::{GroupId, UserName};
+use decury::identity::{GroupKey, Signature, UserKey, UserSecret};
+use ring::digest;
+use serde::{Deserialize, Serialize};
+
+/// The number of entries in a charter, so that it fits one message.
+pub const CHARTER_MAX: usize = 24;
+/// The number of users who get a group's new key.
+pub const ROSTER_MAX: usize = 32;
+/// The room for entries that were made at the same time as the last ones.
+const CONCURRENT_MAX: usize = 8;
+const PURPOSE: &str = "charter";
+
+type Half = [u8; 16];
+
+/// The founder of a secret group, and what has been decided since.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Charter {
+    founder: UserKey,
+    /// Tells the founder's groups apart.
+    lineage: Half,
+    entries: Vec<Entry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Entry {
+    by: UserKey,
+    decision: Decision,
+    signature: Signature,
+}
+
+/// The content of an entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Decision {
+    /// The founder lets this user remove others.
+    Admin(UserKey, UserName),
+    /// A user is removed.
+    Removal(Removal),
+}
+
+/// The removal of a user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Removal {
+    /// The user's key.
+    pub key: UserKey,
+    /// The user's name.
+    pub name: UserName,
+    /// The id that the group had before.
+    pub left: GroupId,
+    /// The part of the next keys that the user lacks.
+    pub secret: Half,
+    /// The users who get those keys.
+    pub stay: Vec<UserKey>,
+    /// The users who were removed before. They stay so if the admin who did it is removed.
+    pub gone: Vec<UserKey>,
+}
+
+fn hash(parts: &[&[u8]]) -> Half {
+    let mut half = [0; 16];
+    half.copy_from_slice(&digest::digest(&digest::SHA256, &parts.concat()).as_ref()[..16]);
+    half
+}
+
+fn first_half(key: GroupKey) -> Half {
+    key.to_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+impl Charter {
+    /// Returns the first key of a new group.
+    pub fn first_key(founder: UserKey, random: Half) -> GroupKey {
+        Charter::empty(founder, random).key_with(random)
+    }
+
+    /// Returns the charter of a group that still has its first key, if this user has founded it.
+    pub fn founded(founder: UserKey, key: GroupKey) -> Option<Charter> {
+        Some(Charter::empty(founder, first_half(key))).filter(|charter| charter.fits(key))
+    }
+
+    fn empty(founder: UserKey, random: Half) -> Charter {
+        Charter { founder, lineage: hash(&[b"decury lineage", &random]), entries: Vec::new() }
+    }
+
+    /// Returns this charter without entries, to merge checked ones into.
+    pub fn blank(&self) -> Charter {
+        Charter { entries: Vec::new(), ..*self }
+    }
+
+    fn key_with(&self, secret: Half) -> GroupKey {
+        let mut key = [0; 32];
+        key[..16].copy_from_slice(&secret);
+        key[16..].copy_from_slice(&hash(&[b"decury founder", &self.founder.0, &self.lineage, &secret]));
+        GroupKey::from_bytes(key)
+    }
+
+    /// Whether this is a key that the group has had, or may get.
+    pub fn fits(&self, key: GroupKey) -> bool {
+        self.key_with(first_half(key)) == key
+    }
+
+    /// Returns the group's key, unless it still has its first one.
+    pub fn key(&self) -> Option<GroupKey> {
+        let secrets: BTreeSet<Half> = self.removals().map(|(_, removal)| removal.secret).collect();
+        let secrets: Vec<u8> = secrets.into_iter().flatten().collect();
+        (!secrets.is_empty()).then(|| self.key_with(hash(&[b"decury key", &secrets])))
+    }
+
+    /// Returns the founder's key.
+    pub fn founder(&self) -> UserKey {
+        self.founder
+    }
+
+    /// Returns the users whom the founder has let remove others, also removed ones.
+    pub fn admins(&self) -> impl Iterator<Item = (UserKey, UserName)> {
+        self.entries.iter().filter_map(|entry| match entry.decision {
+            Decision::Admin(key, name) => Some((key, name)),
+            Decision::Removal(_) => None,
+        })
+    }
+
+    fn has_office(&self, user: UserKey) -> bool {
+        user == self.founder || self.admins().any(|(admin, _)| admin == user)
+    }
+
+    /// Whether a user may remove others.
+    pub fn may_remove(&self, user: UserKey) -> bool {
+        self.has_office(user) && !self.gone().contains(&user)
+    }
+
+    fn all_removals(&self) -> impl Iterator<Item = (UserKey, &Removal)> {
+        self.entries.iter().filter_map(|entry| match &entry.decision {
+            Decision::Removal(removal) => Some((entry.by, removal)),
+            Decision::Admin(..) => None,
+        })
+    }
+
+    fn is_dismissed(&self, admin: UserKey) -> bool {
+        self.all_removals().any(|(by, removal)| by == self.founder && removal.key == admin)
+    }
+
+    /// Returns the removals that count, each with its author. Those of an admin whom the founder has removed do not.
+    pub fn removals(&self) -> impl Iterator<Item = (UserKey, &Removal)> {
+        self.all_removals().filter(|(by, _)| !self.is_dismissed(*by))
+    }
+
+    /// Returns the removed users.
+    pub fn gone(&self) -> BTreeSet<UserKey> {
+        let ratified = self.removals().filter(|(by, _)| *by == self.founder).flat_map(|(_, removal)| &removal.gone);
+        self.removals().map(|(_, removal)| removal.key).chain(ratified.copied()).collect()
+    }
+
+    /// Returns the users whom removals have promised the new key, and who have not been removed since.
+    pub fn staying(&self) -> BTreeSet<UserKey> {
+        let named: BTreeSet<UserKey> = self.removals().flat_map(|(_, removal)| &removal.stay).copied().collect();
+        &named - &self.gone()
+    }
+
+    /// Whether there is room for a new decision.
+    pub fn has_room(&self) -> bool {
+        self.entries.len() < CHARTER_MAX
+    }
+
+    /// Adds a decision of this user, who must be entitled to it.
+    pub fn decide(&mut self, user: &UserSecret, decision: Decision) {
+        let signature = user.sign(PURPOSE, &self.signed(&decision));
+        self.entries.push(Entry { by: user.key(), decision, signature });
+    }
+
+    fn signed(&self, decision: &Decision) -> Vec<u8> {
+        postcard::to_stdvec(&(self.founder, self.lineage, decision)).unwrap_or_default()
+    }
+
+    /// Adds the genuine entries of another member's charter for the same group.
+    ///
+    /// An admin's entries leave room for the founder's, so that the founder can still remove that admin.
+    pub fn merge(&mut self, other: &Charter) {
+        let (founders, admins): (Vec<&Entry>, _) = other.entries.iter().partition(|entry| entry.by == self.founder);
+        for entry in founders.into_iter().chain(admins) {
+            let is_founders = entry.by == self.founder;
+            let is_entitled = match &entry.decision {
+                Decision::Admin(..) => is_founders,
+                Decision::Removal(removal) => removal.key != self.founder && self.has_office(entry.by),
+            };
+            let room = CHARTER_MAX + if is_founders { CONCURRENT_MAX } else { CONCURRENT_MAX / 2 };
+            if is_entitled
+                && self.entries.len() < room
+                && !self.entries.contains(entry)
+                && entry.by.verifies(PURPOSE, &self.signed(&entry.decision), &entry.signature)
+            {
+                self.entries.push(entry.clone());
+            }
+        }
+    }
+
+    /// Whether the founder may still add a removal, although there is no room for other decisions.
+    pub fn has_reserve(&self) -> bool {
+        self.entries.len() < CHARTER_MAX + CONCURRENT_MAX
+    }
+
+    pub(super) fn is_bounded(&self) -> bool {
+        let most = CHARTER_MAX + CONCURRENT_MAX;
+        let fits = |removal: &Removal| removal.stay.len() <= ROSTER_MAX && removal.gone.len() <= most;
+        self.entries.len() <= most && self.all_removals().all(|(_, removal)| fits(removal))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn user(n: u8) -> UserSecret {
+        UserSecret::from_bytes(&[n; 32])
+    }
+
+    fn removing(charter: &Charter, by: u8, whom: u8) -> Charter {
+        let (stay, gone) = ((1..=6).map(|n| user(n).key()).collect(), charter.gone().into_iter().collect());
+        let (key, name) = (user(whom).key(), "x".parse().unwrap());
+        let mut charter = charter.clone();
+        let removal = Removal { key, name, left: GroupId(1), secret: [16 * by + whom; 16], stay, gone };
+        charter.decide(&user(by), Decision::Removal(removal));
+        charter
+    }
+
+    fn merged(one: &Charter, other: &Charter) -> Charter {
+        let mut both = one.clone();
+        both.merge(other);
+        both
+    }
+
+    /// User 1 has founded the group, and user 2 is an admin.
+    fn with_admin() -> Charter {
+        let mut charter = Charter::founded(user(1).key(), Charter::first_key(user(1).key(), [7; 16])).unwrap();
+        charter.decide(&user(1), Decision::Admin(user(2).key(), "bob".parse().unwrap()));
+        charter
+    }
+
+    #[test]
+    fn every_key_proves_the_founder() {
+        let first = Charter::first_key(user(1).key(), [7; 16]);
+        assert_eq!(Charter::founded(user(2).key(), first), None);
+        assert_eq!(Charter::founded(user(1).key(), GroupKey::from_bytes([7; 32])), None);
+        let later = removing(&with_admin(), 1, 3).key().unwrap();
+        assert!(later != first && with_admin().fits(later));
+        assert!(!with_admin().fits(Charter::first_key(user(1).key(), [8; 16])));
+    }
+
+    #[test]
+    fn removals_on_two_sides_give_a_key_that_neither_removed_user_has_had() {
+        let (left, right) = (removing(&with_admin(), 1, 3), removing(&with_admin(), 2, 4));
+        let both = merged(&left, &right);
+        assert_eq!(both.key(), merged(&right, &left).key());
+        assert!(both.key() != left.key() && both.key() != right.key());
+        assert_eq!(both.gone(), [3, 4].map(|n| user(n).key()).into());
+        assert!(both.staying().is_disjoint(&both.gone()) && both.staying().len() == 4);
+    }
+
+    #[test]
+    fn only_the_founder_and_admins_remove_and_a_removed_admin_cannot_strike_back() {
+        let charter = with_admin();
+        let mut usurped = charter.clone();
+        usurped.decide(&user(3), Decision::Admin(user(3).key(), "eve".parse().unwrap()));
+        for forged in [removing(&usurped, 3, 4), removing(&charter, 2, 1)] {
+            assert_eq!(merged(&charter, &forged), charter);
+        }
+        let earlier = removing(&charter, 2, 5);
+        let dismissed = removing(&earlier, 1, 2);
+        let both = merged(&dismissed, &removing(&earlier, 2, 6));
+        assert_eq!((both.key(), both.gone()), (dismissed.key(), [2, 5].map(|n| user(n).key()).into()));
+        assert!(!both.may_remove(user(2).key()));
+    }
+}

@@ -1,0 +1,103 @@
+//! Notices about people: names, blocks, removals and visitors.
+
+use std::fmt;
+
+use decury::base::id::{GroupName, UserName};
+
+use super::charter::ROSTER_MAX;
+use super::short_text::DisplayName;
+
+/// A notice about a person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PeopleNotice {
+    /// The user has chosen a display name, or none. With true, it looks like another user's name.
+    Nick(Option<DisplayName>, bool),
+    /// This user is blocked, or no longer.
+    Blocked(UserName, bool),
+    /// Another user has been removed from a group.
+    Removed(GroupName, UserName),
+    /// This node's user has been removed from a group.
+    Expelled(GroupName, UserName),
+    /// This node's user has removed someone, and these users get the group's new key.
+    NewKey(GroupName, Vec<UserName>),
+    /// This user may remove others from a group.
+    Admin(GroupName, UserName),
+    /// A group has become a secret one of this node's user, and these users are invited.
+    Secured(GroupName, Vec<UserName>),
+    /// A person in a browser wants to join a group.
+    Knock(GroupName, UserName, DisplayName),
+    /// A visitor is admitted.
+    Admitted(GroupName, UserName),
+    /// A person who has knocked, or a visitor, is gone.
+    Denied(GroupName, UserName),
+}
+
+impl PeopleNotice {
+    pub(super) fn kind(&self) -> &'static str {
+        match self {
+            PeopleNotice::Nick(..) => "nick",
+            PeopleNotice::Blocked(_, true) => "blocked",
+            PeopleNotice::Blocked(_, false) => "unblocked",
+            PeopleNotice::Removed(..) | PeopleNotice::Expelled(..) => "removed",
+            PeopleNotice::NewKey(..) => "new_key",
+            PeopleNotice::Admin(..) => "admin",
+            PeopleNotice::Secured(..) => "secured",
+            PeopleNotice::Knock(..) => "knock",
+            PeopleNotice::Admitted(..) => "admitted",
+            PeopleNotice::Denied(..) => "denied",
+        }
+    }
+
+    /// Returns the group and the user that the notice concerns.
+    pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
+        use PeopleNotice::{Admin, Admitted, Blocked, Denied, Expelled, Knock, NewKey, Nick, Removed, Secured};
+        match *self {
+            Nick(..) => (None, None),
+            Blocked(user, _) => (None, Some(user)),
+            NewKey(group, _) | Secured(group, _) => (Some(group), None),
+            Removed(group, user)
+            | Expelled(group, user)
+            | Admin(group, user)
+            | Knock(group, user, _)
+            | Admitted(group, user)
+            | Denied(group, user) => (Some(group), Some(user)),
+        }
+    }
+}
+
+fn listed(users: &[UserName]) -> String {
+    match users {
+        [] => "no one else".to_owned(),
+        _ => users.iter().take(ROSTER_MAX).map(UserName::as_str).collect::<Vec<_>>().join(", "),
+    }
+}
+
+impl fmt::Display for PeopleNotice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            PeopleNotice::Nick(None, _) => write!(f, "others now see your login name"),
+            PeopleNotice::Nick(Some(name), false) => write!(f, "others now see you as {name}"),
+            PeopleNotice::Nick(Some(name), true) => {
+                write!(f, "{name} looks like another user's name, so both of you are shown by your login names")
+            }
+            PeopleNotice::Blocked(user, true) => {
+                write!(f, "{user} is blocked: you see no messages or files from this user until !unblock {user}")
+            }
+            PeopleNotice::Blocked(user, false) => write!(f, "{user} is no longer blocked"),
+            PeopleNotice::Removed(group, user) => {
+                write!(f, "{user} has been removed from #{group}; earlier invitations no longer work")
+            }
+            PeopleNotice::Expelled(group, _) => write!(f, "you have been removed from #{group}"),
+            PeopleNotice::NewKey(group, users) => write!(f, "the new key of #{group} goes to {}", listed(users)),
+            PeopleNotice::Admin(group, user) => write!(f, "{user} may remove members from #{group}"),
+            PeopleNotice::Secured(group, users) => {
+                write!(f, "#{group} is now your secret group; a private invitation goes to {}", listed(users))
+            }
+            PeopleNotice::Knock(group, user, name) => {
+                write!(f, "{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
+            }
+            PeopleNotice::Admitted(group, user) => write!(f, "{user} is your visitor in #{group}"),
+            PeopleNotice::Denied(group, user) => write!(f, "{user} has no access to #{group} through you"),
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! What follows for a stored message from its amendments. Both stores decide it here.
+
+use bytes::Bytes;
+use decury::base::id::{MessageId, UserName};
+
+use super::amendment::{Amending, Change, Original};
+use super::chat::Chat;
+use super::file_offer::FileHash;
+use super::journal_record::HistoryEntry;
+use super::payload::extra::Extra;
+use super::payload::group_codec;
+
+/// The consequences of a new amendment, or of a message that arrives after its amendments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Review {
+    /// The message concerned.
+    pub original: Original,
+    /// The changes that have taken effect.
+    pub changes: Vec<(UserName, Change)>,
+    /// The messages whose texts must be gone, each with the content that takes its place.
+    pub erased: Vec<(MessageId, Bytes)>,
+    /// The amendments that no longer matter.
+    pub void: Vec<MessageId>,
+    /// The file whose offer is withdrawn.
+    pub file: Option<FileHash>,
+}
+
+impl HistoryEntry {
+    pub(crate) fn original(&self, chat: Chat) -> Original {
+        let (is_text, is_withdrawn) = (self.text.offer().is_none(), self.text.is_withdrawn());
+        Original { chat, id: self.id, from: self.from, proven: self.proven, is_text, is_withdrawn }
+    }
+
+    /// Applies a message's amendments, without the reactions of `hidden` users.
+    pub(crate) fn revised(mut self, chat: Chat, all: Vec<Amending>, hidden: &[UserName]) -> HistoryEntry {
+        for one in self.original(chat).sort(all).0.into_iter().filter(|one| !hidden.contains(&one.from)) {
+            self.text.apply(one.from, one.amendment.change);
+        }
+        self
+    }
+
+    /// Decides what follows now that the message `new` is stored, which is this one or one of its amendments.
+    pub(crate) fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
+        let original = self.original(chat);
+        let (standing, void) = original.sort(all);
+        let content = |extra: Extra| match chat {
+            Chat::Group(_) => group_codec::encode_extra(&extra),
+            Chat::User(_) => extra.encode(),
+        };
+        let is_edit = |one: &&Amending| one.from == self.from && matches!(one.amendment.change, Change::Edit(_));
+        let mut erased: Vec<_> = void.iter().filter(is_edit).map(|one| (one.id, content(Extra::Void))).collect();
+        let is_unsent = standing.iter().any(|one| one.amendment.change == Change::Unsend);
+        erased.extend((is_unsent && !original.is_withdrawn).then(|| (self.id, content(Extra::Withdrawn))));
+        let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
+        Review {
+            original,
+            changes: news.map(|one| (one.from, one.amendment.change)).collect(),
+            erased,
+            void: void.iter().map(|one| one.id).collect(),
+            file: self.text.file().filter(|_| is_unsent),
+        }
+    }
+}

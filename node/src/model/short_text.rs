@@ -1,0 +1,184 @@
+//! The short texts that people choose: display names, titles and reactions. Each is one line with a stated limit.
+
+use std::fmt;
+use std::str::FromStr;
+
+use decury::base::id::UserName;
+use ring::digest;
+use serde::{Deserialize, Serialize};
+use thiserror::Error;
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_segmentation::UnicodeSegmentation as _;
+
+use super::fold::fold;
+use super::sanitise::{is_invisible, is_unsafe};
+
+/// The reason why a text is no display name, title or reaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum BadShortText {
+    /// Nothing of it can be seen.
+    #[error("a {0} needs a visible character")]
+    Empty(&'static str),
+    /// It has more characters or bytes than these.
+    #[error("a {0} has at most {1} characters and {2} bytes")]
+    TooLong(&'static str, usize, usize),
+    /// It could control a terminal.
+    #[error("a {0} cannot have control characters")]
+    Control(&'static str),
+    /// It could pass for a part of the line around it.
+    #[error("a name cannot have any of : ~ @ # ( )")]
+    Reserved,
+    /// It is more than one character.
+    #[error("a reaction is one emoji or character, of at most 64 bytes")]
+    NoEmoji,
+}
+
+macro_rules! short_text {
+    ($(#[$doc:meta])* $name:ident) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        #[serde(try_from = "String")]
+        pub struct $name(String);
+
+        impl $name {
+            /// Returns the text, which is safe to show.
+            pub fn as_str(&self) -> &str {
+                &self.0
+            }
+        }
+
+        impl TryFrom<String> for $name {
+            type Error = BadShortText;
+
+            fn try_from(text: String) -> Result<$name, BadShortText> {
+                text.parse()
+            }
+        }
+
+        impl fmt::Display for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(&self.0)
+            }
+        }
+    };
+}
+
+short_text! {
+    /// The name that a user wants others to see, in any script.
+    DisplayName
+}
+short_text! {
+    /// The title of a group.
+    Title
+}
+short_text! {
+    /// A reaction to a message.
+    Emoji
+}
+
+/// Returns a text on one line, with single spaces, if it keeps the limits.
+fn line(what: &'static str, text: &str, chars: usize, bytes: usize) -> Result<String, BadShortText> {
+    let too_long = BadShortText::TooLong(what, chars, bytes);
+    if text.len() > 4 * bytes {
+        return Err(too_long);
+    }
+    let text: String = text.split_whitespace().collect::<Vec<_>>().join(" ").nfc().collect();
+    if text.chars().any(is_unsafe) {
+        Err(BadShortText::Control(what))
+    } else if text.chars().all(|c| c == ' ' || c == '\u{2800}' || is_invisible(c)) {
+        Err(BadShortText::Empty(what))
+    } else if text.len() > bytes || text.graphemes(true).count() > chars {
+        Err(too_long)
+    } else {
+        Ok(text)
+    }
+}
+
+impl FromStr for DisplayName {
+    type Err = BadShortText;
+
+    fn from_str(text: &str) -> Result<DisplayName, BadShortText> {
+        let name = line("name", text, 32, 128)?;
+        match name.nfkc().any(|c| ":~@#()".contains(c)) {
+            true => Err(BadShortText::Reserved),
+            false => Ok(DisplayName(name)),
+        }
+    }
+}
+
+impl FromStr for Title {
+    type Err = BadShortText;
+
+    fn from_str(text: &str) -> Result<Title, BadShortText> {
+        line("title", text, 100, 400).map(Title)
+    }
+}
+
+impl FromStr for Emoji {
+    type Err = BadShortText;
+
+    fn from_str(text: &str) -> Result<Emoji, BadShortText> {
+        line("reaction", text, 1, 64).map(Emoji).map_err(|_| BadShortText::NoEmoji)
+    }
+}
+
+impl DisplayName {
+    /// Returns a login name for this person: `jose` for José, and a short hash for a name without Latin letters.
+    pub fn login(&self) -> Option<UserName> {
+        let folded = fold(&self.0);
+        let words = folded.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+        let latin = words.collect::<Vec<_>>().join("-");
+        let is_whole = folded.chars().filter(|c| c.is_alphabetic()).all(|c| c.is_ascii());
+        UserName::unmarked_from(&latin).ok().filter(|_| is_whole).or_else(|| {
+            let hash = digest::digest(&digest::SHA256, self.0.as_bytes());
+            UserName::unmarked_from(&format!("u{}", data_encoding::HEXLOWER.encode(&hash.as_ref()[..3]))).ok()
+        })
+    }
+
+    /// Returns this name with the user's login name behind it, unless that can be guessed.
+    pub fn beside(&self, user: UserName) -> String {
+        if fold(&self.0) == user.as_str() { self.0.clone() } else { format!("{self} ({user})") }
+    }
+}
+
+/// Returns the forms in which a name is compared. Two names look alike if they share one (Unicode TS 39).
+pub(crate) fn looks(name: &str) -> [String; 2] {
+    let skeleton = |text: &str| fold(&unicode_security::skeleton(text).collect::<String>()).replace(' ', "");
+    // A capital I looks like an l, and is the same name as an i.
+    [skeleton(name), skeleton(&fold(name))]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_name_follows_from_any_display_name() {
+        let login = |name: &str| name.parse::<DisplayName>().unwrap().login().unwrap().to_string();
+        assert_eq!(["José", " Mary  Ann ", "Søren O'Neil"].map(login), ["jose", "mary-ann", "soren-o-neil"]);
+        for name in ["李", "Иван 2", "🙂"] {
+            assert!(login(name).len() == 7 && login(name) != login("王"), "{name}");
+        }
+    }
+
+    #[test]
+    fn limits_are_stated_and_kept() {
+        let name = |text: &str| text.parse::<DisplayName>().err();
+        assert_eq!([name(&"é".repeat(32)), name("<b>x</b>"), name("שרה")], [None; 3]);
+        assert_eq!(name(&"é".repeat(33)), Some(BadShortText::TooLong("name", 32, 128)));
+        assert_eq!(name(&format!("e{}", "\u{301}".repeat(99))), Some(BadShortText::TooLong("name", 32, 128)));
+        assert_eq!([name("a\u{1b}"), name("\u{202e}a")], [Some(BadShortText::Control("name")); 2]);
+        assert_eq!(name("\u{200b} \u{3164}"), Some(BadShortText::Empty("name")));
+        assert_eq!([name("bob: hi"), name("bob\u{ff1a}")], [Some(BadShortText::Reserved); 2]);
+        assert_eq!(["👨‍👩‍👧", "🇩🇪", "👍👍", "ok", ""].map(|text| text.parse::<Emoji>().is_ok()), [true, true, false, false, false]);
+    }
+
+    #[test]
+    fn names_that_a_reader_could_confuse_look_alike() {
+        let alike = |a: &str, b: &str| looks(a).iter().any(|form| looks(b).contains(form));
+        for (a, b) in [("Аnn", "ann"), ("BiIl", "bill"), ("IAN", "ian"), ("José", "Jose"), ("b\u{200b}ob", "B0b"), ("Tom", "torn")] {
+            assert!(alike(a, b), "{a} {b}");
+        }
+        assert!(!alike("Ann", "Anna") && !alike("李", "王"));
+    }
+}

@@ -1,0 +1,55 @@
+//! The tasks that a session gives its store, and the answers.
+
+use super::amendment::Original;
+use super::journal_record::{ExportRequest, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery, StoreTrouble};
+use super::review::Review;
+
+/// A task for the store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoreTask {
+    /// Store a record. [`StoreReply::Stored`] follows later.
+    Append(JournalRecord),
+    /// Find earlier messages, including all records before this task. [`StoreReply::History`] answers it.
+    Query(HistoryQuery),
+    /// Find messages by their words, including all records before this task. [`StoreReply::Found`] answers it.
+    Search(SearchQuery),
+    /// Find one message, including all records before this task. [`StoreReply::LookedUp`] answers it.
+    Lookup(Lookup),
+    /// Write a conversation's messages to a file, including all records before this task. [`StoreReply::Exported`] answers it.
+    Export(ExportRequest),
+}
+
+/// An answer of the store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoreReply {
+    /// This many records, counted from the first, are durable.
+    Stored(u64),
+    /// This many records wait in memory, because a reported problem prevents that they are saved.
+    Waiting(u64),
+    /// The answer to the oldest history request: the latest messages, oldest first. `None` if none are stored.
+    History(HistoryResult),
+    /// The answer to the oldest search, in the place of its request among those for the history.
+    Found(Result<Vec<FoundMessage>, StoreTrouble>),
+    /// The answer to the oldest export, in the place of its request among those for the history: the number of messages,
+    /// or the reason why the file cannot be written.
+    Exported(Result<usize, String>),
+    /// The same answer if the store has dropped the group's oldest messages.
+    ExportedRest {
+        /// The number of messages in the file.
+        count: usize,
+        /// The number of dropped messages.
+        missing: u64,
+    },
+    /// The answer to the oldest lookup: the message, and the highest version among the user's own amendments of it.
+    LookedUp(Result<Option<(Original, u64)>, StoreTrouble>),
+    /// A stored message has been amended.
+    Reviewed(Box<Review>),
+    /// The store cannot save records at the moment. It tries again.
+    Trouble(StoreTrouble),
+    /// The store saves records again.
+    Working {
+        /// The number of messages that were delivered meanwhile and not saved.
+        lost: u64,
+    },
+}
+

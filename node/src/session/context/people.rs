@@ -1,0 +1,216 @@
+//! Display names and blocks, and the card from which peers learn this user's name and time of day.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::{Incarnation, UserName};
+use decury::base::time::Instant;
+use decury::identity::UserKey;
+
+use super::Core;
+use crate::model::journal_record::KNOWN_USERS_MAX;
+use crate::model::payload::stamp::Stamp;
+use crate::model::{DisplayName, ErrorCode, JournalRecord, Notice, PeopleNotice, Person, SessionEvent, looks};
+
+/// The change of the time of day, in microseconds, from which peers get a new card.
+const STEP: u64 = 50_000;
+
+/// What is known about people.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct People {
+    persons: BTreeMap<UserKey, Person>,
+    /// The display names that look like no other user's name.
+    shown: BTreeMap<UserName, DisplayName>,
+    blocked: BTreeSet<UserName>,
+    /// The nodes that show a card.
+    nodes: BTreeSet<Incarnation>,
+    /// Whether the last three may be out of date.
+    pub(super) is_stale: bool,
+    /// The time of day at which this node's clock was zero, in microseconds since 1970.
+    epoch: Option<u64>,
+}
+
+impl People {
+    pub(super) fn new(persons: Vec<Person>) -> People {
+        let persons = persons.into_iter().map(|person| (person.key, person)).collect();
+        People { persons, is_stale: true, ..People::default() }
+    }
+
+    /// Returns the display names to show.
+    pub(crate) fn names(&self) -> &BTreeMap<UserName, DisplayName> {
+        &self.shown
+    }
+
+    /// Returns the blocked users.
+    pub(crate) fn blocked(&self) -> Vec<UserName> {
+        self.blocked.iter().copied().collect()
+    }
+
+    /// Returns what is known about the user with this key.
+    pub(crate) fn get(&self, key: UserKey) -> Option<&Person> {
+        self.persons.get(&key)
+    }
+}
+
+impl Core {
+    /// Returns the time in microseconds since 1970, or 0 if it is unknown.
+    pub(crate) fn time_of_day(&self, now: Instant) -> u64 {
+        self.people.epoch.map_or(0, |epoch| epoch.saturating_add(now.as_micros()))
+    }
+
+    pub(crate) fn set_epoch(&mut self, now: Instant, epoch: u64) {
+        if self.people.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
+            self.people.epoch = Some(epoch);
+            self.show_card(now);
+        }
+    }
+
+    fn show_card(&mut self, now: Instant) {
+        if let Some(micros) = self.people.epoch {
+            self.endpoint.set_card(now, Stamp { micros, name: self.own_name().cloned() }.encode());
+        }
+    }
+
+    /// Returns the display name that this node's user has chosen.
+    pub(crate) fn own_name(&self) -> Option<&DisplayName> {
+        self.people.get(self.me)?.display_name.as_ref()
+    }
+
+    /// Returns what this node calls the user with this login name and this key.
+    pub(crate) fn name_of(&self, name: UserName, key: UserKey) -> UserName {
+        let owner = if name == self.config.name { Some(self.me) } else { self.known_users.key(name) };
+        if owner.is_none_or(|owner| owner == key) { name } else { name.marked(key.mark()) }
+    }
+
+    /// Whether a user is blocked, under this name or by this key.
+    pub(crate) fn is_blocked(&self, user: UserName, key: Option<UserKey>) -> bool {
+        let has_blocked_key = || key.or_else(|| self.known_users.key(user)).and_then(|key| self.people.get(key));
+        !self.people.blocked.is_empty()
+            && (self.people.blocked.contains(&user) || has_blocked_key().is_some_and(|person| person.is_blocked))
+    }
+
+    /// Changes what is known about a person, and stores that unless only the time has changed.
+    fn update_person(&mut self, name: UserName, key: UserKey, change: impl FnOnce(&mut Person)) {
+        let new = Person { key, name, display_name: None, named_at: 0, has_card: false, is_blocked: false };
+        let before = self.people.get(key).cloned().unwrap_or(new);
+        let mut person = Person { name: name.unmarked(), ..before.clone() };
+        change(&mut person);
+        let is_news = person != Person { named_at: person.named_at, ..before };
+        let has_room = self.people.persons.len() < KNOWN_USERS_MAX || person.is_blocked || key == self.me;
+        if self.people.persons.contains_key(&key) || (is_news && has_room) {
+            self.people.persons.insert(key, person.clone());
+            if is_news {
+                self.people.is_stale = true;
+                self.append(JournalRecord::Person(Box::new(person)));
+            }
+        }
+    }
+
+    /// Notes the display name that a user has had at this time, unless a later one is known.
+    pub(crate) fn note_name(&mut self, user: UserName, key: UserKey, Stamp { micros, name }: Stamp) {
+        let is_present = |node: &Incarnation| self.endpoint.certificate(*node).is_some_and(|its| its.user == key);
+        if key != self.me
+            && self.people.get(key).is_none_or(|person| person.named_at <= micros)
+            && !self.people.nodes.iter().any(is_present)
+        {
+            self.update_person(user, key, |person| (person.display_name, person.named_at) = (name, micros));
+        }
+    }
+
+    /// Sets the display name of this node's user.
+    pub(crate) fn set_nick(&mut self, now: Instant, re: Option<u64>, name: Option<DisplayName>) {
+        self.update_person(self.config.name, self.me, |me| me.display_name.clone_from(&name));
+        self.show_card(now);
+        self.show_names();
+        let is_ambiguous = self.people.shown.get(&self.config.name) != name.as_ref();
+        self.emit_when_stored(SessionEvent::Notice { re, notice: Notice::People(PeopleNotice::Nick(name, is_ambiguous)) });
+    }
+
+    /// Blocks a user, or no longer.
+    pub(crate) fn block(&mut self, re: Option<u64>, user: UserName, is_on: bool) {
+        let user = self.known_users.current_name(user);
+        let persons = self.people.persons.values().map(|person| (person.name, person.key));
+        let mut others = persons.chain(self.endpoint.certificates().map(|its| (its.name, its.user)));
+        let key = self.known_users.key(user).or_else(|| Some(others.find(|&(name, key)| self.name_of(name, key) == user)?.1));
+        drop(others);
+        match key {
+            _ if user == self.config.name => self.error(re, ErrorCode::BadCommand, format!("you are {user}")),
+            None => self.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
+            Some(key) => {
+                self.update_person(user, key, |person| person.is_blocked = is_on);
+                let notice = Notice::People(PeopleNotice::Blocked(user, is_on));
+                self.emit_when_stored(SessionEvent::Notice { re, notice });
+            }
+        }
+    }
+
+    /// Takes in new cards and new users. Returns whether there were any.
+    pub(crate) fn refresh_people(&mut self, now: Instant) -> bool {
+        while let Some(node) = self.endpoint.poll_card() {
+            self.people.nodes.insert(node);
+            self.people.is_stale = true;
+        }
+        if !self.people.is_stale {
+            return false;
+        }
+        self.people.nodes.retain(|node| self.endpoint.card(*node).is_some());
+        for node in self.people.nodes.clone() {
+            let card = self.endpoint.card(node).and_then(|card| Stamp::decode(card));
+            // A stranger in reach must not fill the table.
+            if let Some((card, its)) = card.zip(self.endpoint.certificate(node).copied())
+                && self.known_users.key(self.name_of(its.name, its.user)) == Some(its.user)
+                && its.user != self.me
+            {
+                let named_at = self.time_of_day(now);
+                self.update_person(its.name, its.user, |person| {
+                    (person.display_name, person.named_at, person.has_card) = (card.name, named_at, true);
+                });
+            }
+        }
+        self.show_names();
+        self.people.is_stale = false;
+        true
+    }
+
+    /// Works out which names to show and to hide, and reports the changes.
+    fn show_names(&mut self) {
+        let persons = || self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
+        let logins = || {
+            let known = self.known_users.iter().map(|known| (known.user, known.key));
+            known.chain(persons().map(|(user, person)| (user, person.key))).chain([(self.config.name, self.me)])
+        };
+        let is_blocked = |key| self.people.get(key).is_some_and(|person| person.is_blocked);
+        let blocked = logins().filter(|(_, key)| is_blocked(*key)).map(|(user, _)| user).collect();
+        let named: Vec<_> = persons().filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?))).collect();
+        let mut owners = BTreeMap::<String, BTreeSet<UserKey>>::new();
+        let logins = logins().filter(|_| !named.is_empty()).map(|(user, key)| (looks(user.unmarked().as_str()), key));
+        for (forms, key) in logins.chain(named.iter().map(|(_, key, name)| (looks(name.as_str()), *key))) {
+            forms.into_iter().for_each(|form| _ = owners.entry(form).or_default().insert(key));
+        }
+        let is_unique = |name: &DisplayName| looks(name.as_str()).iter().all(|form| owners[form].len() == 1);
+        let shown = named.iter().filter(|(.., name)| is_unique(name)).map(|&(user, _, name)| (user, name.clone()));
+        let shown: BTreeMap<UserName, DisplayName> = shown.collect();
+        let before = std::mem::replace(&mut self.people.shown, shown.clone());
+        self.people.blocked = blocked;
+        for &user in before.keys().chain(shown.keys()).collect::<BTreeSet<_>>() {
+            if before.get(&user) != shown.get(&user) {
+                self.emit(SessionEvent::Named { user, name: shown.get(&user).cloned() });
+            }
+        }
+    }
+
+    /// Adds the display names to the messages in an event.
+    pub(crate) fn add_names(&self, event: &mut SessionEvent) {
+        let name = |user: &UserName| self.people.shown.get(user).cloned();
+        match event {
+            SessionEvent::Message { message, text, .. } => text.display_name = name(&message.from),
+            SessionEvent::Private { from, text, .. } => text.display_name = name(from),
+            SessionEvent::History { messages, .. } => {
+                messages.iter_mut().for_each(|past| past.text.display_name = name(&past.from));
+            }
+            SessionEvent::Found { messages, .. } => {
+                messages.iter_mut().for_each(|found| found.message.text.display_name = name(&found.message.from));
+            }
+            _ => {}
+        }
+    }
+}

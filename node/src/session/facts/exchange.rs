@@ -1,0 +1,160 @@
+//! Sends the facts of groups to the nodes and mailboxes that may have them, and merges those that arrive.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::{Correspondent, ViewInfo};
+use decury::identity::UserKey;
+use decury_tracker::client::QuestionFailure;
+
+use super::{Facts, KnownGroup};
+use crate::model::charter::Charter;
+use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
+use crate::model::payload::note::Note;
+use crate::session::context::{Core, Effect};
+use crate::session::groups::{GroupState, Groups};
+use crate::session::mail::Outbox;
+
+/// The number of notes that wait for a view.
+const EARLY_MAX: usize = 32;
+
+/// The facts that a user has sent about the group with this id.
+#[derive(Clone, Debug)]
+pub(super) struct ReceivedFacts {
+    from: UserKey,
+    id: GroupId,
+    facts: Box<GroupFacts>,
+}
+
+/// Returns a user's node and key, if the node is in reach and reads notes.
+pub(super) fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
+    let node = core.endpoint.find(user).filter(|node| core.endpoint.card(node.incarnation).is_some())?;
+    let key = core.endpoint.certificate(node.incarnation)?.user;
+    Some((node, key))
+}
+
+impl KnownGroup {
+    fn note(&self, id: GroupId) -> Note {
+        Note::Facts(id, Box::new(self.stored.facts.clone()))
+    }
+}
+
+fn present_id(core: &Core, groups: &Groups, group: GroupName) -> Option<GroupId> {
+    match groups.get(group) {
+        Some(&GroupState::Member { id, .. }) => Some(id),
+        _ => core.secrets.present_id(group),
+    }
+}
+
+impl Facts {
+    /// Sends the facts to the members of each view that lack them, and a new key to all who are entitled to it.
+    pub(crate) fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+        for (&group, known) in &mut self.groups {
+            let GroupFacts { title, charter, .. } = &known.stored.facts;
+            let has_content = title.0 > 0 || charter.is_some();
+            let Some(id) = present_id(core, groups, group).filter(|_| has_content) else { continue };
+            let view = groups.view(core, group);
+            let is_member = |node: Incarnation| view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node);
+            let entitled = if charter.as_ref().and_then(Charter::key).is_some() { known.entitled() } else { BTreeSet::new() };
+            let mut users: BTreeSet<UserName> = view.iter().flat_map(ViewInfo::names).collect();
+            if !entitled.is_empty() {
+                users.extend(core.endpoint.users_in_reach());
+            }
+            known.told.retain(|node, _| core.endpoint.card(*node).is_some());
+            for user in users {
+                if let Some((node, key)) = reader(core, user)
+                    && (is_member(node.incarnation) || entitled.contains(&key))
+                    && !known.told.contains_key(&node.incarnation)
+                    && core.endpoint.send_private(now, &node, known.note(id).encode()).is_ok()
+                {
+                    known.told.insert(node.incarnation, user);
+                }
+            }
+        }
+    }
+
+    /// Notes that what was sent to this user may not have arrived.
+    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, user: UserName) {
+        self.groups.values_mut().for_each(|known| known.told.retain(|_, told| *told != user));
+        core.push(Effect::ShareFacts);
+    }
+
+    /// Gives the tracker the new keys for absent members.
+    pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox, now: Instant) {
+        for (&group, known) in &self.groups {
+            let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
+            let entitled = known.entitled();
+            for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
+                self.posting.insert((group, key));
+                outbox.post_note(core, now, (name, key), Some(group), &known.note(id));
+            }
+        }
+    }
+
+    /// Handles the fate of such a letter. If no tracker has answered, it is posted again at the next sign-in.
+    pub(crate) fn handle_posted(&mut self, core: &mut Core, group: GroupName, key: UserKey, result: Result<(), QuestionFailure>) {
+        if self.posting.remove(&(group, key))
+            && !matches!(result, Err(QuestionFailure::Unavailable))
+            && let Some(known) = self.groups.get_mut(&group)
+        {
+            known.stored.unposted.remove(&key);
+            known.save(core, group);
+        }
+    }
+
+    /// Handles the facts that the user with this key has sent.
+    pub(crate) fn handle_facts(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, from: UserKey, (id, facts): (GroupId, Box<GroupFacts>)) {
+        self.receive(core, groups, now, ReceivedFacts { from, id, facts });
+    }
+
+    /// A charter proves itself. All else counts only from a member of the view, and waits for that view.
+    pub(super) fn receive(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, received: ReceivedFacts) {
+        let ReceivedFacts { from, id, facts } = &received;
+        let fits = |group: &GroupName| {
+            core.secrets.key(*group).zip(facts.charter.as_ref()).is_some_and(|(key, charter)| charter.fits(key))
+        };
+        let named = core.secrets.names().filter(|group| core.journal.returns_to(*group)).find(fits);
+        if let Some(group) = named {
+            self.merge_charter(core, groups, now, group, facts);
+        }
+        let has_sender = |view: ViewInfo| view.members.iter().any(|member| member.key == Some(*from));
+        let is_meant = |group: &GroupName| {
+            present_id(core, groups, *group) == Some(*id) && groups.view(core, *group).is_some_and(has_sender)
+        };
+        let Some((group, known)) = groups.joined().find(is_meant).and_then(|it| Some((it, self.groups.get_mut(&it)?))) else {
+            self.early.retain(|early| (early.from, early.id) != (*from, *id));
+            self.early.drain(..self.early.len().saturating_sub(EARLY_MAX - 1));
+            return self.early.push_back(received);
+        };
+        let before = known.stored.clone();
+        known.entitle(core, now, group, None, facts.title.clone());
+        if core.secrets.contains(group) {
+            known.enrol(facts.roster.clone());
+            known.succeed(facts.earlier.iter().copied().filter(|earlier| earlier != id));
+        }
+        if known.stored != before {
+            known.save(core, group);
+        }
+    }
+}
+
+impl KnownGroup {
+    /// Notes ids that the group has had.
+    pub(super) fn succeed(&mut self, ids: impl IntoIterator<Item = GroupId>) {
+        let earlier = &mut self.stored.facts.earlier;
+        for id in ids {
+            // Half of the room stays for the ids that this node leaves itself.
+            earlier.extend((earlier.len() < EARLIER_MAX / 2).then_some(id));
+        }
+    }
+
+    /// Notes the id that this node leaves.
+    pub(super) fn leave_id(&mut self, id: GroupId) {
+        let earlier = &mut self.stored.facts.earlier;
+        if earlier.len() == EARLIER_MAX {
+            earlier.pop_first();
+        }
+        earlier.insert(id);
+    }
+}

@@ -1,0 +1,86 @@
+//! Responses to stored messages: reactions, edits, withdrawals, and replies in private.
+//!
+//! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
+
+use decury::base::time::Instant;
+
+use super::history_query::unreadable;
+use crate::model::journal_record::{Lookup, StoreTrouble};
+use crate::model::payload::extra::Extra;
+use crate::model::{Amendment, Change, Chat, ErrorCode, Original, RESPONSE_MAX, Response, StoreTask};
+use crate::session::context::{Core, Effect, Part};
+
+/// The response whose message the store is looking for.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Responses {
+    pending: Option<Pending>,
+    /// The version of the last amendment. The store may not have that one yet.
+    version: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Pending {
+    re: Option<u64>,
+    lookup: Lookup,
+    response: Response,
+    /// The code for a message that is not there.
+    missing: ErrorCode,
+}
+
+impl Responses {
+    /// Looks for the message. Call this only while this part is idle.
+    pub(crate) fn begin(&mut self, core: &mut Core, re: Option<u64>, lookup: Lookup, response: Response, missing: ErrorCode) {
+        core.journal.request(StoreTask::Lookup(lookup));
+        self.pending = Some(Pending { re, lookup, response, missing });
+    }
+
+    /// Handles the store's answer. [`Effect::Respond`] follows, unless the line is refused.
+    pub(crate) fn handle_found(&mut self, core: &mut Core, now: Instant, found: Result<Option<(Original, u64)>, StoreTrouble>) {
+        let Some(Pending { re, lookup, response, missing }) = self.pending.take() else { return };
+        let is_reply = matches!(response, Response::Reply(_));
+        // A reply must reach no others than its message did, and the line has named no other group.
+        let found = found.map(|found| found.filter(|(it, _)| !is_reply || matches!(it.chat, Chat::User(_))));
+        let (original, version) = match (found, lookup) {
+            (Ok(Some(found)), _) => found,
+            (Err(trouble), _) => return unreadable(core, re, trouble),
+            (_, Lookup::Id(_, id)) => return core.error(re, missing, format!("there is no message {id} here")),
+            (_, Lookup::Latest(_, user)) => return core.error(re, missing, format!("{user} has written nothing here")),
+        };
+        if let Some((code, text)) = refusal(core, &original, &response) {
+            return core.error(re, code, text);
+        }
+        self.version = core.time_of_day(now).max(version.max(self.version).saturating_add(1));
+        let extra = match response {
+            Response::Reply(text) => Extra::Reply(original.id, text),
+            Response::Amend(change) => Extra::Amendment(Amendment { target: original.id, version: self.version, change }),
+        };
+        core.push(Effect::Respond { re, chat: original.chat, extra });
+    }
+}
+
+fn refusal(core: &Core, original: &Original, response: &Response) -> Option<(ErrorCode, String)> {
+    let from = original.from;
+    Some(match response {
+        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been withdrawn".to_owned()),
+        Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => {
+            (ErrorCode::NotAllowed, format!("this message is from {from}; only its author can edit or withdraw it"))
+        }
+        Response::Amend(Change::Edit(_)) if !original.is_text => {
+            (ErrorCode::NotAllowed, "the offer of a file cannot be edited; !unsend withdraws it".to_owned())
+        }
+        Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => {
+            (ErrorCode::TooLong, format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent"))
+        }
+        _ => return None,
+    })
+}
+
+impl Part for Responses {
+    fn is_idle(&self, _: &Core) -> bool {
+        self.pending.is_none()
+    }
+
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
+        self.pending.take().into_iter().for_each(|pending| core.abandoned(pending.re));
+    }
+}

@@ -1,0 +1,105 @@
+//! Passes commands about people, and news about them, to the parts that handle these.
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury::identity::UserKey;
+
+use super::waiting_lines::{GroupAction, WaitingLine};
+use crate::model::journal_record::Lookup;
+use crate::model::payload::note::Note;
+use crate::model::payload::stamp::Stamp;
+use crate::model::{
+    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, PeopleCommand, Response, Review, SessionEvent,
+};
+use crate::session::Session;
+use crate::session::context::Part as _;
+use crate::session::facts::Request;
+
+impl Session {
+    pub(super) fn route_people(&mut self, now: Instant, re: Option<u64>, command: PeopleCommand) {
+        match command {
+            PeopleCommand::Nick(name) => self.core.set_nick(now, re, name),
+            PeopleCommand::Block(user, is_on) => self.core.block(re, user, is_on),
+            PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
+            PeopleCommand::Manage(group, what) => self.act_on(now, re, group, GroupAction::Manage(what)),
+            PeopleCommand::Door(request) => self.core.emit(SessionEvent::Door { re, request }),
+        }
+    }
+
+    /// Changes a group that this node is in.
+    pub(super) fn manage(&mut self, now: Instant, re: Option<u64>, group: GroupName, what: Management) {
+        let Session { core, groups, outbox, facts, .. } = self;
+        let Some(view) = groups.view(core, group) else { return core.not_a_member(re, group) };
+        let request = Request { re, group, view };
+        match what {
+            Management::Title(title) => {
+                let message = facts.retitle(core, now, group, title);
+                self.act_on(now, re, Some(group), GroupAction::Send(message));
+            }
+            Management::Remove(user) => facts.remove(core, (groups, outbox), now, &request, user),
+            Management::Admin(user) => facts.appoint(core, groups, now, &request, user),
+            Management::Secure(without) => facts.secure(core, groups, now, &request, &without),
+            Management::Visitors(is_on) => {
+                core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
+            }
+        }
+    }
+
+    /// Responds to a stored message, once the user's earlier lines are in the history.
+    pub(super) fn respond(&mut self, re: Option<u64>, chat: Option<Chat>, message: Option<MessageRef>, response: Response) {
+        let (message, current) = (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
+        let (chat, lookup) = match (message, chat.or(current)) {
+            (MessageRef::Id(id), _) => (chat, Lookup::Id(chat, id)),
+            (MessageRef::LatestOf(user), Some(chat)) => (Some(chat), Lookup::Latest(chat, user)),
+            (MessageRef::LatestOf(_), None) => {
+                let text = "no current conversation; use !w GROUP or !w @USER".to_owned();
+                return self.core.error(re, ErrorCode::NoCurrentGroup, text);
+            }
+        };
+        let is_behind = match chat {
+            Some(chat) => self.is_history_behind(chat),
+            None => self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group))),
+        };
+        if is_behind || !self.responses.is_idle(&self.core) {
+            let command = Command::People(PeopleCommand::Respond { chat, message: Some(message), response });
+            return self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
+        }
+        // `!re` keeps the codes that it has for groups.
+        let missing = match (&response, current) {
+            (Response::Amend(_), _) => ErrorCode::NoSuchMessage,
+            (Response::Reply(_), None) if chat.is_none() => ErrorCode::NoCurrentGroup,
+            (Response::Reply(_), _) => ErrorCode::BadCommand,
+        };
+        self.responses.begin(&mut self.core, re, lookup, response, missing);
+    }
+
+    /// Reports what the store has made of an amendment, and erases the other copies of what it has erased.
+    pub(super) fn handle_review(&mut self, Review { original, changes, erased, file, .. }: Review) {
+        let (core, chat, id) = (&mut self.core, original.chat, original.id);
+        if let Chat::Group(group) = chat {
+            for (id, content) in &erased {
+                core.endpoint.replace_stored(group, *id, content);
+                self.keeper.replace(group, *id, content);
+            }
+        }
+        file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
+        for (from, change) in changes {
+            if !core.is_blocked(from, None) && !core.is_blocked(original.from, None) {
+                core.emit(SessionEvent::Amended { chat, id, from, change });
+            }
+        }
+    }
+
+    /// Handles a note from the user with this key.
+    pub(super) fn handle_note(&mut self, now: Instant, from: UserName, key: UserKey, note: Note) {
+        let core = &mut self.core;
+        match note {
+            Note::Name(name) if core.known_users.key(from) == Some(key) => {
+                core.note_name(from, key, Stamp { micros: core.time_of_day(now), name: Some(name) });
+            }
+            Note::Name(_) => {}
+            Note::Facts(id, facts) => self.facts.handle_facts(core, &mut self.groups, now, key, (id, facts)),
+            Note::Removed(id) => self.facts.handle_removed(core, key, id),
+        }
+    }
+}

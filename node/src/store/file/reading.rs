@@ -1,0 +1,169 @@
+//! Reads the lines of conversations as they are shown: with their amendments, and without hidden users.
+
+use std::ops::Range;
+
+use decury::base::id::{MessageId, UserName};
+use rusqlite::{Connection, Error, OptionalExtension as _, params};
+
+use super::row::{COUNT_BITS, ENTRY, chat, chat_key, entry, id_columns, message_id, parsed};
+use crate::model::journal_record::{FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery};
+use crate::model::payload::{self, extra::Extra};
+use crate::model::{Amending, Chat, HistoryPart, Original};
+
+/// The most bytes of text in one answer.
+const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
+
+/// A stored conversation.
+#[derive(Clone, Copy)]
+pub(super) struct Talk<'a> {
+    pub(super) db: &'a Connection,
+    pub(super) chat: Chat,
+    pub(super) number: i64,
+}
+
+impl<'a> Talk<'a> {
+    pub(super) fn of(db: &'a Connection, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
+        let sql = "SELECT number FROM talks WHERE kind = ? AND name = ?";
+        db.query_row(sql, chat_key(&chat), |row| Ok(Talk { db, chat, number: row.get(0)? })).optional()
+    }
+
+    /// Returns all conversations, groups first.
+    fn all(db: &'a Connection) -> Result<Vec<Talk<'a>>, Error> {
+        let mut select = db.prepare("SELECT kind, name, number FROM talks ORDER BY kind, name")?;
+        select.query_map([], |row| Ok(Talk { db, chat: chat(row, 0)?, number: row.get(2)? }))?.collect()
+    }
+
+    /// Returns the row numbers of all messages.
+    pub(super) fn whole(self) -> Range<i64> {
+        self.number << COUNT_BITS..(self.number + 1) << COUNT_BITS
+    }
+
+    /// Passes the lines in these rows to `more`, for as long as it returns true.
+    pub(super) fn scan(
+        self,
+        rows: Range<i64>,
+        is_forward: bool,
+        hidden: &[UserName],
+        mut more: impl FnMut(HistoryEntry) -> bool,
+    ) -> Result<(), Error> {
+        let mut select = self.db.prepare(&format!(
+            "SELECT {ENTRY}, amended FROM messages WHERE number >= ? AND number < ? AND amends IS NULL ORDER BY number {}",
+            if is_forward { "ASC" } else { "DESC" }
+        ))?;
+        let mut rows = select.query([rows.start, rows.end])?;
+        while let Some(row) = rows.next()? {
+            let mut line = entry(row, self.chat)?;
+            if row.get(10)? {
+                let amendments = self.amendments(line.id)?;
+                line = line.revised(self.chat, amendments, hidden);
+            }
+            if !hidden.contains(&line.from) && !more(line) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a message's row number, and the message as it was written if it is a line.
+    pub(super) fn find(self, id: MessageId) -> Result<Option<(i64, Option<HistoryEntry>)>, Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let sql = format!(
+            "SELECT {ENTRY}, number, amends IS NULL FROM messages
+             WHERE number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?"
+        );
+        let found = self.db.query_row(&sql, params![self.number, incarnation, joined, count], |row| {
+            Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
+        });
+        found.optional()
+    }
+
+    /// Returns the amendments of a message that may still matter.
+    pub(super) fn amendments(self, id: MessageId) -> Result<Vec<Amending>, Error> {
+        let mut select = self.db.prepare(
+            "SELECT incarnation, joined, count, sender, proven, text FROM messages
+             WHERE number >> 40 = ? AND amends = ? AND amends > ''",
+        )?;
+        let rows = select.query_map(params![self.number, id.to_string()], |row| {
+            let Some(Extra::Amendment(amendment)) = payload::hidden(self.chat, &row.get::<_, Vec<u8>>(5)?.into()) else {
+                return Ok(None);
+            };
+            Ok(Some(Amending { id: message_id(row)?, from: parsed(row, 3)?, proven: row.get(4)?, amendment }))
+        })?;
+        rows.filter_map(Result::transpose).collect()
+    }
+
+    /// Returns lines, oldest first. Returns `None` if there are none, or not the message next to which the part is.
+    fn read(self, query: &HistoryQuery) -> Result<Option<Vec<HistoryEntry>>, Error> {
+        let (mut rows, is_forward) = (self.whole(), matches!(query.part, HistoryPart::After(_)));
+        if let HistoryPart::Before(id) | HistoryPart::After(id) = query.part {
+            let Some((place, _)) = self.find(id)? else { return Ok(None) };
+            if is_forward { rows.start = place + 1 } else { rows.end = place }
+        }
+        let (mut lines, mut bytes) = (Vec::new(), 0);
+        self.scan(rows, is_forward, &query.hidden, |line| {
+            bytes += line.text.size();
+            lines.extend((bytes <= HISTORY_QUERY_BYTES).then_some(line));
+            bytes <= HISTORY_QUERY_BYTES && lines.len() < query.last.min(HISTORY_QUERY_MAX)
+        })?;
+        if !is_forward {
+            lines.reverse();
+        }
+        Ok((query.part != HistoryPart::Latest || !lines.is_empty()).then_some(lines))
+    }
+
+    /// Returns the latest lines that match, the latest first.
+    fn latest(
+        self,
+        count: usize,
+        hidden: &[UserName],
+        matches: impl Fn(&HistoryEntry) -> bool,
+    ) -> Result<Vec<HistoryEntry>, Error> {
+        let mut found = Vec::new();
+        self.scan(self.whole(), false, hidden, |line| {
+            found.extend(Some(line).filter(&matches));
+            found.len() < count
+        })?;
+        Ok(found)
+    }
+}
+
+pub(super) fn query(db: &Connection, query: &HistoryQuery) -> Result<Option<(Chat, Vec<HistoryEntry>)>, Error> {
+    for &chat in &query.chats {
+        if let Some(lines) = Talk::of(db, chat)?.map(|talk| talk.read(query)).transpose()?.flatten() {
+            return Ok(Some((chat, lines)));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the latest messages that match, oldest first.
+///
+/// It reads each conversation from its end. An index (SQLite's FTS5) would cost time and room with every delivery, for a
+/// request that is rare.
+pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMessage>, Error> {
+    let mut found = Vec::new();
+    for talk in Talk::all(db)? {
+        let lines = talk.latest(query.last, &query.hidden, |line| query.matches(&line.text))?;
+        found.extend(lines.into_iter().rev().map(|message| FoundMessage { chat: talk.chat, message }));
+    }
+    Ok(query.latest(found))
+}
+
+/// Returns a message, and the highest version among the amendments that `me` has made to it.
+pub(super) fn look_up(db: &Connection, me: UserName, lookup: Lookup) -> Result<Option<(Original, u64)>, Error> {
+    let talks = match lookup {
+        Lookup::Id(None, _) => Talk::all(db)?,
+        Lookup::Id(Some(chat), _) | Lookup::Latest(chat, _) => Vec::from_iter(Talk::of(db, chat)?),
+    };
+    for talk in talks {
+        let line = match lookup {
+            Lookup::Id(_, id) => talk.find(id)?.and_then(|(_, line)| line),
+            Lookup::Latest(_, user) => talk.latest(1, &[], |line| line.from == user && !line.text.is_withdrawn())?.pop(),
+        };
+        if let Some(line) = line {
+            let own = talk.amendments(line.id)?.into_iter().filter(|one| one.from == me);
+            return Ok(Some((line.original(talk.chat), own.map(|one| one.amendment.version).max().unwrap_or(0))));
+        }
+    }
+    Ok(None)
+}

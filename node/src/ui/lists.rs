@@ -1,0 +1,99 @@
+//! Formats the lists with which line mode answers commands.
+
+use decury::base::id::{GroupName, UserName};
+use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
+
+use super::model::Model;
+use crate::model::{FaultRule, GroupSummary, MemberSummary};
+
+pub(super) fn groups_listed(groups: &[GroupSummary]) -> String {
+    if groups.is_empty() {
+        return "no groups yet; create one with !j lobby".to_owned();
+    }
+    let line = |group: &GroupSummary| {
+        let GroupSummary { name, order, members, limit, is_open } = group;
+        format!(
+            "#{name} ({order}, {members} of {limit}), {}",
+            if *is_open { "open" } else { "by invitation" }
+        )
+    };
+    let lines: Vec<String> = groups.iter().map(line).collect();
+    format!("groups (join one with !j GROUP):\n  {}", lines.join("\n  "))
+}
+
+pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model: &Model) -> String {
+    // If this node is not in the group, it has no contact with many of the members and needs none.
+    let outside = members.iter().all(|member| member.reached != Reached::Me);
+    let line = |member: &MemberSummary| {
+        let name = model.name(member.name);
+        let how = match member.reached {
+            Reached::Me => return format!("{name} (you)"),
+            _ if member.obstacle.is_some() => {
+                let why = member.obstacle.map(|obstacle| obstacle.to_string()).unwrap_or_default();
+                return format!("{name} (unreachable: {why})");
+            }
+            Reached::No if outside => return name,
+            Reached::No => return format!("{name} (unreachable)"),
+            Reached::Direct => "direct".to_owned(),
+            Reached::Via(relay) => format!("via {relay}"),
+            Reached::Relay => "over the tracker".to_owned(),
+        };
+        let how = if member.is_verified { format!("verified, {how}") } else { how };
+        match member.rtt {
+            Some(rtt) => format!("{name} ({how}, {:.1} ms)", rtt.as_secs_f64() * 1000.0),
+            None => format!("{name} ({how})"),
+        }
+    };
+    if members.is_empty() {
+        return format!("#{group} has no members");
+    }
+    let lines: Vec<String> = members.iter().map(line).collect();
+    format!("in #{group}:\n  {}", lines.join("\n  "))
+}
+
+/// Formats the held messages of a group. Messages from one sender that wait for the same input share a line.
+pub(super) fn held_listed(group: GroupName, waiting: &[HeldMessage]) -> String {
+    if waiting.is_empty() {
+        return format!("no messages are waiting in #{group}");
+    }
+    let runs = waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for));
+    let lines: Vec<String> = runs.map(held_in_words).collect();
+    lines.join("\n")
+}
+
+pub(super) fn spread_listed(members: &[(UserName, Spread)]) -> String {
+    if members.is_empty() {
+        return "no member is known to lack this message".to_owned();
+    }
+    let line = |&(name, spread): &(UserName, Spread)| match spread {
+        Spread::Sent => format!("{name} does not have it yet"),
+        Spread::Stored => format!("{name} is away, and it is stored"),
+        Spread::Held => format!("{name} has received it, and it waits there"),
+        Spread::Delivered => format!("{name} has it"),
+    };
+    members.iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+fn held_in_words(run: &[HeldMessage]) -> String {
+    let Some(first) = run.first() else { return String::new() };
+    let held = match run.len() {
+        1 => format!("1 message from {} is", first.from),
+        n => format!("{n} messages from {} are", first.from),
+    };
+    match first.waits_for {
+        WaitsFor::Message(of, MissingNumber::Count(count)) => {
+            format!("{held} waiting for {of}'s message {count}")
+        }
+        WaitsFor::View => format!("{held} waiting for the members to agree who is in the group"),
+        WaitsFor::Past => format!("{held} waiting for earlier messages"),
+        waits_for => format!("{held} waiting for {waits_for}"),
+    }
+}
+
+pub(super) fn faults_listed(rules: &[FaultRule]) -> String {
+    if rules.is_empty() {
+        return "no active faults".to_owned();
+    }
+    let lines: Vec<String> = rules.iter().map(FaultRule::words).collect();
+    format!("active faults, on incoming data (!fault clear removes them):\n  {}", lines.join("\n  "))
+}
