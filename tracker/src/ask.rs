@@ -4,6 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use decury::base::id::UserName;
 use decury::identity::KeyPair;
 use decury::io::{Driver, NoEntropy, random_bytes};
 use thiserror::Error;
@@ -12,6 +13,7 @@ use crate::data::{DataPlace, KeyError, is_own_file, operator_keys};
 use crate::protocol::frame_stream::StreamProtection;
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
 use crate::protocol::status::TrackerStatus;
+use crate::protocol::token::TrackerToken;
 use crate::query::{Query, QueryError};
 use crate::tcp::Streams;
 
@@ -19,7 +21,7 @@ use crate::tcp::Streams;
 #[derive(Debug, Error)]
 pub enum AskError {
     /// No tracker has answered, or it has refused the request.
-    #[error("{}: {trouble}", listed(.trackers))]
+    #[error("{}: {trouble}{}", listed(.trackers), advice(.trouble))]
     Trouble {
         /// The trackers asked.
         trackers: Vec<SocketAddr>,
@@ -37,6 +39,11 @@ pub enum AskError {
         "the tracker cannot write {0}; its log says why. For a cluster, use `etcdctl snapshot save FILE`"
     )]
     NoBackup(PathBuf),
+    /// The tracker knows no key for the name of a ban.
+    #[error(
+        "{0} has no account and is not signed in, so there is no key to ban; `tracker users` lists the names"
+    )]
+    NoKey(UserName),
     /// The tracker's own key cannot be read.
     #[error(transparent)]
     Key(#[from] KeyError),
@@ -55,18 +62,30 @@ fn listed(trackers: &[SocketAddr]) -> String {
     trackers.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(", ")
 }
 
+fn advice(trouble: &QueryError) -> &'static str {
+    match trouble {
+        QueryError::Refused(TrackerRefusal::TokenNeeded | TrackerRefusal::WrongToken) => {
+            "; name its file with --token-file"
+        }
+        _ => "",
+    }
+}
+
 /// Sends a request to the first tracker that answers, and returns all parts of the answer.
 ///
-/// The tracker recognises its operator by its own keys. Everyone else uses new ones.
+/// The tracker recognises its operator by its own keys. Everyone else uses new ones, and needs the token of a
+/// closed tracker.
 pub fn ask(
     trackers: &[SocketAddr],
     keys: KeyPair,
+    token: Option<TrackerToken>,
     question: TrackerRequest,
 ) -> Result<Vec<TrackerAnswer>, AskError> {
     let mut driver = Driver::new()?;
     let mut streams = Streams::new(&driver)?;
     let protection = StreamProtection::sealed(keys, random_bytes()?);
-    let mut query = Query::new(driver.now(), trackers.iter().copied(), protection, question);
+    let mut query =
+        Query::new(driver.now(), trackers.iter().copied(), protection, question).with_token(token);
     loop {
         streams.transmit(&mut driver, &mut query);
         match query.outcome() {
@@ -80,8 +99,8 @@ pub fn ask(
 }
 
 /// Returns the status of the first tracker that answers.
-pub fn status(trackers: &[SocketAddr]) -> Result<TrackerStatus, AskError> {
-    let answers = ask(trackers, KeyPair::from_bytes(random_bytes()?), TrackerRequest::Status)?;
+pub fn status(trackers: &[SocketAddr], token: Option<TrackerToken>) -> Result<TrackerStatus, AskError> {
+    let answers = ask(trackers, KeyPair::from_bytes(random_bytes()?), token, TrackerRequest::Status)?;
     match answers[..] {
         [TrackerAnswer::Status(status)] => Ok(status),
         _ => Err(AskError::Trouble { trackers: trackers.to_vec(), trouble: QueryError::NoTracker }),
@@ -94,7 +113,7 @@ pub fn operate(
     data: &DataPlace,
     question: TrackerRequest,
 ) -> Result<Vec<TrackerAnswer>, AskError> {
-    ask(trackers, operator_keys(data, port(trackers))?, question)
+    ask(trackers, operator_keys(data, port(trackers))?, None, question)
 }
 
 /// Lets a tracker copy its data to a file with an absolute path.
@@ -106,6 +125,16 @@ pub fn back_up(trackers: &[SocketAddr], data: &DataPlace, file: &Path) -> Result
     match operate(trackers, data, TrackerRequest::Backup { path }) {
         Err(AskError::Trouble { trouble: QueryError::Refused(TrackerRefusal::NotSaved), .. }) => {
             Err(AskError::NoBackup(file.to_owned()))
+        }
+        answers => answers.map(drop),
+    }
+}
+
+/// Bans the key of a user.
+pub fn ban(trackers: &[SocketAddr], data: &DataPlace, user: UserName) -> Result<(), AskError> {
+    match operate(trackers, data, TrackerRequest::Ban { user }) {
+        Err(AskError::Trouble { trouble: QueryError::Refused(TrackerRefusal::NoAccount), .. }) => {
+            Err(AskError::NoKey(user))
         }
         answers => answers.map(drop),
     }

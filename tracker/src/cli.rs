@@ -12,6 +12,8 @@ use decury_cli::refused;
 
 use crate::data::DataPlace;
 use crate::host::TrackerOptions;
+use crate::protocol::token::TrackerToken;
+use crate::token_file;
 
 /// Helps Decury users find each other, and keeps sealed messages for those who are away.
 #[derive(Debug, Parser)]
@@ -33,6 +35,11 @@ pub struct Cli {
     /// [default: ~/.local/state/decury-tracker/PORT]
     #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA", global = true)]
     data: Option<PathBuf>,
+
+    /// File with a secret line of text, the token. Only those who have it can sign in, or read the status and the
+    /// reports [default: the tracker is open to everyone]
+    #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_TOKEN_FILE", global = true)]
+    token_file: Option<PathBuf>,
 
     /// Address at which to serve the tracker's status for Prometheus, at /metrics. Everyone who reaches it can read it
     #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_METRICS", value_parser = address)]
@@ -69,6 +76,24 @@ enum TrackerCommand {
     },
     /// Remove a user's account from a running tracker, so that the name is free
     Forget {
+        /// The user's name
+        #[arg(value_name = "NAME", value_parser = user_name)]
+        user: UserName,
+        #[command(flatten)]
+        tracker: OperatorArgs,
+    },
+    /// List the users of a running tracker: who has an account, is signed in, or is banned
+    Users(OperatorArgs),
+    /// Disconnect a user from a running tracker, and refuse the user's key from now on
+    Ban {
+        /// The user's name
+        #[arg(value_name = "NAME", value_parser = user_name)]
+        user: UserName,
+        #[command(flatten)]
+        tracker: OperatorArgs,
+    },
+    /// Let a banned user sign in again
+    Unban {
         /// The user's name
         #[arg(value_name = "NAME", value_parser = user_name)]
         user: UserName,
@@ -112,11 +137,13 @@ struct ResolvedAddresses(Vec<SocketAddr>);
 #[derive(Clone, Debug)]
 pub enum TrackerTask {
     /// Run a tracker.
-    Serve(TrackerOptions),
+    Serve(Box<TrackerOptions>),
     /// List the runs reported to a tracker.
     Reports {
         /// The trackers to ask, in this order, until one answers.
         trackers: Vec<SocketAddr>,
+        /// The token of a closed tracker.
+        token: Option<TrackerToken>,
         /// Whether to print one JSON object per line instead of a table.
         json: bool,
     },
@@ -124,6 +151,8 @@ pub enum TrackerTask {
     Status {
         /// The trackers to ask, in this order, until one answers.
         trackers: Vec<SocketAddr>,
+        /// The token of a closed tracker.
+        token: Option<TrackerToken>,
         /// Whether to print a JSON object instead of lines.
         json: bool,
     },
@@ -147,6 +176,12 @@ pub enum OperatorTask {
     Backup(PathBuf),
     /// Remove this user's account.
     Forget(UserName),
+    /// List the users.
+    Users,
+    /// Ban this user's key.
+    Ban(UserName),
+    /// End this user's ban.
+    Unban(UserName),
 }
 
 const AFTER_HELP: &str = "A duration is a number and a unit: us, ms or s, as in 500ms.\n\
@@ -180,12 +215,14 @@ impl Cli {
             json,
         };
         match self.command.take() {
-            None => self.options().map(TrackerTask::Serve),
-            Some(TrackerCommand::Reports(QuestionArgs { tracker, json })) => {
-                Ok(TrackerTask::Reports { trackers: to_ask(tracker, self.listen), json })
-            }
+            None => self.options().map(Box::new).map(TrackerTask::Serve),
+            Some(TrackerCommand::Reports(QuestionArgs { tracker, json })) => Ok(TrackerTask::Reports {
+                trackers: to_ask(tracker, self.listen),
+                token: self.token()?,
+                json,
+            }),
             Some(TrackerCommand::Status(QuestionArgs { tracker, json })) => {
-                Ok(TrackerTask::Status { trackers: to_ask(tracker, self.listen), json })
+                Ok(TrackerTask::Status { trackers: to_ask(tracker, self.listen), token: self.token()?, json })
             }
             Some(TrackerCommand::Backup { file, tracker }) => {
                 Ok(operate(OperatorTask::Backup(file), tracker))
@@ -193,11 +230,19 @@ impl Cli {
             Some(TrackerCommand::Forget { user, tracker }) => {
                 Ok(operate(OperatorTask::Forget(user), tracker))
             }
+            Some(TrackerCommand::Users(tracker)) => Ok(operate(OperatorTask::Users, tracker)),
+            Some(TrackerCommand::Ban { user, tracker }) => Ok(operate(OperatorTask::Ban(user), tracker)),
+            Some(TrackerCommand::Unban { user, tracker }) => Ok(operate(OperatorTask::Unban(user), tracker)),
             Some(TrackerCommand::Other(words)) => Err(unknown(words.first().map_or("", String::as_str))),
         }
     }
 
+    fn token(&self) -> Result<Option<TrackerToken>, clap::Error> {
+        self.token_file.as_deref().map(token_file::read).transpose().map_err(refused)
+    }
+
     fn options(self) -> Result<TrackerOptions, clap::Error> {
+        let token = self.token()?;
         let Cli { listen, heartbeat, lease, data, metrics, .. } = self;
         let limits = self.limits.limits();
         let data = DataPlace::of_option(data);
@@ -211,12 +256,14 @@ impl Cli {
             return Err(refused("--connections must be at least 1"));
         }
         let etcd = self.etcd.options();
-        Ok(TrackerOptions { listen, heartbeat, lease, limits, data, metrics, etcd })
+        Ok(TrackerOptions { listen, heartbeat, lease, limits, data, metrics, etcd, token })
     }
 }
 
 fn unknown(command: &str) -> clap::Error {
-    refused(format_args!("unknown command `{command}`; the commands are reports, status, backup and forget"))
+    refused(format_args!(
+        "unknown command `{command}`; the commands are reports, status, users, ban, unban, backup and forget"
+    ))
 }
 
 impl ResolvedAddresses {
@@ -319,7 +366,7 @@ mod tests {
             (&["--listen", "[::]:1", "reports"], &["127.0.0.1:1", "[::1]:1"], false),
             (&["reports", "--json", "--tracker", "10.0.0.1:1,[::1]:2"], &["10.0.0.1:1", "[::1]:2"], true),
         ] {
-            let Ok(TrackerTask::Reports { trackers: asked, json }) = task(arguments) else { panic!() };
+            let Ok(TrackerTask::Reports { trackers: asked, json, .. }) = task(arguments) else { panic!() };
             assert_eq!(asked.iter().map(SocketAddr::to_string).collect::<Vec<_>>(), trackers);
             assert_eq!(json, as_json);
         }

@@ -15,6 +15,7 @@ use crate::data::{DataPlace, KeyError, TrackerData};
 use crate::limits::{CONNECTIONS_CLOSING, HEARTBEAT, LEASE, TrackerLimits};
 use crate::metrics;
 use crate::protocol::frame_stream::StreamProtection;
+use crate::protocol::token::TrackerToken;
 use crate::protocol::tracker_key::TrackerKey;
 use crate::server::{Server, ServerConfig};
 use crate::store::TrackerNumber;
@@ -41,6 +42,8 @@ pub struct TrackerOptions {
     pub metrics: Option<SocketAddr>,
     /// The cluster that has the accounts and mailboxes in place of a file, if any.
     pub etcd: Option<EtcdOptions>,
+    /// The token that clients must hold, if the tracker is closed.
+    pub token: Option<TrackerToken>,
 }
 
 impl TrackerOptions {
@@ -54,6 +57,7 @@ impl TrackerOptions {
             data: DataPlace::Memory,
             metrics: None,
             etcd: None,
+            token: None,
         }
     }
 }
@@ -106,7 +110,7 @@ pub struct Tracker {
 impl Tracker {
     /// Starts to listen. A wildcard address covers both IP families.
     pub fn bind(options: TrackerOptions) -> Result<Tracker, StartError> {
-        let TrackerOptions { listen, heartbeat, lease, limits, ref data, metrics, .. } = options;
+        let TrackerOptions { listen, heartbeat, lease, limits, ref data, metrics, token, .. } = options;
         let driver = Driver::new()?;
         let mut streams = Streams::new(&driver)?;
         streams.set_accepted_max(limits.connections.saturating_add(CONNECTIONS_CLOSING));
@@ -121,13 +125,13 @@ impl Tracker {
         let (store, entries) = open_store(&options, &mut data, &driver)?;
         let protection = StreamProtection::sealed(data.pair.clone(), random_bytes().map_err(KeyError::from)?);
         let keeps_key = data.directory.is_some();
-        let config = ServerConfig { heartbeat, lease, keeps_key, limits };
+        let config = ServerConfig { heartbeat, lease, keeps_key, limits, token };
         let server = Server::with_store(config, protection, store, entries);
         let address = if bound.is_ipv4() { bound } else { SocketAddr::new(listen.ip(), bound.port()) };
         let mut metrics = metrics;
         if let Some(at) = &mut metrics {
             let listen = *at;
-            *at = metrics::serve(listen, reached_here(address))
+            *at = metrics::serve(listen, reached_here(address), token)
                 .map_err(|source| StartError::Listen { listen, source })?;
         }
         Ok(Tracker { driver, streams, server, data, address, bound, metrics })

@@ -40,3 +40,7 @@ pub mod store;
 pub mod stream_machine;
 #[cfg(feature = "meeting")]
 pub mod tcp;
+#[cfg(feature = "io")]
+mod token_file;
+#[cfg(feature = "io")]
+mod users;

@@ -99,6 +99,8 @@ pub const PATH_MAX: usize = 4_096;
 pub const STREAM_FRAME_MAX: usize = 16 * 1024;
 /// Entries in one reply to a listing request. Longer listings take several replies.
 pub const LISTING_MAX: usize = 200;
+/// Entries in one part of the operator's list of users, which has their keys too.
+pub const ROSTER_PAGE_MAX: usize = 128;
 
 /// Run reports that a tracker keeps. New reports replace the oldest ones.
 pub const RUNS_MAX: usize = 1_000;

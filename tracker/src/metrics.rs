@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use crate::ask::{AskError, status};
 use crate::protocol::status::TrackerStatus;
+use crate::protocol::token::TrackerToken;
 
 /// Longest time for a request to arrive, and for the response to leave.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -18,12 +19,16 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const REQUEST_MAX: usize = 8 * 1024;
 
 /// Starts to serve the status of the tracker at this address. Returns the address of the page.
-pub(crate) fn serve(at: SocketAddr, tracker: SocketAddr) -> io::Result<SocketAddr> {
+pub(crate) fn serve(
+    at: SocketAddr,
+    tracker: SocketAddr,
+    token: Option<TrackerToken>,
+) -> io::Result<SocketAddr> {
     let listener = TcpListener::bind(at)?;
     let address = listener.local_addr()?;
     let work = move || {
         for client in listener.incoming() {
-            if let Err(error) = client.and_then(|client| answer(client, tracker)) {
+            if let Err(error) = client.and_then(|client| answer(client, tracker, token)) {
                 log::debug!("cannot answer a request for metrics: {error}");
             }
         }
@@ -32,7 +37,7 @@ pub(crate) fn serve(at: SocketAddr, tracker: SocketAddr) -> io::Result<SocketAdd
     Ok(address)
 }
 
-fn answer(mut client: TcpStream, tracker: SocketAddr) -> io::Result<()> {
+fn answer(mut client: TcpStream, tracker: SocketAddr, token: Option<TrackerToken>) -> io::Result<()> {
     let deadline = Instant::now() + PATIENCE;
     client.set_write_timeout(Some(PATIENCE))?;
     let (mut request, mut part) = (Vec::new(), [0; 1024]);
@@ -45,7 +50,7 @@ fn answer(mut client: TcpStream, tracker: SocketAddr) -> io::Result<()> {
             count => request.extend_from_slice(&part[..count]),
         }
     }
-    let response = respond(&request, || status(&[tracker]));
+    let response = respond(&request, || status(&[tracker], token));
     client.write_all(response.as_bytes())
 }
 
@@ -89,7 +94,7 @@ mod tests {
                 thread::sleep(PATIENCE / 1_000);
             }
         });
-        assert!(answer(listener.accept().unwrap().0, address).is_err(), "the whole request was read");
+        assert!(answer(listener.accept().unwrap().0, address, None).is_err(), "the whole request was read");
     }
 
     #[test]

@@ -5,12 +5,13 @@ use std::io::{self, BufWriter, Write as _};
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use crate::ask::{AskError, back_up, operate, status};
+use crate::ask::{AskError, back_up, ban, operate, status};
 use crate::cli::{Cli, OperatorTask, TrackerTask};
 use crate::data::DataPlace;
 use crate::host::{StartError, Tracker, TrackerOptions};
 use crate::protocol::messages::TrackerRequest;
-use crate::reports;
+use crate::protocol::token::TrackerToken;
+use crate::{reports, users};
 use decury_cli::platform::signals::Signals;
 use serde_json::json;
 use thiserror::Error;
@@ -35,12 +36,12 @@ pub fn main(arguments: Vec<OsString>) -> ExitCode {
     // This library can log whole requests to etcd, and with them the password.
     logger.filter_module("ureq_proto", log::LevelFilter::Off).init();
     let done = match task {
-        TrackerTask::Serve(options) => run(options),
-        TrackerTask::Reports { trackers, json } => {
+        TrackerTask::Serve(options) => run(*options),
+        TrackerTask::Reports { trackers, token, json } => {
             let out = &mut BufWriter::new(io::stdout().lock());
-            reports::show(&trackers, json, out).map_err(TrackerFailure::from)
+            reports::show(&trackers, token, json, out).map_err(TrackerFailure::from)
         }
-        TrackerTask::Status { trackers, json } => show_status(&trackers, json),
+        TrackerTask::Status { trackers, token, json } => show_status(&trackers, token, json),
         TrackerTask::Operate { operation, trackers, data, json } => {
             run_operation(operation, &trackers, &data, json)
         }
@@ -56,10 +57,11 @@ pub fn main(arguments: Vec<OsString>) -> ExitCode {
 }
 
 fn run(options: TrackerOptions) -> Result<(), TrackerFailure> {
+    let is_closed = options.token.is_some();
     let mut tracker = Tracker::bind(options)?;
     let waker = tracker.driver().waker();
     let signals = Signals::catch(move || waker.wake())?;
-    announce(&tracker).map_err(TrackerFailure::Output)?;
+    announce(&tracker, is_closed).map_err(TrackerFailure::Output)?;
     let mut ended_by = None;
     tracker.run(|_| {
         ended_by = signals.poll();
@@ -70,8 +72,12 @@ fn run(options: TrackerOptions) -> Result<(), TrackerFailure> {
     Ok(())
 }
 
-fn show_status(trackers: &[SocketAddr], json: bool) -> Result<(), TrackerFailure> {
-    let status = status(trackers)?;
+fn show_status(
+    trackers: &[SocketAddr],
+    token: Option<TrackerToken>,
+    json: bool,
+) -> Result<(), TrackerFailure> {
+    let status = status(trackers, token)?;
     let text = if json {
         format!("{}\n", serde_json::to_string(&status).map_err(io::Error::from)?)
     } else {
@@ -104,6 +110,17 @@ fn run_operation(
                 json!({ "forgotten": user.as_str() }),
             )
         }
+        OperatorTask::Users => {
+            return Ok(users::show(trackers, data, json, &mut BufWriter::new(io::stdout().lock()))?);
+        }
+        OperatorTask::Ban(user) => {
+            ban(trackers, data, user)?;
+            (format!("{user} is banned, under any name"), json!({ "banned": user.as_str() }))
+        }
+        OperatorTask::Unban(user) => {
+            operate(trackers, data, TrackerRequest::Unban { user })?;
+            (format!("{user} may sign in again"), json!({ "unbanned": user.as_str() }))
+        }
     };
     let line = if json { object.to_string() } else { sentence };
     writeln!(io::stdout(), "{line}").map_err(TrackerFailure::Output)
@@ -112,11 +129,14 @@ fn run_operation(
 /// Prints the address that the tracker listens on, its key, and the addresses for other machines.
 ///
 /// This is a single write, because a reader may close the pipe after the first line.
-fn announce(tracker: &Tracker) -> io::Result<()> {
+fn announce(tracker: &Tracker, is_closed: bool) -> io::Result<()> {
     let address = tracker.address();
     let mut text = format!("listening on {address}\nits key is {}\n", tracker.key());
     if let Some(metrics) = tracker.metrics() {
         text += &format!("metrics are at http://{metrics}/metrics\n");
+    }
+    if is_closed {
+        text += "it is closed: nodes need --tracker-token TOKEN, or an invitation\n";
     }
     if address.ip().is_loopback() {
         text += &format!(

@@ -7,12 +7,14 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::limits::RUNS_MAX;
+use crate::limits::{NAMES_MAX, ROSTER_PAGE_MAX, RUNS_MAX, USERS_MAX};
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
-use crate::protocol::stream;
+use crate::protocol::roster::RosterEntry;
+use crate::protocol::stream::{self, ACCESS};
+use crate::protocol::token::{StreamEnds, TrackerToken};
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::time::Instant;
 use decury::base::version::OtherVersion;
@@ -26,6 +28,8 @@ pub const ANSWERED_WITHIN: Duration = Duration::from_secs(5);
 const BACKUP_WITHIN: Duration = Duration::from_secs(10 * 60);
 /// Interval of the heartbeats during a backup.
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
+/// Parts of a list of users: enough for all accounts and guests, and as many bans.
+const ROSTER_PAGES_MAX: usize = 2 * (NAMES_MAX + USERS_MAX) / ROSTER_PAGE_MAX;
 
 /// The reason why there is no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -63,6 +67,7 @@ pub struct Query {
     frames: FrameStream,
     /// The first request. If the answer has several parts, further ones follow.
     question: TrackerRequest,
+    token: Option<TrackerToken>,
     /// Deadline for the answer of the current tracker.
     until: Instant,
     /// Deadline for the answer of the last tracker.
@@ -92,6 +97,7 @@ impl Query {
             frames: protection.call(),
             protection,
             question,
+            token: None,
             until: now,
             end: now + ANSWERED_WITHIN,
             heartbeat_at: None,
@@ -101,6 +107,12 @@ impl Query {
         };
         query.connect(now);
         query
+    }
+
+    /// Shows this token, if there is one, before the request.
+    #[must_use]
+    pub fn with_token(self, token: Option<TrackerToken>) -> Query {
+        Query { token, ..self }
     }
 
     /// Returns all parts of the answer, or the reason why there is none; `None` until then.
@@ -119,8 +131,17 @@ impl Query {
         self.actions.push_back(StreamAction::Open { stream: self.stream, to });
     }
 
-    /// Sends the first request, once the stream is open.
-    fn begin(&mut self, now: Instant) {
+    /// Sends the first request, once the stream to the tracker with this key is open.
+    fn begin(&mut self, now: Instant, tracker: Option<[u8; 32]>) {
+        let knows_access = self.frames.shares(ACCESS);
+        if self.question.manages_users() && !knows_access {
+            return self.give_up(now, QueryError::Version(OtherVersion::Older));
+        }
+        if let Some(token) = self.token.filter(|_| knows_access) {
+            self.ask(TrackerRequest::Token(
+                token.prove(StreamEnds { client: self.protection.key(), tracker }),
+            ));
+        }
         if matches!(self.question, TrackerRequest::Backup { .. }) {
             (self.until, self.heartbeat_at) = (now + BACKUP_WITHIN, Some(now + HEARTBEAT_EVERY));
         }
@@ -148,6 +169,7 @@ impl Query {
 
     fn handle_frame(&mut self, now: Instant, frame: TrackerFrame) {
         match frame {
+            TrackerFrame::Answer { result: Ok(TrackerAnswer::Admitted { .. }), .. } => {}
             TrackerFrame::Answer { result: Ok(answer), .. } => {
                 let Ok(next) = self.next_request(&answer) else {
                     return self.give_up(now, QueryError::NoTracker);
@@ -168,6 +190,11 @@ impl Query {
 
     /// Returns the request for the next part of the answer, if there is more. An invalid part is an error.
     fn next_request(&self, answer: &TrackerAnswer) -> Result<Option<TrackerRequest>, QueryError> {
+        if let TrackerAnswer::Roster { users, more: true } = answer {
+            let last = users.last().filter(|_| self.answers.len() < ROSTER_PAGES_MAX);
+            let after = last.map(RosterEntry::position).ok_or(QueryError::NoTracker)?;
+            return Ok(Some(TrackerRequest::Roster { after: Some(after) }));
+        }
         let TrackerAnswer::Runs { runs, more } = answer else { return Ok(None) };
         let numbers = self.answers.iter().chain([answer]).flat_map(run_numbers);
         if !numbers.clone().is_sorted_by(|a, b| a < b) || (*more && runs.is_empty()) {
@@ -203,7 +230,7 @@ impl StreamMachine for Query {
         if self.is_asking(stream) {
             self.answer();
             if self.frames.is_open() {
-                self.begin(now);
+                self.begin(now, None);
             }
         }
     }
@@ -213,8 +240,8 @@ impl StreamMachine for Query {
             let item = self.frames.next_item(&mut bytes);
             self.answer();
             let frame = match item {
-                Ok(Some(StreamItem::Open(_))) => {
-                    self.begin(now);
+                Ok(Some(StreamItem::Open(key))) => {
+                    self.begin(now, Some(key));
                     continue;
                 }
                 Ok(Some(StreamItem::Frame(frame))) => stream::decode(&frame),

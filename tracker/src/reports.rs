@@ -12,10 +12,17 @@ use serde::Serialize;
 use crate::ask::{AskError, ask};
 use crate::protocol::figures::{Readable, ReportedRun};
 use crate::protocol::messages::{TrackerAnswer, TrackerRequest};
+use crate::protocol::token::TrackerToken;
 
 /// Queries the trackers for the runs, and writes them to `out`: one JSON object per line, or a table.
-pub fn show(trackers: &[SocketAddr], json: bool, out: &mut impl Write) -> Result<(), AskError> {
-    let answers = ask(trackers, KeyPair::from_bytes(random_bytes()?), TrackerRequest::Runs { after: None })?;
+pub fn show(
+    trackers: &[SocketAddr],
+    token: Option<TrackerToken>,
+    json: bool,
+    out: &mut impl Write,
+) -> Result<(), AskError> {
+    let answers =
+        ask(trackers, KeyPair::from_bytes(random_bytes()?), token, TrackerRequest::Runs { after: None })?;
     let runs = answers.into_iter().filter_map(|answer| match answer {
         TrackerAnswer::Runs { runs, .. } => Some(runs),
         _ => None,
@@ -97,7 +104,7 @@ fn row(run: &ReportedRun, now_us: u64) -> [String; 10] {
 }
 
 /// Formats a time in the largest unit that gives a number of at least two.
-fn roughly(micros: u64) -> String {
+pub(crate) fn roughly(micros: u64) -> String {
     let seconds = micros / 1_000_000;
     match seconds {
         0..120 => format!("{seconds} s"),

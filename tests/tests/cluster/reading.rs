@@ -65,7 +65,7 @@ pub(crate) fn start_with_many_letters() {
     waiting_letters::store(&url, LETTERS).unwrap();
     let proxy = RecordingProxy::start(format!("{ip}:2379"));
     let tracker = world.run_tracker(&mut machine.tracker(&format!("--etcd {}", proxy.url)));
-    assert_eq!(status(&[tracker.address.parse().unwrap()]).unwrap().waiting_messages, LETTERS);
+    assert_eq!(status(&[tracker.address.parse().unwrap()], None).unwrap().waiting_messages, LETTERS);
 
     let count = |mut range: Value| {
         range["count_only"] = true.into();

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::FrameStream;
+use crate::protocol::messages::{TrackerAnswer, TrackerRefusal};
+use crate::protocol::token::TrackerToken;
 use crate::protocol::tracker_key::TrackerKey;
 use crate::stream_machine::StreamId;
 use decury::base::time::Instant;
@@ -34,6 +36,7 @@ pub(super) struct Open {
     pub(super) frames: FrameStream,
     /// The tracker's key, once it has proved that it owns it.
     pub(super) key: Option<TrackerKey>,
+    pub(super) token: TokenState,
     /// The time of the sign-in, and the heartbeat interval that the tracker requests.
     pub(super) terms: Option<(Instant, Duration)>,
     pub(super) last_sent: Instant,
@@ -45,12 +48,39 @@ pub(super) struct Open {
     pub(super) relayed: RelayedDatagrams,
 }
 
+/// The state of the token on one connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum TokenState {
+    /// None was shown, or the tracker is open.
+    Unused,
+    /// The request with this number has shown it.
+    Shown(u32, TrackerToken),
+    /// The tracker is closed, and has accepted it.
+    Needed(TrackerToken),
+}
+
+impl TokenState {
+    /// Handles an answer if it accepts the token. Returns whether it does.
+    pub(super) fn accept(&mut self, request: u32, result: &Result<TrackerAnswer, TrackerRefusal>) -> bool {
+        match (*self, result) {
+            (TokenState::Shown(number, token), Ok(TrackerAnswer::Admitted { is_closed }))
+                if number == request =>
+            {
+                *self = if *is_closed { TokenState::Needed(token) } else { TokenState::Unused };
+                true
+            }
+            _ => false,
+        }
+    }
+}
+
 impl Open {
     pub(super) fn new(now: Instant, stream: StreamId, frames: FrameStream) -> Open {
         Open {
             stream,
             frames,
             key: None,
+            token: TokenState::Unused,
             terms: None,
             last_sent: now,
             unanswered: VecDeque::new(),

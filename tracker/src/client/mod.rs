@@ -18,6 +18,7 @@ mod pending;
 mod relay;
 mod relayed;
 mod timeouts;
+mod tokens;
 
 pub use api::{
     ConnectionTrouble, QuestionFailure, Reply, TrackerClientConfig, TrackerClientEvent, TrackerQuestion,
@@ -50,6 +51,7 @@ use decury::machine::Wakeup;
 use link::{Open, TrackerLink};
 use pending::PendingQuestions;
 use timeouts::AnswerTime;
+use tokens::Tokens;
 
 /// The pause after the first round of failed attempts. It doubles with each further round.
 pub const BACK_OFF_MIN: Duration = Duration::from_millis(200);
@@ -72,6 +74,7 @@ pub struct TrackerClient {
     config: TrackerClientConfig,
     rng: Rng,
     link: TrackerLink,
+    tokens: Tokens,
     /// The tracker that is being tried or used, as an index into the configured ones.
     tracker: usize,
     /// The number of failed attempts since the last sign-in that lasted.
@@ -104,6 +107,7 @@ impl TrackerClient {
             rng: Rng::from_seed(config.seed),
             config,
             link,
+            tokens: Tokens::default(),
             tracker: 0,
             failures: 0,
             answer_time: AnswerTime::default(),
@@ -366,7 +370,7 @@ impl TrackerClient {
         if let TrackerLink::Open(open) = &mut self.link {
             open.key = Some(key);
         }
-        self.sign_in(now);
+        self.greet(now);
     }
 
     fn handle_frame(&mut self, now: Instant, mut frame: TrackerFrame) {
@@ -408,6 +412,9 @@ impl TrackerClient {
         let TrackerLink::Open(open) = &mut self.link else { return };
         if let Some(sent) = open.take_unanswered(request) {
             self.answer_time.add(now.since(sent));
+        }
+        if open.token.accept(request, &result) {
+            return;
         }
         open.relayed.handle_answer(request);
         match (open.terms, result) {
@@ -493,7 +500,7 @@ impl StreamMachine for TrackerClient {
         let is_open = frames.is_open();
         self.link = TrackerLink::Open(Box::new(Open::new(now, stream, frames)));
         if is_open {
-            self.sign_in(now);
+            self.greet(now);
         }
     }
 

@@ -129,9 +129,11 @@ impl PendingQuestion {
         // On a slow line, a list that can be continued ends before its deadline would discard it.
         let has_time = now + OVERDUE_AFTER < self.deadline;
         match answer {
-            // A node never asks for the status or the list of runs.
+            // A node never asks for the status or the operator's lists.
             TrackerAnswer::Welcome(_)
             | TrackerAnswer::Done
+            | TrackerAnswer::Admitted { .. }
+            | TrackerAnswer::Roster { .. }
             | TrackerAnswer::Status(_)
             | TrackerAnswer::Runs { .. } => Some(Reply::Done),
             TrackerAnswer::Joined(joined) => Some(Reply::Joined(joined)),

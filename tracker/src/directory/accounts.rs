@@ -11,6 +11,7 @@ use decury::base::id::UserName;
 use decury::identity::{Certificate, UserKey};
 use serde::{Deserialize, Serialize};
 
+use super::bans::BAN;
 use super::mailboxes::MAIL;
 use super::{Directory, DirectoryOutcome, SessionId};
 use crate::limits::{NAMES_MAX, RESERVED_FOR, SEEN_EVERY};
@@ -176,6 +177,8 @@ impl Directory {
                 name.is_some()
             } else if let Some(place) = key.strip_prefix(MAIL) {
                 self.mailboxes.handle_stored(place, value.as_deref())
+            } else if key.starts_with(BAN) {
+                self.bans.handle_stored(&key, value.as_deref()).is_some()
             } else if let Some(shared) = key.strip_prefix(LIVE) {
                 let outcome = self.handle_shared(shared, value.as_deref());
                 outcome.map(|outcome| outcomes.push(outcome)).is_some()

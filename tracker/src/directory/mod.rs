@@ -11,12 +11,14 @@
 //! tracker runs.
 
 mod accounts;
+mod bans;
 mod command;
 mod creators;
 mod group;
 mod key_names;
 mod mailbox;
 mod mailboxes;
+mod roster;
 mod runs;
 mod seats;
 mod shared_users;
@@ -43,6 +45,7 @@ use decury::order::Order;
 
 use crate::limits::{ALL_GROUPS_MAX, NAMES_MAX, USERS_MAX};
 use accounts::Accounts;
+use bans::Bans;
 use group::TrackedGroup;
 use mailbox::MailSize;
 use mailboxes::Mailboxes;
@@ -89,6 +92,7 @@ pub struct Directory {
     /// The number of these groups that each network has created.
     created: BTreeMap<IpNetwork, usize>,
     accounts: Accounts,
+    bans: Bans,
     mailboxes: Mailboxes,
     /// Users who have signed in since the start without getting an account. When it is full, new ones are not
     /// remembered.
@@ -220,6 +224,9 @@ impl Directory {
     /// the former one is not admitted again.
     fn admits(&self, at_us: u64, sign_in: &SignIn) -> Result<(), TrackerRefusal> {
         let Certificate { name, user: key, .. } = sign_in.certificate;
+        if self.bans.has(key) {
+            return Err(TrackerRefusal::Banned);
+        }
         let owner = self.accounts.owner(name, at_us);
         if owner.is_some_and(|owner| owner != key) {
             return Err(TrackerRefusal::NameTaken);

@@ -249,6 +249,7 @@ impl Directory {
         let there: BTreeSet<&String> = all.iter().map(|(key, _)| key).collect();
         let users = self.shared.entries.keys().map(|name| format!("{LIVE}{USER}{name}"));
         let known = users.chain(self.accounts.keys()).chain(self.mailboxes.keys()).chain(self.seats.keys());
+        let known = known.chain(self.bans.keys());
         let gone: Vec<KeyValue> = known.filter(|key| !there.contains(key)).map(|key| (key, None)).collect();
         gone.into_iter().chain(all).collect()
     }

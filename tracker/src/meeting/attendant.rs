@@ -13,7 +13,7 @@ use decury::gossip::{HostLookups, HostName, LookupNews};
 use decury::io::{Driver, Resolver};
 use decury::machine::Wakeup;
 
-use super::{Board, MeetingError, TrackerKey};
+use super::{Board, MeetingError, TrackerKey, TrackerToken};
 use crate::client::{
     KnownTrackers, Reply, TrackerClient, TrackerClientConfig, TrackerClientEvent, TrackerQuestion,
 };
@@ -55,6 +55,7 @@ impl Attendant {
         driver: Driver,
         hosts: Vec<HostName>,
         key: Option<TrackerKey>,
+        token: Option<TrackerToken>,
         board: Arc<Board>,
     ) -> Result<Attendant, MeetingError> {
         let keys = node.with_endpoint(|endpoint, _| {
@@ -80,7 +81,8 @@ impl Attendant {
                 lookups.add(driver.now(), name);
             }
         }
-        let (client, streams) = (TrackerClient::new(config, driver.now()), Streams::new(&driver)?);
+        let client = TrackerClient::new(config, driver.now()).with_tokens(token, BTreeMap::new());
+        let streams = Streams::new(&driver)?;
         let (resolver, groups) = (Resolver::new(driver.waker()), BTreeMap::new());
         Ok(Attendant { node, driver, streams, client, hosts, lookups, resolver, addresses, groups, board })
     }

@@ -11,6 +11,7 @@ use decury::gossip::HostName;
 use decury::io::{Driver, Waker};
 use thiserror::Error;
 
+pub use crate::protocol::token::{EmptyToken, TrackerToken};
 pub use crate::protocol::tracker_key::TrackerKey;
 use attendant::Attendant;
 
@@ -19,18 +20,26 @@ use attendant::Attendant;
 pub struct MeetingOptions {
     trackers: Vec<String>,
     key: Option<TrackerKey>,
+    token: Option<TrackerToken>,
 }
 
 impl MeetingOptions {
     /// Uses the trackers of one cluster, each as `HOST:PORT`, in turn until one answers.
     pub fn new(trackers: impl IntoIterator<Item: Into<String>>) -> MeetingOptions {
-        MeetingOptions { trackers: trackers.into_iter().map(Into::into).collect(), key: None }
+        MeetingOptions { trackers: trackers.into_iter().map(Into::into).collect(), key: None, token: None }
     }
 
     /// Accepts only a tracker with this key. By default, the first key that it meets counts until the meeting ends.
     #[must_use]
     pub fn key(mut self, key: TrackerKey) -> MeetingOptions {
         self.key = Some(key);
+        self
+    }
+
+    /// Signs in at a closed tracker with its token, as in `.token(text.parse()?)`. An open tracker ignores it.
+    #[must_use]
+    pub fn token(mut self, token: TrackerToken) -> MeetingOptions {
+        self.token = Some(token);
         self
     }
 }
@@ -128,7 +137,7 @@ impl Meeting {
     ///
     /// [`MeetingError::Address`], or [`MeetingError::Stopped`] if the node has stopped.
     pub fn start(node: &Node, options: impl Into<MeetingOptions>) -> Result<Meeting, MeetingError> {
-        let MeetingOptions { trackers, key } = options.into();
+        let MeetingOptions { trackers, key, token } = options.into();
         let parse = |text: String| text.parse::<HostName>().map_err(|_| MeetingError::Address(text));
         let hosts = trackers.into_iter().map(parse).collect::<Result<Vec<_>, _>>()?;
         if hosts.is_empty() {
@@ -136,7 +145,7 @@ impl Meeting {
         }
         let (driver, board) = (Driver::new()?, Arc::new(Board(Mutex::new(Err(MeetingError::Connecting)))));
         let waker = driver.waker();
-        let attendant = Attendant::new(node.clone(), driver, hosts, key, board.clone())?;
+        let attendant = Attendant::new(node.clone(), driver, hosts, key, token, board.clone())?;
         let thread =
             thread::Builder::new().name("decury meeting".to_owned()).spawn(move || attendant.run())?;
         Ok(Meeting { board, waker, thread: Some(thread) })

@@ -191,6 +191,12 @@ impl FrameStream {
         Some(seals.shared)
     }
 
+    /// Whether the other side understands what needs this capability. In tests without a handshake, it does.
+    pub fn shares(&self, wanted: Capabilities) -> bool {
+        matches!(self.state, StreamState::Plain)
+            || self.shared_capabilities().is_some_and(|all| all.has(wanted))
+    }
+
     /// Returns the bytes that this side must send now: its version, and its part of the handshake.
     pub fn take_answer(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.answer)

@@ -11,9 +11,11 @@ use thiserror::Error;
 
 use super::figures::{Figures, ReportedRun};
 use super::mail::{LetterPart, MailPage};
+use super::roster::RosterEntry;
 use super::status::TrackerStatus;
 use super::stream::{StreamError, decode};
-use crate::limits::{LISTING_MAX, MAIL_PAGE_MAX, PATH_MAX};
+use super::token::TokenProof;
+use crate::limits::{LISTING_MAX, MAIL_PAGE_MAX, PATH_MAX, ROSTER_PAGE_MAX};
 use decury::base::address::Addresses;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::base::limits::{CONTACTS_MAX, DATAGRAM_MAX, GROUPS_MAX, MEMBERS_MAX};
@@ -37,7 +39,7 @@ pub struct TrackerRequestFrame {
 /// A node's request to the tracker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TrackerRequest {
-    /// Signs in. The first request of a connection. Answer: [`TrackerAnswer::Welcome`].
+    /// Signs in. The first request of a connection, after a token. Answer: [`TrackerAnswer::Welcome`].
     SignIn(Box<SignIn>),
     /// Keeps the connection alive. Answer: [`TrackerAnswer::Done`].
     Heartbeat,
@@ -149,6 +151,38 @@ pub enum TrackerRequest {
         /// The numbers of the items.
         numbers: List<u64, MAIL_PAGE_MAX>,
     },
+    /// Shows that the client holds the tracker's token. Answer: [`TrackerAnswer::Admitted`].
+    ///
+    /// A closed tracker refuses all requests before this one, except those of its operator. This and the following
+    /// requests need the capability [`ACCESS`](super::stream::ACCESS).
+    Token(TokenProof),
+    /// Lists the users for the operator. Answer: [`TrackerAnswer::Roster`]. Needs the tracker's own key.
+    Roster {
+        /// Lists only entries after this position: the last of the previous answer, if that had `more`.
+        after: Option<(UserName, UserKey)>,
+    },
+    /// Signs out a user's key, and refuses it from now on. Answer: [`TrackerAnswer::Done`]. Needs the tracker's own key.
+    Ban {
+        /// A user who has an account or is signed in.
+        user: UserName,
+    },
+    /// Ends the bans of a name. Answer: [`TrackerAnswer::Done`]. Needs the tracker's own key.
+    Unban {
+        /// The user.
+        user: UserName,
+    },
+}
+
+impl TrackerRequest {
+    /// Whether only a client with the tracker's own key may send it.
+    pub(crate) fn needs_operator(&self) -> bool {
+        matches!(self, Self::Forget { .. } | Self::Backup { .. }) || self.manages_users()
+    }
+
+    /// Whether it is one of the operator's requests that release 0.1.0 does not know.
+    pub(crate) fn manages_users(&self) -> bool {
+        matches!(self, Self::Roster { .. } | Self::Ban { .. } | Self::Unban { .. })
+    }
 }
 
 /// The user, number and addresses of a node.
@@ -288,6 +322,18 @@ pub enum TrackerAnswer {
         /// Whether there are more after the last.
         more: bool,
     },
+    /// The client may send further requests.
+    Admitted {
+        /// Whether the tracker has a token. An open one admits a client with any.
+        is_closed: bool,
+    },
+    /// The operator's list of users.
+    Roster {
+        /// The users, sorted by name and key.
+        users: List<RosterEntry, ROSTER_PAGE_MAX>,
+        /// Whether there are more after the last.
+        more: bool,
+    },
 }
 
 /// The terms of a sign-in.
@@ -399,6 +445,28 @@ pub enum TrackerRefusal {
     /// The receiver's mailbox has no room for the letter, or a quota is used up.
     #[error("a limit for stored messages is reached")]
     MailboxFull,
+    /// The tracker is closed, and the client has shown no token.
+    #[error("the tracker is closed, and needs its token")]
+    TokenNeeded,
+    /// The tracker is closed, and the client has shown another token.
+    #[error("the tracker has another token")]
+    WrongToken,
+    /// The operator has banned the user's key.
+    #[error("the tracker's operator has banned this user")]
+    Banned,
+    /// No ban belongs to this name.
+    #[error("no user with this name is banned")]
+    NotBanned,
+}
+
+impl TrackerRefusal {
+    /// Returns the nearest refusal that a client without the capability [`ACCESS`](super::stream::ACCESS) can decode.
+    pub(crate) fn without_access(self) -> TrackerRefusal {
+        match self {
+            Self::TokenNeeded | Self::WrongToken | Self::Banned | Self::NotBanned => Self::NotOperator,
+            known => known,
+        }
+    }
 }
 
 /// A message that the tracker sends without a request.

@@ -16,7 +16,9 @@ pub const VERSION: u8 = 4;
 /// The additions to the protocol that this version understands.
 ///
 /// A request or frame that its receiver does not know closes the connection, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION;
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION.with(ACCESS);
+/// The program knows tokens and bans: the requests `Token`, `Roster`, `Ban` and `Unban`, and their answers and refusals.
+pub const ACCESS: Capabilities = Capabilities::numbered(1);
 
 /// Largest encrypted frame, in bytes.
 const SEALED_MAX: usize = FRAME_MAX + TAG;

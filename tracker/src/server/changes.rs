@@ -76,8 +76,10 @@ impl<S: DirectoryStore> Server<S> {
                     has_failed |= result == ChangeResult::Failed;
                     self.handle_result(now, result);
                 }
-                Some(StoreEvent::News(entries)) => self.handle_entries(entries),
-                Some(StoreEvent::All(entries)) => self.handle_entries(self.directory.replacement(entries)),
+                Some(StoreEvent::News(entries)) => self.handle_entries(now, entries),
+                Some(StoreEvent::All(entries)) => {
+                    self.handle_entries(now, self.directory.replacement(entries))
+                }
                 Some(StoreEvent::Reached(is_reached)) => self.handle_reached(is_reached),
             }
         }
@@ -97,8 +99,8 @@ impl<S: DirectoryStore> Server<S> {
     fn handle_result(&mut self, now: Instant, result: ChangeResult) {
         let Some((purpose, writes)) = self.changes.open.pop_front() else { return };
         match &result {
-            ChangeResult::Done(_) => self.handle_entries(writes),
-            ChangeResult::Conflict(current) => self.handle_entries(current.clone()),
+            ChangeResult::Done(_) => self.handle_entries(now, writes),
+            ChangeResult::Conflict(current) => self.handle_entries(now, current.clone()),
             ChangeResult::Failed => self.counted.failed_changes += 1,
         }
         if let (Purpose::Request { stream, asked }, ChangeResult::Failed) = (&purpose, &result)
@@ -129,11 +131,14 @@ impl<S: DirectoryStore> Server<S> {
     }
 
     /// Handles entries that the store has now, and informs the users whom they concern.
-    fn handle_entries(&mut self, entries: Vec<KeyValue>) {
-        let receivers = self.directory.receivers(&entries);
+    fn handle_entries(&mut self, now: Instant, entries: Vec<KeyValue>) {
+        let (receivers, banned) = (self.directory.receivers(&entries), self.directory.banned_by(&entries));
         for outcome in self.directory.handle_stored(entries) {
             // There is no request to answer.
             _ = self.deliver(outcome);
+        }
+        for SessionId(user) in banned {
+            self.expel(now, StreamId(user));
         }
         let waiting = TrackerNotice::MailWaiting { messages: 0 };
         for SessionId(receiver) in receivers {
@@ -197,6 +202,10 @@ impl<S: DirectoryStore> Server<S> {
             }
             TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
             TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
+            TrackerRequest::Ban { user } if self.is_operator(stream) => self.directory.plan_ban(*user, at_us),
+            TrackerRequest::Unban { user } if self.is_operator(stream) => {
+                self.directory.plan_unban(*user, at_us)
+            }
             TrackerRequest::Backup { path } if self.is_operator(stream) => {
                 let copy_to = std::str::from_utf8(path).ok().map(PathBuf::from);
                 copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
@@ -279,6 +288,11 @@ impl<S: DirectoryStore> Server<S> {
             {
                 self.answer(stream, request, Ok(TrackerAnswer::Done));
             }
+            (ChangeResult::Conflict(_), TrackerRequest::Unban { user })
+                if !self.directory.is_banned(*user, self.time_of_day(now)) =>
+            {
+                self.answer(stream, request, Ok(TrackerAnswer::Done));
+            }
             (ChangeResult::Conflict(_), TrackerRequest::DeleteAccount) if self.has_no_account(stream) => {
                 self.end_account(now, stream, request);
             }
@@ -296,7 +310,7 @@ impl<S: DirectoryStore> Server<S> {
             }
             (_, TrackerRequest::Find { user }) => {
                 if let ChangeResult::Done(account) = result {
-                    self.handle_entries(account.clone());
+                    self.handle_entries(now, account.clone());
                 }
                 let result = self.find(now, stream, *user);
                 if is_failed && result == Err(TrackerRefusal::NoSuchUser) {

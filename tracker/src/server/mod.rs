@@ -5,27 +5,28 @@
 //! reason. The server never waits for a client: a driver closes a connection whose client does not read. Nor does it
 //! wait for its store: what concerns accounts is answered later, once it is durable.
 
+mod access;
 mod admission;
 mod changes;
 mod find;
 mod quotas;
 mod relay;
+mod sign_in;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::limits::{HEARTBEAT, LEASE, QUEUED_MAX, TrackerLimits};
 use crate::protocol::allowance::Allowance;
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
-    Closing, SignIn, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
-    TrackerRequestFrame, Welcome,
+    Closing, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
 use crate::protocol::status::TrackerStatus;
-use crate::protocol::stream::{self, StreamError};
+use crate::protocol::stream::{self, ACCESS, StreamError};
+use crate::protocol::token::TrackerToken;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
-use decury::base::address::Addresses;
 use decury::base::address::IpNetwork;
 use decury::base::id::{GroupId, UserName};
 use decury::base::time::Instant;
@@ -35,6 +36,7 @@ use decury::machine::Wakeup;
 use crate::directory::{Directory, DirectoryChange, DirectoryCommand, DirectoryOutcome, SessionId};
 use crate::store::memory::MemoryStore;
 use crate::store::{DirectoryStore, KeyValue};
+use access::ShownToken;
 use admission::{Admission, AdmissionVerdict};
 use changes::StoreChanges;
 use quotas::DailyQuotas;
@@ -54,6 +56,8 @@ pub struct ServerConfig {
     pub keeps_key: bool,
     /// The limits for clients.
     pub limits: TrackerLimits,
+    /// The token that clients must hold, if the tracker is closed.
+    pub token: Option<TrackerToken>,
 }
 
 impl Default for ServerConfig {
@@ -63,6 +67,7 @@ impl Default for ServerConfig {
             lease: LEASE,
             keeps_key: false,
             limits: TrackerLimits::default(),
+            token: None,
         }
     }
 }
@@ -75,6 +80,7 @@ struct ClientConnection {
     frames: FrameStream,
     /// The node's key, once it has proved that it owns it.
     key: Option<PublicNodeKey>,
+    token: ShownToken,
     allowance: Allowance,
     relayed: RelayedTraffic,
     /// The user's name, once signed in.
@@ -220,6 +226,8 @@ impl<S: DirectoryStore> Server<S> {
             Ok(TrackerAnswer::Welcome(_)) => self.connections.get(&stream).and_then(|client| client.name),
             _ => None,
         };
+        let knows_access = self.connections.get(&stream).is_some_and(|client| client.frames.shares(ACCESS));
+        let result = if knows_access { result } else { result.map_err(TrackerRefusal::without_access) };
         self.send(stream, &TrackerFrame::Answer { request, result });
         if let Some(messages) = name.and_then(|name| self.directory.waiting_mail(name)) {
             let messages = u32::try_from(messages).unwrap_or(u32::MAX);
@@ -318,6 +326,9 @@ impl<S: DirectoryStore> Server<S> {
 
     /// Carries out a request, now or once the store has made it possible.
     fn proceed(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
+        if let Err(refusal) = self.check_access(stream, &asked.body) {
+            return self.answer(stream, asked.request, Err(refusal));
+        }
         if let Some(TrackerRequestFrame { request, body }) = self.store_first(now, stream, asked) {
             let is_sign_out = body == TrackerRequest::SignOut;
             let looks_up = matches!(
@@ -350,8 +361,15 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
             TrackerRequest::Runs { after } => Ok(self.directory.runs(after)),
             TrackerRequest::Status => Ok(TrackerAnswer::Status(self.status(now))),
-            TrackerRequest::Forget { .. } if is_operator => Err(self.refusal_of_unknown_account()),
-            TrackerRequest::Forget { .. } | TrackerRequest::Backup { .. } => Err(TrackerRefusal::NotOperator),
+            TrackerRequest::Token(_) => {
+                Ok(TrackerAnswer::Admitted { is_closed: self.config.token.is_some() })
+            }
+            _ if body.needs_operator() && !is_operator => Err(TrackerRefusal::NotOperator),
+            TrackerRequest::Forget { .. } => Err(self.refusal_of_unknown_account()),
+            TrackerRequest::Backup { .. } => Err(TrackerRefusal::NotOperator),
+            TrackerRequest::Roster { after } => Ok(self.directory.roster(after)),
+            TrackerRequest::Ban { user } => self.confirm_ban(now, user),
+            TrackerRequest::Unban { .. } => Err(self.refusal_of_unknown_ban()),
             _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
             TrackerRequest::Relay { .. } => return None,
             TrackerRequest::Confirm { read } => {
@@ -385,58 +403,6 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Find { user } => self.find(now, stream, user),
             TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
         })
-    }
-
-    /// Whether the client has proved the key that its sign-in names. Without encryption, in tests, clients are
-    /// believed.
-    fn is_proven(&self, stream: StreamId, sign_in: &SignIn) -> bool {
-        let key = self.connections.get(&stream).and_then(|connection| connection.key);
-        key.is_none_or(|key| key.incarnation() == sign_in.incarnation && sign_in.certificate.is_for(key))
-    }
-
-    /// Whether the client has proved the tracker's own key.
-    fn is_operator(&self, stream: StreamId) -> bool {
-        let key = self.connections.get(&stream).and_then(|connection| connection.key);
-        key.is_some_and(|PublicNodeKey(key)| self.protection.key() == Some(key))
-    }
-
-    fn sign_in(
-        &mut self,
-        now: Instant,
-        stream: StreamId,
-        mut sign_in: SignIn,
-    ) -> Result<TrackerAnswer, TrackerRefusal> {
-        let Some(connection) = self.connections.get(&stream) else { return Err(TrackerRefusal::NotSignedIn) };
-        let peer = connection.peer;
-        let observed = peer.ip().to_canonical();
-        let name = sign_in.certificate.name;
-        if !self.is_proven(stream, &sign_in) {
-            log::warn!("refused to sign in {name} from {peer}: the node's keys are invalid");
-            return Err(TrackerRefusal::NotProven);
-        }
-        if !self.has_room_for_name(stream, &sign_in.certificate) {
-            log::info!("refused to sign in {name} from {peer}: the key has reached --user-names");
-            return Err(TrackerRefusal::TrackerFull);
-        }
-        add_observed(&mut sign_in.addresses, observed);
-        self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in)))
-            .inspect_err(|refusal| log::info!("refused to sign in {name} from {peer}: {refusal}"))?;
-        log::info!("{name} has signed in from {peer}");
-        self.note_last_seen(now, name);
-        self.admission.sign_in(stream, IpNetwork::of(observed));
-        if let Some(connection) = self.connections.get_mut(&stream)
-            && connection.name.replace(name).is_none()
-        {
-            self.tidy(now, name);
-        }
-        let ServerConfig { heartbeat, lease, keeps_key, .. } = self.config;
-        Ok(TrackerAnswer::Welcome(Welcome {
-            observed,
-            heartbeat_ms: millis(heartbeat),
-            lease_ms: millis(lease),
-            keeps_key,
-            has_account: self.directory.has_account(name),
-        }))
     }
 
     /// Closes a connection that has been silent for the lease, or schedules the next check.
@@ -473,6 +439,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             peer,
             frames,
             key: None,
+            token: ShownToken::None,
             allowance: Allowance::for_requests(now).with_rate(self.config.limits.requests_per_second),
             relayed: RelayedTraffic::new(now, self.config.limits.relayed_per_second),
             name: None,
@@ -572,25 +539,6 @@ fn millis(time: Duration) -> u32 {
 
 fn session(stream: StreamId) -> SessionId {
     SessionId(stream.0)
-}
-
-/// Adds the address at which the tracker sees a node to those that the node has given.
-///
-/// It gets the port of the node's first address. Behind a NAT router it may be the only one that works. A node on the
-/// tracker's machine gets 0.0.0.0 instead, which stands for the address at which others reach this tracker; only they
-/// know it. If the list is full, the last address is replaced.
-fn add_observed(addresses: &mut Addresses, mut observed: IpAddr) {
-    let Some(port) = addresses.first().map(SocketAddr::port) else { return };
-    if observed.is_loopback() && addresses.iter().any(|address| !address.ip().is_loopback()) {
-        observed = Ipv4Addr::UNSPECIFIED.into();
-    }
-    if observed.is_loopback() || addresses.iter().any(|address| address.ip() == observed) {
-        return;
-    }
-    if addresses.is_full() {
-        addresses.pop();
-    }
-    addresses.push(SocketAddr::new(observed, port));
 }
 
 #[cfg(test)]

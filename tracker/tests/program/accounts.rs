@@ -12,14 +12,14 @@ use decury_tracker::protocol::messages::{
 use crate::support::{Client, TrackerProgram, output, sign_in_as};
 
 /// A data directory, which is removed with this value.
-struct AccountsDir(PathBuf);
+pub(crate) struct AccountsDir(pub(crate) PathBuf);
 
 impl AccountsDir {
-    fn new(name: &str) -> AccountsDir {
+    pub(crate) fn new(name: &str) -> AccountsDir {
         AccountsDir(std::env::temp_dir().join(format!("decury-accounts-{name}-{}", std::process::id())))
     }
 
-    fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         self.0.to_str().unwrap()
     }
 

@@ -3,6 +3,7 @@
 
 mod accounts;
 mod clients;
+mod closed;
 mod hosted;
 mod reports;
 mod settings;

@@ -81,3 +81,13 @@ fn troubles_are_named() {
     ann.close();
     until_status(&meeting, "Stopped");
 }
+
+#[test]
+fn a_closed_tracker_takes_only_nodes_with_its_token() {
+    let token = "sesame".parse().unwrap();
+    let options = TrackerOptions { token: Some(token), ..TrackerOptions::at("127.0.0.1:0".parse().unwrap()) };
+    let tracker = Hosted::start(options).unwrap();
+    let address = tracker.address().to_string();
+    until_status(&attend("ann", &*address).1, "needs its token");
+    until_status(&attend("bob", MeetingOptions::new([&address]).token(token)).1, "Ok(");
+}

@@ -72,7 +72,7 @@ impl FilledCluster {
         self.elapsed.push(began.elapsed());
         self.cpu.push(self.member.cpu().saturating_sub(used) + tracker.process.cpu());
         let address = tracker.address.parse().map_err(io::Error::other)?;
-        match status(&[address]).map_err(io::Error::other)?.waiting_messages {
+        match status(&[address], None).map_err(io::Error::other)?.waiting_messages {
             found if found == self.letters => Ok(()),
             found => {
                 Err(io::Error::other(format!("the tracker has found {found} of {} letters", self.letters)))

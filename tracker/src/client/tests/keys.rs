@@ -6,7 +6,7 @@ use super::*;
 use decury::gossip::HostName;
 
 /// Creates a tracker with this key, and a client that encrypts its stream.
-fn sealed_world(tracker_key: u8, known_trackers: KnownTrackers) -> ClientWorld {
+pub(super) fn sealed_world(tracker_key: u8, known_trackers: KnownTrackers) -> ClientWorld {
     let protection = |n: u8| StreamProtection::sealed(KeyPair::from_bytes([n; 32]), [n; 32]);
     let keys = NodeKeys::new(&UserSecret::from_bytes(&[1; 32]), "ann".parse().unwrap(), [1; 32]);
     let mut world = ClientWorld::default();

@@ -4,6 +4,7 @@ use super::*;
 use crate::limits::STREAM_FRAME_MAX;
 use crate::protocol::figures::{Percentiles, Tally};
 use crate::protocol::stream::encode;
+use crate::protocol::token::{StreamEnds, TrackerToken};
 use decury::base::limits::{ADDRESSES_MAX, NAME_MAX};
 use decury::base::rng::Rng;
 use decury::identity::{NodeKeys, UserSecret};
@@ -62,7 +63,16 @@ fn largest() -> Vec<TrackerFrame> {
         is_elsewhere: true,
     });
     let runs = TrackerAnswer::Runs { runs: std::iter::once(largest_run()).collect(), more: true };
-    let answers = [TrackerAnswer::Joined(joined), groups, users, members, found, runs];
+    let listed = RosterEntry {
+        name: longest(),
+        key: UserKey([255; 32]),
+        is_online: true,
+        seen_us: Some(u64::MAX),
+        is_banned: true,
+    };
+    let roster = TrackerAnswer::Roster { users: (0..ROSTER_PAGE_MAX).map(|_| listed).collect(), more: true };
+    let admitted = TrackerAnswer::Admitted { is_closed: true };
+    let answers = [TrackerAnswer::Joined(joined), groups, users, members, found, runs, roster, admitted];
     let answers = answers.map(|answer| TrackerFrame::Answer { request: u32::MAX, result: Ok(answer) });
     let relayed = TrackerNotice::Relayed { from: Incarnation(u64::MAX), datagram: largest_datagram() };
     answers.into_iter().chain([TrackerFrame::Notice(relayed)]).collect()
@@ -91,6 +101,12 @@ fn the_largest_frames_fit_and_survive() {
         TrackerRequest::Report(report),
         TrackerRequest::SignIn(Box::new(sign_in)),
         TrackerRequest::Run(largest_figures()),
+        TrackerRequest::Token(
+            TrackerToken::from_bytes([255; 16]).prove(StreamEnds { client: None, tracker: None }),
+        ),
+        TrackerRequest::Roster { after: Some((longest(), UserKey([255; 32]))) },
+        TrackerRequest::Ban { user: longest() },
+        TrackerRequest::Unban { user: longest() },
         TrackerRequest::Relay { to: Incarnation(u64::MAX), datagram: largest_datagram() },
     ] {
         let asked = TrackerRequestFrame { request: u32::MAX, body };
@@ -100,11 +116,11 @@ fn the_largest_frames_fit_and_survive() {
 
 #[test]
 fn random_bytes_and_damaged_frames_never_panic() {
-    let mut rng = Rng::from_seed(3);
+    let (mut rng, largest) = (Rng::from_seed(3), largest());
     for round in 0..20_000 {
         let mut bytes: Vec<u8> = (0..rng.below(64)).map(|_| rng.bits() as u8).collect();
         if round % 2 == 0 {
-            bytes = encode(&largest()[round / 2 % 7]).split_off(2);
+            bytes = encode(&largest[round / 2 % largest.len()]).split_off(2);
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = rng.bits() as u8;
         }

@@ -1,5 +1,6 @@
 use crate::protocol::figures::{Figures, ReportedRun};
-use crate::protocol::messages::{GroupReport, Joined, TrackerNotice, UserEntry};
+use crate::protocol::messages::{GroupReport, Joined, SignIn, TrackerNotice, UserEntry, Welcome};
+use decury::base::address::Addresses;
 use decury::base::id::{GroupName, Incarnation};
 use decury::base::list::List;
 use decury::base::rng::Rng;
@@ -11,6 +12,7 @@ use crate::limits::{NETWORK_SHARE, REQUESTS_BURST};
 use crate::protocol::messages::FoundUser;
 use crate::protocol::stream::FrameReader;
 
+mod access;
 mod accounts;
 mod cluster;
 mod limits;
