@@ -14,6 +14,7 @@ use clap::Parser;
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 use decury_cli::{data_dir, small_text};
+use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
@@ -90,6 +91,11 @@ pub struct NodeArgs {
     /// node has met first at the tracker's address]
     #[arg(long, env = "DECURY_TRACKER_KEY", value_name = "KEY")]
     pub tracker_key: Option<TrackerKey>,
+
+    /// The token of a closed tracker, or of the one that --host runs. Others on this computer can see the arguments of a
+    /// program, so prefer the environment or the configuration file [default: that of the invitation]
+    #[arg(long, env = "DECURY_TRACKER_TOKEN", value_name = "TOKEN", hide_env_values = true, value_parser = values::token)]
+    pub tracker_token: Option<TrackerToken>,
 
     /// Also run a tracker in this program, and use it instead of --tracker [default ADDR: 127.0.0.1:7400]
     #[arg(long, env = "DECURY_HOST", value_name = "ADDR", num_args = 0..=1, require_equals = true,

@@ -39,7 +39,8 @@ impl OwnTracker {
     ) -> Result<OwnTracker, StartError> {
         let listen = args.host.unwrap_or((Ipv4Addr::LOCALHOST, TRACKER_PORT).into());
         let data = if keeps_data { DataPlace::OfPort } else { DataPlace::Memory };
-        let options = TrackerOptions { data, ..TrackerOptions::at(listen) };
+        let token = args.host.and(args.tracker_token);
+        let options = TrackerOptions { data, token, ..TrackerOptions::at(listen) };
         if args.host.is_some() {
             return Hosted::start(options).inspect(announce).map(OwnTracker::Running);
         }

@@ -11,6 +11,7 @@ use decury_cli::data_dir::is_memory;
 use decury_cli::platform::files::state_dir;
 use decury_cli::private_file;
 use decury_cli::small_text::{self, trim};
+use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
 use crate::cli::NodeArgs;
@@ -30,6 +31,8 @@ const FILE_MAX: u64 = 64 * 1024;
 #[serde(default)]
 pub(crate) struct Remembered {
     trackers: Vec<String>,
+    /// The token of these trackers.
+    tracker_token: Option<String>,
     pub(crate) web_port: Option<u16>,
     web_secret: Option<String>,
 }
@@ -60,10 +63,27 @@ impl Remembered {
     pub(crate) fn exchange(&mut self, args: &mut NodeArgs) {
         self.web_secret.take_if(|_| args.web_renew);
         if args.no_tracker || !args.tracker.is_empty() {
-            self.trackers = args.tracker.iter().map(HostName::to_string).collect();
+            let trackers: Vec<String> = args.tracker.iter().map(HostName::to_string).collect();
+            self.tracker_token.take_if(|_| !trackers.iter().all(|host| self.trackers.contains(host)));
+            self.trackers = trackers;
         } else if args.host.is_none() {
             args.tracker =
                 self.trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
+        }
+        if args.host.is_none() {
+            self.exchange_token(args);
+        }
+    }
+
+    /// Does the same for the token, which is remembered only together with its trackers.
+    fn exchange_token(&mut self, args: &mut NodeArgs) {
+        let known = self
+            .tracker_token
+            .take()
+            .and_then(|token| HEXLOWER.decode(token.as_bytes()).ok()?.try_into().ok());
+        if !self.trackers.is_empty() {
+            args.tracker_token = args.tracker_token.or(known.map(TrackerToken::from_bytes));
+            self.tracker_token = args.tracker_token.map(|token| HEXLOWER.encode(&token.to_bytes()));
         }
     }
 

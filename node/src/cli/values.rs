@@ -9,6 +9,7 @@ use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
 use decury::base::id::UserName;
 use decury_cli::address::{look_up, split};
+use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
 
 use crate::model::{HostName, Invitation, TRACKER_PORT};
 
@@ -54,6 +55,11 @@ pub(super) fn with_whole_invitation(mut arguments: Vec<OsString>) -> Vec<OsStrin
         arguments.splice(words, [whole]);
     }
     arguments
+}
+
+/// Parses a token as the tracker reads it from its file.
+pub(super) fn token(text: &str) -> Result<TrackerToken, EmptyToken> {
+    decury_cli::small_text::trim(text).parse()
 }
 
 pub(super) fn user_name(text: &str) -> Result<UserName, String> {

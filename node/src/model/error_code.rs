@@ -47,6 +47,12 @@ pub enum ErrorCode {
     NameTaken,
     /// A tracker has changed its key.
     KeyMismatch,
+    /// The tracker is closed, and this node has no token.
+    TokenNeeded,
+    /// The tracker is closed, and has another token.
+    WrongToken,
+    /// The tracker's operator has banned the user.
+    Banned,
     /// Too many messages are waiting to be sent.
     Busy,
     /// No tracker answers.
@@ -83,6 +89,9 @@ impl ErrorCode {
             ErrorCode::Unreachable => "unreachable",
             ErrorCode::NameTaken => "name_taken",
             ErrorCode::KeyMismatch => "key_mismatch",
+            ErrorCode::TokenNeeded => "token_needed",
+            ErrorCode::WrongToken => "wrong_token",
+            ErrorCode::Banned => "banned",
             ErrorCode::Busy => "busy",
             ErrorCode::TrackerUnavailable => "tracker_unavailable",
             ErrorCode::StoreUnavailable => "store_unavailable",

@@ -1,8 +1,8 @@
 //! Invitations: one text that is all one needs to join a group.
 //!
-//! The text is `decury:`, and then base32 of the version, the fields (postcard) and a checksum. Its case does not
-//! matter. It fits a QR code that a terminal with 24 lines can show, so a long name of a group leaves room for fewer
-//! addresses.
+//! The text is `decury:`, and then base32 of the version, the fields (postcard), a closed tracker's token and a
+//! checksum. Its case does not matter. It fits a QR code that a terminal with 24 lines can show, so a long name of a
+//! group leaves room for fewer addresses.
 
 mod scan;
 
@@ -17,6 +17,7 @@ use decury::base::id::{GroupName, Incarnation};
 use decury::base::list::List;
 use decury::identity::GroupKey;
 use decury::order::Order;
+use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -29,8 +30,10 @@ pub const INVITATION_MAX: usize = 195;
 pub(crate) const SECRET_NAME_MAX: usize = 40;
 /// The number of the inviter's addresses. Most computers have fewer that others can use.
 const ADDRESSES: usize = 3;
-/// The version of the fields.
-pub const VERSION: u8 = 2;
+/// The version of an invitation with a tracker's token.
+pub const VERSION: u8 = 3;
+/// The version of all others, which release 0.1.0 reads.
+const WITHOUT_TOKEN: u8 = 2;
 
 /// An invitation to a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +52,9 @@ pub struct Invitation {
     pub tracker_key: Option<TrackerKey>,
     /// The inviter's addresses, the most useful first.
     pub addresses: List<SocketAddr, ADDRESSES>,
+    /// The tracker's token, if it is closed. The invitation is then a secret.
+    #[serde(skip)]
+    pub tracker_token: Option<TrackerToken>,
 }
 
 /// The reason why a text is not a usable invitation.
@@ -80,7 +86,16 @@ impl Invitation {
     ) -> Invitation {
         let tracker = tracker.filter(|tracker| is_usable(tracker) && !tracker.ip().is_loopback());
         let addresses = most_useful(addresses);
-        let mut invitation = Invitation { inviter, group, order, key, tracker, tracker_key: None, addresses };
+        let mut invitation = Invitation {
+            inviter,
+            group,
+            order,
+            key,
+            tracker,
+            tracker_key: None,
+            addresses,
+            tracker_token: None,
+        };
         while !invitation.fits() {
             let fewer = invitation.addresses.len().saturating_sub(1);
             if fewer == 0 && invitation.tracker.take().is_some() {
@@ -89,6 +104,23 @@ impl Invitation {
             invitation.addresses = invitation.addresses.iter().take(fewer).copied().collect();
         }
         invitation
+    }
+
+    /// Adds the token of a closed tracker, in place of all addresses but one if room is short.
+    ///
+    /// If that is not enough, the tracker is left out: it would refuse the invited user.
+    #[must_use]
+    pub fn with_tracker_token(self, token: Option<TrackerToken>) -> Invitation {
+        let mut longer = Invitation { tracker_token: self.tracker.and(token), ..self.clone() };
+        while !longer.fits() && longer.addresses.len() > 1 {
+            longer.addresses = longer.addresses.iter().take(longer.addresses.len() - 1).copied().collect();
+        }
+        if longer.fits() { longer } else { Invitation { tracker: None, tracker_key: None, ..self } }
+    }
+
+    /// Returns the tracker's address with its token, if it is closed.
+    pub fn closed_tracker(&self) -> Option<(SocketAddr, TrackerToken)> {
+        self.tracker.zip(self.tracker_token)
     }
 
     /// Adds the tracker's key, so that invited users need not take it on trust. Addresses matter more if room is short.
@@ -119,9 +151,10 @@ impl Invitation {
 
 impl fmt::Display for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut bytes = vec![VERSION];
+        let mut bytes = vec![if self.tracker_token.is_some() { VERSION } else { WITHOUT_TOKEN }];
         // Encoding into memory cannot fail.
         bytes.extend(postcard::to_stdvec(self).unwrap_or_default());
+        bytes.extend(self.tracker_token.into_iter().flat_map(TrackerToken::to_bytes));
         bytes.extend(checksum(&bytes));
         write!(f, "{PREFIX}{}", BASE32_NOPAD.encode(&bytes))
     }
@@ -149,7 +182,12 @@ fn unseal(base32: &[u8]) -> Option<Result<Invitation, BadInvitation>> {
     let bytes = BASE32_NOPAD.decode(base32).ok()?;
     let (content, _) = bytes.split_last_chunk().filter(|(content, sum)| checksum(content) == **sum)?;
     match content.split_first()? {
-        (&VERSION, fields) => decode(fields).map(Ok),
+        (&WITHOUT_TOKEN, fields) => decode(fields).map(Ok),
+        (&VERSION, rest) => {
+            let (fields, token) = rest.split_last_chunk()?;
+            let invitation = decode(fields).filter(|invitation| invitation.tracker.is_some())?;
+            Some(Ok(Invitation { tracker_token: Some(TrackerToken::from_bytes(*token)), ..invitation }))
+        }
         _ => Some(Err(BadInvitation::Version)),
     }
 }

@@ -14,6 +14,7 @@ use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::{Former, StoredMessage, VectorClock};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury::order::Order;
+use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::chat::Chat;
@@ -98,6 +99,8 @@ pub enum JournalRecord {
     },
     /// This node uses the tracker of an invitation, or no longer does.
     TrackerAdopted(Option<SocketAddr>),
+    /// The closed tracker at this address, which an invitation has named, has this token.
+    TokenKnown(SocketAddr, TrackerToken),
     /// A message was delivered in a group.
     Delivered {
         /// The group.
@@ -358,6 +361,8 @@ pub struct Restored {
     pub trackers: Vec<(HostName, TrackerKey)>,
     /// The last tracker that came with an invitation.
     pub adopted: Option<SocketAddr>,
+    /// The tokens of the closed trackers that came with invitations.
+    pub tracker_tokens: BTreeMap<SocketAddr, TrackerToken>,
     /// The keys of other users.
     pub known_users: Vec<KnownUser>,
     /// The groups that this node had not left, in the order of joining.
@@ -462,6 +467,7 @@ impl Restored {
             known_peers: Vec::new(),
             port: None,
             adopted: None,
+            tracker_tokens: BTreeMap::new(),
             pending: BTreeMap::new(),
             former: BTreeMap::new(),
             outbox: Vec::new(),

@@ -17,7 +17,7 @@ use super::data_location::DataLocation;
 use super::error::RunError;
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::front_end::{self, FrontEndHandles};
-use crate::model::{Command, HostName, InputLine, Program, Restored};
+use crate::model::{Command, HostName, InputLine, Invitation, Program, Restored};
 use crate::network::{MachineNetwork, print_status};
 use crate::own_tracker::OwnTracker;
 use crate::remembered::{self, Remembered};
@@ -76,6 +76,8 @@ fn start(
 
     let config = session_config(args, name, data, &restored, &network, &trackers)?;
     let first = first_requests(args, &restored);
+    // The sign-in precedes the invitation's request.
+    restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
     // The name of a secret group means that group, and its key is only in the store.
     restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
     let names_peers = !args.peer.is_empty() || args.invitation.is_some();
@@ -131,6 +133,7 @@ fn session_config(
         protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
         is_guest: data.path().is_none(),
         tracker_key: args.only_tracker_key(&restored.trackers),
+        tracker_token: args.tracker_token,
         addresses: network.addresses().clone(),
         trackers: trackers.to_vec(),
         tracker_choice: args.tracker_choice(),

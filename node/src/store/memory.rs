@@ -105,6 +105,7 @@ impl Memory {
                 replace(&mut restored.known_users, known, |other| other.user == known.user);
             }
             JournalRecord::TrackerAdopted(tracker) => restored.adopted = tracker,
+            JournalRecord::TokenKnown(at, token) => _ = restored.tracker_tokens.insert(at, token),
             JournalRecord::Bound { port } => restored.port = Some(port),
             JournalRecord::Delivered { group, message, caught_up } => {
                 let StoredMessage { id, from, ref payload, ref clock, proven, .. } = *message;

@@ -112,7 +112,7 @@ fn parse_text(line: &str) -> Option<Command> {
     Some(parsed.unwrap_or_else(|error| refusal(line, error)))
 }
 
-/// Refuses a text that is an invitation, or has one in it that may hold a group's key.
+/// Refuses a text that is an invitation, or has one in it that may hold a group's key or a tracker's token.
 ///
 /// No group stays current if the line may be meant to accept it, or if its rest may follow in the next line.
 pub(super) fn held_invitation(text: &str) -> Option<Command> {
@@ -124,6 +124,7 @@ pub(super) fn held_invitation(text: &str) -> Option<Command> {
         let is_alone = has_code && is_bare(&text[..range.start]) && is_bare(&text[range.end..]);
         let what = match &found {
             Ok(Invitation { group, key: Some(_), .. }) => format!("an invitation to the secret group #{group}"),
+            Ok(Invitation { group, tracker_token: Some(_), .. }) => format!("an invitation to #{group} with a tracker's token"),
             Ok(Invitation { group, .. }) if is_alone => format!("an invitation to #{group}"),
             Err(_) if is_alone || range.len() >= DAMAGED_MIN => "an invitation, or a part of one".to_owned(),
             _ => return None,

@@ -39,6 +39,7 @@ impl TestedNode {
             protection: Protection::Plain(Incarnation(1)),
             is_guest: true,
             tracker_key: None,
+            tracker_token: None,
             tracker_choice: Default::default(),
             addresses: [address(1)].into_iter().collect(),
             trackers,

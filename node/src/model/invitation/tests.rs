@@ -102,11 +102,12 @@ fn other_versions_and_useless_addresses_are_refused() {
 #[test]
 fn random_bytes_never_panic() {
     let mut rng = Rng::from_seed(1);
-    let valid = postcard::to_stdvec(&to_lobby(&["192.0.2.7:40715"], None)).unwrap();
-    for _ in 0..20_000 {
+    let fields = postcard::to_stdvec(&to_lobby(&["192.0.2.7:40715"], Some("192.0.2.1:7400"))).unwrap();
+    let valid = [[&[WITHOUT_TOKEN], &fields[..]].concat(), [&[VERSION], &fields[..], &[7; 16]].concat()];
+    for round in 0..20_000 {
         let length = rng.bits() as usize % 120;
         let noise: Vec<u8> = (0..length).map(|_| rng.bits() as u8).collect();
-        let mut changed = [&[VERSION], &valid[..]].concat();
+        let mut changed = valid[round % 2].clone();
         let at = rng.bits() as usize % changed.len();
         changed[at] = rng.bits() as u8;
         for text in [String::from_utf8_lossy(&noise).into_owned(), sealed(noise), sealed(changed)] {
@@ -145,16 +146,49 @@ fn an_invitation_is_found_as_mail_and_chat_deliver_it() {
     assert_eq!(format!("'{head}' see you").parse::<Invitation>(), Err(BadInvitation::Damaged));
 }
 
+#[test]
+fn only_an_invitation_with_a_token_has_the_new_version() {
+    let (token, tracker) = (Some(TrackerToken::from_bytes([7; 16])), Some("192.0.2.1:7400"));
+    let released =
+        [&[2][..], &[255; 9], b"\x01\x05lobby\x02\0", &[1, 0, 192, 0, 2, 1, 0xe8, 0x39], &[0, 0]].concat();
+    assert_eq!(to_lobby(&[], tracker).with_tracker_token(None).to_string(), sealed(released.clone()));
+    assert_eq!(to_lobby(&[], None).with_tracker_token(token), to_lobby(&[], None));
+    let closed = to_lobby(&[], tracker).with_tracker_token(token);
+    assert_eq!(closed.to_string(), sealed([&[3], &released[1..], &[7; 16]].concat()));
+    assert_eq!(closed.to_string()[PREFIX.len()..].parse(), Ok(closed.clone()));
+    assert_eq!(
+        Invitation { tracker: None, ..closed }.to_string().parse::<Invitation>(),
+        Err(BadInvitation::Damaged)
+    );
+}
+
+#[test]
+fn a_token_displaces_all_addresses_but_one_and_then_goes_with_its_tracker() {
+    let own = addresses(&["192.0.2.7:40715", "192.0.2.8:40715", "192.0.2.9:40715"]);
+    for (length, count, is_closed) in [(18, 3, true), (34, 1, true), (35, 3, false)] {
+        let group = ("x".repeat(length).parse().unwrap(), Order::Safe, Some(GroupKey::from_bytes([1; 32])));
+        let invitation = Invitation::new(INVITER, group, &own, "192.0.2.1:40000".parse().ok());
+        let count = invitation.addresses.len().min(count);
+        let invitation = invitation.with_tracker_token(Some(TrackerToken::from_bytes([7; 16])));
+        assert_eq!(
+            (invitation.addresses.len(), invitation.tracker.is_some()),
+            (count, is_closed),
+            "{length}"
+        );
+        assert_eq!(invitation.to_string().parse(), Ok(invitation));
+    }
+}
+
 fn invitations() -> impl Strategy<Value = Invitation> {
     let addresses = prop::collection::vec((1..224_u8, any::<[u8; 3]>(), 1..u16::MAX), 0..4);
-    (any::<u64>(), "[a-z0-9._-]{1,40}", any::<Option<[u8; 32]>>(), addresses).prop_map(
-        |(node, name, key, own)| {
-            let own: Vec<_> =
-                own.into_iter().map(|(a, [b, c, d], port)| SocketAddr::from(([a, b, c, d], port))).collect();
-            let group = (name.parse().unwrap(), Order::Safe, key.map(GroupKey::from_bytes));
-            Invitation::new(Incarnation(node), group, &own, None)
-        },
-    )
+    let secrets = any::<(Option<[u8; 32]>, Option<[u8; 16]>)>();
+    (any::<u64>(), "[a-z0-9._-]{1,40}", secrets, addresses).prop_map(|(node, name, (key, token), own)| {
+        let own: Vec<_> =
+            own.into_iter().map(|(a, [b, c, d], port)| SocketAddr::from(([a, b, c, d], port))).collect();
+        let group = (name.parse().unwrap(), Order::Safe, key.map(GroupKey::from_bytes));
+        Invitation::new(Incarnation(node), group, &own, token.and("192.0.2.1:7400".parse().ok()))
+            .with_tracker_token(token.map(TrackerToken::from_bytes))
+    })
 }
 
 proptest! {

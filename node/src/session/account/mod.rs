@@ -3,3 +3,4 @@
 pub(super) mod deletion;
 pub(super) mod sign_in;
 pub(super) mod tracker_adoption;
+pub(super) mod tracker_token;

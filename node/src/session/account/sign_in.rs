@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 
 use decury_tracker::protocol::messages::TrackerRefusal;
 
+use super::tracker_token;
 use crate::model::{ErrorCode, Notice, SessionEvent};
 use crate::session::context::Core;
 use crate::session::context::Ending;
@@ -36,7 +37,11 @@ impl SignInStatus {
             match refusal {
                 TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
                 TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
-                _ => {}
+                refusal => {
+                    if let Some((code, text)) = tracker_token::explain(refusal) {
+                        core.error(None, code, text);
+                    }
+                }
             }
             return None;
         }
@@ -45,7 +50,9 @@ impl SignInStatus {
                 ErrorCode::NameTaken,
                 format!("the name {user} belongs to another user; choose another one with --name"),
             ),
-            refusal => (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}")),
+            refusal => tracker_token::explain(refusal).unwrap_or_else(|| {
+                (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}"))
+            }),
         };
         core.emit(SessionEvent::Refused { code, text: text.clone() });
         Some(Ending::Refused(text))

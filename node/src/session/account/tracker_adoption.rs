@@ -39,6 +39,7 @@ impl TrackerAdoption {
     }
 
     pub(crate) fn handle_signed_in(&mut self, core: &mut Core) {
+        super::tracker_token::handle_signed_in(core);
         if std::mem::take(self).is_refused {
             core.append(JournalRecord::TrackerAdopted(core.tracker.tracker()));
         }

@@ -6,6 +6,7 @@ use decury::PeerLimits;
 use decury::base::address::Addresses;
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
+use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::model::{FaultRule, HostName};
@@ -21,6 +22,8 @@ pub struct SessionConfig {
     pub is_guest: bool,
     /// The only key of a tracker to accept. If there is none, the first key of each tracker counts.
     pub tracker_key: Option<TrackerKey>,
+    /// The token for all trackers. If there is none, those of invitations count.
+    pub tracker_token: Option<TrackerToken>,
     /// The addresses at which the UDP socket can be reached. Users see the first one.
     pub addresses: Addresses,
     /// The trackers, in the order in which to try them. Without trackers, only peers find each other.

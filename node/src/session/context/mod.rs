@@ -106,12 +106,14 @@ impl Core {
             addresses: config.addresses.clone(),
             seed: config.seed.wrapping_add(1),
         };
+        let tokens = std::mem::take(&mut restored.tracker_tokens);
+        let tracker = TrackerClient::new(tracker, now).with_tokens(config.tracker_token, tokens);
         Core {
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
             config,
             endpoint,
-            tracker: TrackerClient::new(tracker, now),
+            tracker,
             phase: SessionPhase::Starting { until: now + SIGN_IN_WITHIN },
             journal: Journal::new(restored),
             me: restored.user.key(),
@@ -321,6 +323,7 @@ impl Core {
             tracker.set_ip(own.ip());
         }
         Invitation::new(me, (group, order, self.secrets.key(group)), &self.config.addresses, tracker)
+            .with_tracker_token(self.tracker.needed_token())
             .with_tracker_key(self.tracker.pinned_key())
     }
 

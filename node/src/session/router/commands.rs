@@ -10,6 +10,7 @@ use crate::model::payload::group_codec;
 use crate::model::{
     Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, SessionEvent,
 };
+use crate::session::account::tracker_token;
 use crate::session::context::Part;
 use crate::session::queries::history_query::chats_or_current;
 use crate::session::queries::list_requests::UserSearch;
@@ -185,6 +186,7 @@ impl Session {
         }
         if !is_mine {
             self.peers.look_for_inviter(&mut self.core, now, addresses);
+            tracker_token::accept(&mut self.core, invitation);
             if self.groups.is_empty() {
                 self.adoption.begin(&mut self.core, now, invitation);
             }

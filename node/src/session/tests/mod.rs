@@ -1,4 +1,5 @@
 mod account;
+mod closed_tracker;
 mod failed_questions;
 mod faults;
 mod figures;

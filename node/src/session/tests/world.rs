@@ -226,6 +226,7 @@ impl SessionWorld {
             protection: Protection::Plain(Incarnation(node as u64 + 1)),
             is_guest: !self.has_accounts,
             tracker_key: None,
+            tracker_token: None,
             tracker_choice: Default::default(),
             addresses: [address(node)].into_iter().collect(),
             trackers: self.trackers.clone(),

@@ -1,11 +1,13 @@
 //! A transaction with a batch of tasks.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::{Known, StoredMessage};
 use decury::identity::GroupKey;
 use decury::order::Order;
+use decury_tracker::protocol::token::TrackerToken;
 use rusqlite::{Error, OptionalExtension as _, Statement, ToSql, Transaction, params};
 
 use super::offered_files;
@@ -125,6 +127,7 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
                 self.transaction.execute(sql, params![user.as_str(), key.0, is_verified]).map(drop)
             }
+            JournalRecord::TokenKnown(tracker, token) => self.token_known(*tracker, *token),
             JournalRecord::TrackerAdopted(tracker) => {
                 self.set_fact("tracker", tracker.map(|at| at.to_string()))
             }
@@ -225,6 +228,10 @@ impl<'a> Batch<'a> {
             None => self.transaction.execute("DELETE FROM facts WHERE name = ?", [name]),
         };
         written.map(drop)
+    }
+
+    fn token_known(&self, tracker: SocketAddr, token: TrackerToken) -> Result<(), Error> {
+        self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
     }
 
     fn peer_seen(&mut self, peer: &PeerAddress) -> Result<(), Error> {

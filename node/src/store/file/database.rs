@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -12,6 +13,7 @@ use decury::base::limits::{STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury_cli::database::DatabaseError;
+use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
 use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
@@ -142,6 +144,11 @@ fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
     Err(Error::FromSqlConversionFailure(0, Type::Blob, "the user's key has changed by itself".into()))
 }
 
+fn tracker_tokens(db: &Connection) -> Result<BTreeMap<SocketAddr, TrackerToken>, Error> {
+    let sql = "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'";
+    list(db, sql, |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?)))).map(BTreeMap::from_iter)
+}
+
 /// Reads the state that a session starts with.
 fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     let user: [u8; 32] = db.query_row("SELECT value FROM facts WHERE name = 'user'", [], |row| row.get(0))?;
@@ -179,6 +186,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         user: UserSecret::from_bytes(&user),
         trackers,
         adopted: adopted.into_iter().next(),
+        tracker_tokens: tracker_tokens(db)?,
         pending: pending.into_iter().collect(),
         known_users,
         groups,

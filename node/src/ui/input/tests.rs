@@ -453,7 +453,10 @@ fn an_invitation_is_sent_only_to_a_named_receiver() {
     let to_ops =
         |key| Invitation::new(Incarnation(1), ("ops".parse().unwrap(), Order::Total, key), &[], None);
     let (open, secret) = (to_ops(None).to_string(), to_ops(Some(GroupKey::from_bytes([7; 32]))).to_string());
+    let closed = Invitation { tracker: "192.0.2.1:7400".parse().ok(), ..to_ops(None) }
+        .with_tracker_token("sesame".parse().ok());
     for (line, ends_group) in [
+        (format!("come to {closed}"), false),
         (open.clone(), true),
         (format!("node '{open}'"), true),
         (format!(" !j {secret}"), true),

@@ -324,6 +324,7 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         protection: boot.protection.clone(),
         is_guest: false,
         tracker_key: None,
+        tracker_token: None,
         tracker_choice: Default::default(),
         addresses: std::iter::once(boot.host.address()).collect(),
         trackers: known.trackers.iter().copied().map(HostName::from).collect(),
