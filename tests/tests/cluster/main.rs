@@ -32,7 +32,7 @@ use machines::Machines;
 use process::{PATIENCE, Process};
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 23] = [
+const ALL: [(&str, fn()); 24] = [
     ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
     ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
     ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
@@ -57,6 +57,7 @@ const ALL: [(&str, fn()); 23] = [
     ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
     ("a_tracker_that_loses_its_lease_stores_each_letter_once", one_member::lost_lease),
     ("a_reserved_name_is_forgotten_although_the_lease_has_ended", one_member::forget_without_lease),
+    ("a_ban_reaches_every_tracker_of_a_closed_cluster", one_member::ban),
     ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
     ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
 ];

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use serde_json::json;
 
+use crate::harness::is_sign_in;
 use crate::process::program;
 use crate::single_machine::{SingleMachine, ask_etcd};
 use crate::{lists, logs, receipts};
@@ -148,4 +149,42 @@ pub(crate) fn lost_lease() {
     // The entries that ended with the leases are back.
     let second = world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data second")));
     world.node("cid", &["--tracker", &second.address, "--join", "lobby"]).sees("lobby", &["ann", "cid"]);
+}
+
+pub(crate) fn ban() {
+    let machine = SingleMachine::new();
+    let SingleMachine { world, ip } = &machine;
+    let url = format!("http://{ip}:2379");
+    let _member = machine.member(&url, "");
+    std::fs::write(machine.file("token"), "sesame\n").unwrap();
+    let start = |data: &str| {
+        world.run_tracker(&mut machine.tracker(&format!("--etcd {url} --data {data} --token-file token")))
+    };
+    let (first, second) = (start("first"), start("second"));
+    let operate = |command: &str| {
+        let command = format!("{command} --data first --tracker {}", first.address);
+        let output = machine.command(program("tracker"), &command).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let node =
+        |name, at: &str| world.start(name, &["--ui", "json", "--tracker", at, "--tracker-token", "sesame"]);
+    let mut bob = node("bob", &second.address);
+    crate::eventually("bob at the other tracker", || operate("users").contains("online").then_some(()));
+    operate("ban bob");
+    bob.event("the ban", |event| event["code"] == "banned");
+    crate::eventually("that bob is gone", || operate("users").contains("ago, banned").then_some(()));
+    bob.kill();
+
+    let third = start("third");
+    let mut bob = node("bob", &third.address);
+    bob.event("the ban", |event| event["code"] == "banned");
+    assert_eq!(bob.ended().code, Some(1));
+    operate("unban bob");
+    crate::eventually("the end of the ban", || {
+        let mut bob = node("bob", &third.address);
+        let outcome = bob.event("the sign-in", |event| event["code"] == "banned" || is_sign_in(event));
+        bob.kill();
+        is_sign_in(&outcome).then_some(())
+    });
 }

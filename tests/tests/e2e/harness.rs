@@ -258,6 +258,12 @@ impl RunningNode {
         self.event(&format!("the notice {kind}"), |event| event["event"] == "notice" && event["kind"] == kind)
     }
 
+    /// Waits for its sign-in, which may come after `ready`. Returns the tracker's address.
+    pub(crate) fn signs_in(&self) -> String {
+        let event = self.event("the sign-in", is_sign_in);
+        event["tracker"].as_str().or_else(|| event["text"].as_str()?.rsplit(' ').next()).unwrap().to_owned()
+    }
+
     /// Waits for a line on stderr that contains this text.
     pub(crate) fn says(&self, text: &str) -> String {
         self.until(text, |said| said.errors.iter().find(|line| line.contains(text)).cloned())
@@ -317,6 +323,10 @@ impl RunningNode {
                 && event["text"] == text
         })
     }
+}
+
+pub(crate) fn is_sign_in(event: &Value) -> bool {
+    event["tracker"].is_string() || event["kind"] == "tracker_back"
 }
 
 /// Returns the messages of a group among these events.

@@ -211,6 +211,44 @@ fn invitations_and_files_work_between_the_builds() {
     }
 }
 
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn tokens_and_bans_meet_the_release_in_both_directions() {
+    let world = TestWorld::new();
+    let operate = |at: Build, tracker: &RunningTracker, words: &[&str]| {
+        let mut operator = Current.program("tracker");
+        operator.args(words).args(["--tracker", &tracker.address, "--data"]);
+        operator.arg(world.data(&format!("tracker-{at:?}"))).output().unwrap()
+    };
+    let is_refused = |tracker: &RunningTracker| {
+        let arguments = ["--ui", "json", "--tracker", &tracker.address];
+        let mut node = world.start_as(Released.program("node"), "bob", "bob", &arguments);
+        node.says("the tracker refused the sign-in");
+        assert_eq!(node.ended().code, Some(1));
+    };
+    let token = world.data("token");
+    fs::write(&token, "sesame").unwrap();
+    let token = ["--token-file", token.to_str().unwrap()];
+
+    let old = Released.tracker(&world, &[]);
+    let ann = Current.start(&world, "ann", &["--tracker", &old.address, "--tracker-token", "sesame"]);
+    assert_eq!(ann.signs_in(), old.address);
+    assert!(operate(Released, &old, &["status", token[0], token[1]]).status.success());
+    let refused = operate(Released, &old, &["ban", "ann"]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("it must be updated"), "{refused:?}");
+
+    let closed = Current.tracker(&world, &token);
+    is_refused(&closed);
+    closed.kill();
+    let open = Current.tracker(&world, &[]);
+    let mut bob = Released.start(&world, "bob", &["--tracker", &open.address]);
+    assert_eq!(bob.signs_in(), open.address);
+    assert!(operate(Current, &open, &["ban", "bob"]).status.success());
+    bob.notice("tracker_lost");
+    bob.kill();
+    is_refused(&open);
+}
+
 /// Starts one member of etcd at a loopback address of this process's own. Returns its URL too.
 fn etcd(world: &TestWorld) -> (Process, String) {
     let ip = format!("127.255.{}.{}", std::process::id() / 254 % 256, 1 + std::process::id() % 254);
