@@ -108,6 +108,7 @@ impl Memory {
                 replace(&mut restored.known_users, known, |other| other.user == known.user);
             }
             JournalRecord::TrackerAdopted(tracker) => restored.adopted = tracker,
+            JournalRecord::TokenKnown(at, token) => _ = restored.tracker_tokens.insert(at, token),
             JournalRecord::Bound { port } => restored.port = Some(port),
             JournalRecord::Delivered { group, message, caught_up, written_at } => {
                 return self.delivered(at, group, *message, caught_up, written_at);
