@@ -1,19 +1,19 @@
 //! The command line and the environment, parsed and checked.
 
 mod decury_args;
+mod own_name;
 mod values;
 
 use std::ffi::OsString;
-use std::io::{self, BufRead, Read as _, Write};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
 use clap::Parser;
-use decury::base::id::{BadName, GroupName, UserName};
+use decury::base::id::{BadName, GroupName};
 use decury::order::Order;
-use decury_cli::{data_dir, small_text};
+use decury_cli::data_dir;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
@@ -23,13 +23,11 @@ use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
-use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker, user_name};
+pub use own_name::{OwnName, ask_name};
+use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker};
 
 /// A history below this size cannot hold one long message.
 const HISTORY_SMALL: u64 = 64 * 1024;
-
-/// Longest answer to the question for a name, in bytes.
-const ANSWER_MAX: u64 = 4096;
 
 /// The path of the configuration file, below the XDG configuration directory's `decury`.
 const CONFIG_FILE: &str = "node.toml";
@@ -78,9 +76,10 @@ pub struct NodeArgs {
     #[arg(value_name = "INVITATION", value_parser = InvitationParser)]
     pub invitation: Option<Invitation>,
 
-    /// Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-' [default: the program asks for it]
-    #[arg(long, env = "DECURY_NAME", value_name = "USER", global = true, value_parser = user_name)]
-    pub name: Option<UserName>,
+    /// Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name that
+    /// others see, and a user name is derived [default: the program asks for it]
+    #[arg(long, env = "DECURY_NAME", value_name = "USER", global = true, value_parser = OwnName::of_option)]
+    pub name: Option<OwnName>,
 
     /// Address of the tracker, as in 192.0.2.7 or tracker.example:7401; the default port is 7400. Several, separated by
     /// commas, are tried in turn [default: that of the invitation, or 127.0.0.1:7400]
@@ -188,6 +187,14 @@ pub struct NodeArgs {
         help = "The page's public address, if browsers open it through a proxy, as in https://chat.example.org/"
     )]
     pub web_url: Option<PublicUrl>,
+
+    /// Serve the page over HTTPS, with the chain of certificates in this PEM file
+    #[arg(long, env = "DECURY_WEB_CERT", value_name = "FILE", requires = "web_key")]
+    pub web_cert: Option<PathBuf>,
+
+    /// The PEM file with the private key for --web-cert
+    #[arg(long, env = "DECURY_WEB_KEY", value_name = "FILE", requires = "web_cert")]
+    pub web_key: Option<PathBuf>,
 
     /// The limits for other nodes.
     #[command(flatten)]
@@ -332,28 +339,6 @@ impl NodeArgs {
     }
 }
 
-/// Asks the user for a name until it is valid. An empty answer takes the `proposal`. Returns `None` at the end of the input.
-pub fn ask_name(
-    input: &mut impl BufRead,
-    screen: &mut impl Write,
-    proposal: Option<UserName>,
-) -> io::Result<Option<UserName>> {
-    loop {
-        write!(screen, "your name{}: ", proposal.map_or(String::new(), |name| format!(" [{name}]")))?;
-        screen.flush()?;
-        let mut line = Vec::new();
-        if input.take(ANSWER_MAX).read_until(b'\n', &mut line)? == 0 {
-            return Ok(None);
-        }
-        let line = String::from_utf8_lossy(&line);
-        let answer = small_text::trim(&line);
-        match proposal.filter(|_| answer.is_empty()).map_or_else(|| user_name(answer), Ok) {
-            Ok(name) => return Ok(Some(name)),
-            Err(bad) => writeln!(screen, "{bad}")?,
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use decury::base::id::Incarnation;
@@ -416,7 +401,7 @@ mod tests {
             "loss=0.1;cut",
         ])
         .unwrap();
-        assert_eq!(args.name.unwrap().as_str(), "ann");
+        assert_eq!(args.name.unwrap().login.as_str(), "ann");
         assert_eq!(args.tracker, ["10.0.0.1:1", "10.0.0.2:2"].map(|a| a.parse().unwrap()));
         assert_eq!(args.host, Some("0.0.0.0:7".parse().unwrap()));
         assert_eq!(args.bind, "127.0.0.1:0".parse().unwrap());
@@ -521,20 +506,11 @@ mod tests {
             NodeArgs::try_parse_from(arguments).map_err(|error| error.to_string())
         };
         let args = read(&["node", "--stay", first, second, "--name", "ann"]).unwrap();
-        assert_eq!((args.invitation.unwrap().to_string(), args.name), (whole.clone(), "ann".parse().ok()));
+        assert_eq!(
+            (args.invitation.unwrap().to_string(), args.name.map(|name| name.login)),
+            (whole.clone(), "ann".parse().ok())
+        );
         let error = read(&["node", first, &second[1..]]).unwrap_err();
         assert!(!error.contains(&second[1..]) && !error.contains(first), "{error}");
-    }
-
-    #[test]
-    fn the_program_asks_for_a_name_until_it_is_valid() {
-        let mut screen = Vec::new();
-        let name = ask_name(&mut &b"a b\n\n ann \nrest"[..], &mut screen, None).unwrap();
-        assert_eq!(name.unwrap().as_str(), "ann");
-        assert_eq!(String::from_utf8(screen).unwrap().matches("your name: ").count(), 3);
-        assert_eq!(ask_name(&mut &b"a b\n"[..], &mut Vec::new(), None).unwrap(), None);
-        let (root, mut screen) = (Some("root".parse().unwrap()), Vec::new());
-        assert_eq!(ask_name(&mut &b"\r\n"[..], &mut screen, root).unwrap(), root);
-        assert_eq!(screen, b"your name [root]: ");
     }
 }

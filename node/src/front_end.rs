@@ -80,6 +80,17 @@ pub(crate) fn start(
     Ok(FrontEndHandles { output, input, edited_terminal: None })
 }
 
+/// Empties the file of typed lines in a data directory, because one of them may be a withdrawn text.
+pub(crate) fn forget_typed(data: &Path) {
+    let path = data.join(RECALL);
+    if path.is_file()
+        && let Err(error) =
+            std::fs::OpenOptions::new().write(true).open(path).and_then(|file| file.set_len(0))
+    {
+        log::warn!("cannot empty {RECALL}: {error}");
+    }
+}
+
 fn edited(
     driver: &Driver,
     settings: LineSettings,

@@ -8,7 +8,7 @@ use decury::base::id::UserName;
 use decury_cli::platform;
 use log::LevelFilter;
 
-use crate::cli::{NodeArgs, NodeCommand, ask_name};
+use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name};
 use crate::model::Program;
 use crate::network::print_status;
 use crate::{data_dir, identity, pass_phrase, remembered, runtime};
@@ -23,7 +23,7 @@ pub fn main(program: Program) -> ExitCode {
         arguments.remove(0);
         return decury_tracker::program::main(arguments);
     }
-    let args = NodeArgs::read(program, arguments);
+    let mut args = NodeArgs::read(program, arguments);
     env_logger::Builder::new()
         .filter_level(LevelFilter::Error)
         .parse_default_env()
@@ -35,7 +35,10 @@ pub fn main(program: Program) -> ExitCode {
         print_status(&format!("{program}: {why}"));
         ExitCode::from(code)
     };
-    let Some(name) = name(&args) else { return failed("no user name given; use --name USER", USAGE) };
+    args.name = name(&args);
+    let Some(name) = args.name.as_ref().map(|name| name.login) else {
+        return failed("no user name given; use --name USER", USAGE);
+    };
     if let Some(warning) = args.warning() {
         print_status(&format!("{program}: {warning}"));
     }
@@ -51,11 +54,14 @@ pub fn main(program: Program) -> ExitCode {
 }
 
 /// Returns the user's name: that of the options, the remembered one, or the answer to a question.
-fn name(args: &NodeArgs) -> Option<UserName> {
+fn name(args: &NodeArgs) -> Option<OwnName> {
     let ask = || {
         let login = platform::login_name().filter(|_| args.program == Program::Decury);
         let proposal = login.and_then(|login| UserName::unmarked_from(&login).ok());
         ask_name(&mut io::stdin().lock(), &mut io::stderr(), proposal).ok().flatten()
     };
-    args.name.or_else(|| remembered::name(args)).or_else(|| io::stdin().is_terminal().then(ask)?)
+    args.name
+        .clone()
+        .or_else(|| remembered::name(args).map(OwnName::from))
+        .or_else(|| io::stdin().is_terminal().then(ask)?)
 }

@@ -21,7 +21,8 @@ Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colour
 const HELP: [(&str, &str); 6] = [
     (
         "name",
-        "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-' [default: that of the last start]",
+        "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \
+         that others see, and a user name is derived [default: that of the last start]",
     ),
     (
         "tracker",

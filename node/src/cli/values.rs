@@ -7,7 +7,6 @@ use std::time::Duration;
 use clap::builder::TypedValueParser;
 use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
-use decury::base::id::UserName;
 use decury_cli::address::{look_up, split};
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
 
@@ -60,10 +59,6 @@ pub(super) fn with_whole_invitation(mut arguments: Vec<OsString>) -> Vec<OsStrin
 /// Parses a token as the tracker reads it from its file.
 pub(super) fn token(text: &str) -> Result<TrackerToken, EmptyToken> {
     decury_cli::small_text::trim(text).parse()
-}
-
-pub(super) fn user_name(text: &str) -> Result<UserName, String> {
-    UserName::unmarked_from(text).map_err(|bad| bad.explain(text))
 }
 
 /// Parses an IP address with an optional port, which defaults to 0.

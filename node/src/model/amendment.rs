@@ -99,8 +99,16 @@ mod tests {
 
     fn standing(all: &[Amending]) -> Vec<u64> {
         let from = "ann".parse().unwrap();
-        let original = Original { chat: Chat::User(from), id: id(1), from, proven: true, is_text: true, is_withdrawn: false };
-        let [forward, backward] = [all.to_vec(), all.iter().rev().cloned().collect()].map(|all| original.sort(all).0);
+        let original = Original {
+            chat: Chat::User(from),
+            id: id(1),
+            from,
+            proven: true,
+            is_text: true,
+            is_withdrawn: false,
+        };
+        let [forward, backward] =
+            [all.to_vec(), all.iter().rev().cloned().collect()].map(|all| original.sort(all).0);
         assert_eq!(forward, backward);
         forward.iter().map(|one| one.id.count).collect()
     }
@@ -109,8 +117,15 @@ mod tests {
     fn the_authors_last_edit_and_each_users_last_reaction_stand_until_the_author_withdraws() {
         let (edit, react) = (|| Change::Edit("x".into()), || Change::React("👍".parse().ok()));
         let mut all = vec![by("ann", 2, 9, edit()), by("ann", 3, 8, edit()), by("bob", 4, 10, edit())];
-        all.extend([by("bob", 5, 1, react()), by("bob", 6, 2, Change::React(None)), by("cid", 7, 3, react())]);
-        all.extend([by("bob", 8, 1, Change::Unsend), Amending { proven: false, ..by("ann", 9, 1, Change::Unsend) }]);
+        all.extend([
+            by("bob", 5, 1, react()),
+            by("bob", 6, 2, Change::React(None)),
+            by("cid", 7, 3, react()),
+        ]);
+        all.extend([
+            by("bob", 8, 1, Change::Unsend),
+            Amending { proven: false, ..by("ann", 9, 1, Change::Unsend) },
+        ]);
         assert_eq!(standing(&all), [6, 7, 2]);
         all.push(by("ann", 10, 0, Change::Unsend));
         assert_eq!(standing(&all), [10]);

@@ -9,7 +9,10 @@ impl SessionEvent {
             SessionEvent::Joined { re, .. }
             | SessionEvent::Left { re, .. }
             | SessionEvent::Current { re, .. }
-            | SessionEvent::Talking { re, .. } | SessionEvent::Door { re, .. } | SessionEvent::Entrance { re, .. } | SessionEvent::Sent { re, .. }
+            | SessionEvent::Talking { re, .. }
+            | SessionEvent::Door { re, .. }
+            | SessionEvent::Entrance { re, .. }
+            | SessionEvent::Sent { re, .. }
             | SessionEvent::PrivateSent { re, .. }
             | SessionEvent::File { re, .. }
             | SessionEvent::Files { re, .. }
@@ -27,7 +30,10 @@ impl SessionEvent {
             | SessionEvent::Notice { re, .. }
             | SessionEvent::Error { re, .. } => Some(re),
             SessionEvent::Ready { .. }
-            | SessionEvent::Amended { .. } | SessionEvent::Named { .. } | SessionEvent::Titled { .. } | SessionEvent::View { .. }
+            | SessionEvent::Amended { .. }
+            | SessionEvent::Named { .. }
+            | SessionEvent::Titled { .. }
+            | SessionEvent::View { .. }
             | SessionEvent::Nearby { .. }
             | SessionEvent::Private { .. }
             | SessionEvent::Receipt { .. }

@@ -10,7 +10,6 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
 
 use super::amendment::Change;
-use super::short_text::{DisplayName, Title};
 use super::chat::Chat;
 use super::error_code::ErrorCode;
 use super::fault_rule::FaultRule;
@@ -18,6 +17,7 @@ use super::file_report::FileReport;
 use super::journal_record::{FoundMessage, HistoryEntry};
 use super::notice::Notice;
 use super::obstacle::Obstacle;
+use super::short_text::{DisplayName, Title};
 use super::text::Text;
 
 /// An event that a session reports. `re` is the number of the input line that it answers.

@@ -153,13 +153,15 @@ impl Charter {
 
     /// Returns the removed users.
     pub fn gone(&self) -> BTreeSet<UserKey> {
-        let ratified = self.removals().filter(|(by, _)| *by == self.founder).flat_map(|(_, removal)| &removal.gone);
+        let ratified =
+            self.removals().filter(|(by, _)| *by == self.founder).flat_map(|(_, removal)| &removal.gone);
         self.removals().map(|(_, removal)| removal.key).chain(ratified.copied()).collect()
     }
 
     /// Returns the users whom removals have promised the new key, and who have not been removed since.
     pub fn staying(&self) -> BTreeSet<UserKey> {
-        let named: BTreeSet<UserKey> = self.removals().flat_map(|(_, removal)| &removal.stay).copied().collect();
+        let named: BTreeSet<UserKey> =
+            self.removals().flat_map(|(_, removal)| &removal.stay).copied().collect();
         &named - &self.gone()
     }
 
@@ -182,7 +184,8 @@ impl Charter {
     ///
     /// An admin's entries leave room for the founder's, so that the founder can still remove that admin.
     pub fn merge(&mut self, other: &Charter) {
-        let (founders, admins): (Vec<&Entry>, _) = other.entries.iter().partition(|entry| entry.by == self.founder);
+        let (founders, admins): (Vec<&Entry>, _) =
+            other.entries.iter().partition(|entry| entry.by == self.founder);
         for entry in founders.into_iter().chain(admins) {
             let is_founders = entry.by == self.founder;
             let is_entitled = match &entry.decision {
@@ -237,7 +240,8 @@ mod tests {
 
     /// User 1 has founded the group, and user 2 is an admin.
     fn with_admin() -> Charter {
-        let mut charter = Charter::founded(user(1).key(), Charter::first_key(user(1).key(), [7; 16])).unwrap();
+        let mut charter =
+            Charter::founded(user(1).key(), Charter::first_key(user(1).key(), [7; 16])).unwrap();
         charter.decide(&user(1), Decision::Admin(user(2).key(), "bob".parse().unwrap()));
         charter
     }

@@ -18,13 +18,13 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::chat::Chat;
-use super::group_facts::StoredFacts;
-use super::person::Person;
-use super::short_text::DisplayName;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::fold::fold;
+use super::group_facts::StoredFacts;
 use super::host_name::HostName;
+use super::person::Person;
+use super::short_text::DisplayName;
 use super::subscription::Subscription;
 use super::text::Text;
 
@@ -491,9 +491,9 @@ impl Restored {
             subscriptions: BTreeMap::new(),
             backlogs: BTreeMap::new(),
             people: Vec::new(),
-facts: BTreeMap::new(),
-written: BTreeMap::new(),
-excess: None,
+            facts: BTreeMap::new(),
+            written: BTreeMap::new(),
+            excess: None,
         }
     }
 

@@ -283,7 +283,7 @@ impl Notice {
             Notice::NameTaken { .. } => "name_taken",
             Notice::SignedInElsewhere => "signed_in_elsewhere",
             Notice::Account(account) => account.kind(),
-Notice::People(people) => people.kind(),
+            Notice::People(people) => people.kind(),
             Notice::KeyChanged { .. } => "key_changed",
             Notice::VerifyCode { .. } => "verify_code",
             Notice::Verified { .. } => "verified",
@@ -330,7 +330,7 @@ Notice::People(people) => people.kind(),
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
             Notice::Account(account) => account.group(),
-Notice::People(ref people) => people.about().0,
+            Notice::People(ref people) => people.about().0,
             Notice::TrackerLost
             | Notice::TrackerBack { .. }
             | Notice::TrackerFull { .. }
@@ -376,7 +376,7 @@ Notice::People(ref people) => people.about().0,
             | Notice::Verified { user }
             | Notice::Outbox { user, .. } => Some(*user),
             Notice::Account(account) => account.user(),
-Notice::People(people) => people.about().1,
+            Notice::People(people) => people.about().1,
             _ => None,
         }
     }

@@ -50,7 +50,9 @@ impl PeopleNotice {
 
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
-        use PeopleNotice::{Admin, Admitted, Blocked, Denied, Expelled, Knock, NewKey, Nick, Removed, Secured};
+        use PeopleNotice::{
+            Admin, Admitted, Blocked, Denied, Expelled, Knock, NewKey, Nick, Removed, Secured,
+        };
         match *self {
             Nick(..) => (None, None),
             Blocked(user, _) => (None, Some(user)),
@@ -78,17 +80,25 @@ impl fmt::Display for PeopleNotice {
             PeopleNotice::Nick(None, _) => write!(f, "others now see your login name"),
             PeopleNotice::Nick(Some(name), false) => write!(f, "others now see you as {name}"),
             PeopleNotice::Nick(Some(name), true) => {
-                write!(f, "{name} looks like another user's name, so both of you are shown by your login names")
+                write!(
+                    f,
+                    "{name} looks like another user's name, so both of you are shown by your login names"
+                )
             }
             PeopleNotice::Blocked(user, true) => {
-                write!(f, "{user} is blocked: you see no messages or files from this user until !unblock {user}")
+                write!(
+                    f,
+                    "{user} is blocked: you see no messages or files from this user until !unblock {user}"
+                )
             }
             PeopleNotice::Blocked(user, false) => write!(f, "{user} is no longer blocked"),
             PeopleNotice::Removed(group, user) => {
                 write!(f, "{user} has been removed from #{group}; earlier invitations no longer work")
             }
             PeopleNotice::Expelled(group, _) => write!(f, "you have been removed from #{group}"),
-            PeopleNotice::NewKey(group, users) => write!(f, "the new key of #{group} goes to {}", listed(users)),
+            PeopleNotice::NewKey(group, users) => {
+                write!(f, "the new key of #{group} goes to {}", listed(users))
+            }
             PeopleNotice::Admin(group, user) => write!(f, "{user} may remove members from #{group}"),
             PeopleNotice::Secured(group, users) => {
                 write!(f, "#{group} is now your secret group; a private invitation goes to {}", listed(users))

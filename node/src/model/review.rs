@@ -47,8 +47,10 @@ impl HistoryEntry {
             Chat::Group(_) => group_codec::encode_extra(&extra),
             Chat::User(_) => extra.encode(),
         };
-        let is_edit = |one: &&Amending| one.from == self.from && matches!(one.amendment.change, Change::Edit(_));
-        let mut erased: Vec<_> = void.iter().filter(is_edit).map(|one| (one.id, content(Extra::Void))).collect();
+        let is_edit =
+            |one: &&Amending| one.from == self.from && matches!(one.amendment.change, Change::Edit(_));
+        let mut erased: Vec<_> =
+            void.iter().filter(is_edit).map(|one| (one.id, content(Extra::Void))).collect();
         let is_unsent = standing.iter().any(|one| one.amendment.change == Change::Unsend);
         erased.extend((is_unsent && !original.is_withdrawn).then(|| (self.id, content(Extra::Withdrawn))));
         let news = standing.into_iter().filter(|one| new == self.id || new == one.id);

@@ -170,13 +170,23 @@ mod tests {
         assert_eq!([name("a\u{1b}"), name("\u{202e}a")], [Some(BadShortText::Control("name")); 2]);
         assert_eq!(name("\u{200b} \u{3164}"), Some(BadShortText::Empty("name")));
         assert_eq!([name("bob: hi"), name("bob\u{ff1a}")], [Some(BadShortText::Reserved); 2]);
-        assert_eq!(["👨‍👩‍👧", "🇩🇪", "👍👍", "ok", ""].map(|text| text.parse::<Emoji>().is_ok()), [true, true, false, false, false]);
+        assert_eq!(
+            ["👨‍👩‍👧", "🇩🇪", "👍👍", "ok", ""].map(|text| text.parse::<Emoji>().is_ok()),
+            [true, true, false, false, false]
+        );
     }
 
     #[test]
     fn names_that_a_reader_could_confuse_look_alike() {
         let alike = |a: &str, b: &str| looks(a).iter().any(|form| looks(b).contains(form));
-        for (a, b) in [("Аnn", "ann"), ("BiIl", "bill"), ("IAN", "ian"), ("José", "Jose"), ("b\u{200b}ob", "B0b"), ("Tom", "torn")] {
+        for (a, b) in [
+            ("Аnn", "ann"),
+            ("BiIl", "bill"),
+            ("IAN", "ian"),
+            ("José", "Jose"),
+            ("b\u{200b}ob", "B0b"),
+            ("Tom", "torn"),
+        ] {
             assert!(alike(a, b), "{a} {b}");
         }
         assert!(!alike("Ann", "Anna") && !alike("李", "王"));

@@ -1,7 +1,10 @@
 //! The tasks that a session gives its store, and the answers.
 
 use super::amendment::Original;
-use super::journal_record::{ExportRequest, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery, StoreTrouble};
+use super::journal_record::{
+    ExportRequest, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery,
+    StoreTrouble,
+};
 use super::review::Review;
 
 /// A task for the store.
@@ -52,4 +55,3 @@ pub enum StoreReply {
         lost: u64,
     },
 }
-

@@ -11,9 +11,9 @@ use decury::base::id::{MessageId, UserName};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::amendment::Change;
-use super::short_text::{DisplayName, Emoji};
 use super::file_offer::{FileHash, FileOffer};
 use super::sanitise::is_unsafe;
+use super::short_text::{DisplayName, Emoji};
 
 /// The number of characters in an excerpt.
 const EXCERPT_CHARS: usize = 40;
@@ -77,7 +77,9 @@ impl Text {
         match change {
             Change::React(None) => {}
             Change::React(Some(emoji)) => self.revision.get_or_insert_default().reactions.push((by, emoji)),
-            Change::Edit(text) => (self.bytes, self.revision.get_or_insert_default().is_edited) = (text, true),
+            Change::Edit(text) => {
+                (self.bytes, self.revision.get_or_insert_default().is_edited) = (text, true)
+            }
             Change::Unsend => *self = Text::withdrawn().written(self.written_at),
         }
     }

@@ -47,7 +47,7 @@ impl DataLocation {
     /// Returns the directory of the files that pages upload.
     pub(super) fn uploads(&self) -> PathBuf {
         match self.path() {
-            Some(path) => path.join("uploads"),
+            Some(path) => path.join(crate::web::UPLOADS),
             None => std::env::temp_dir().join(format!("decury-uploads-{}", std::process::id())),
         }
     }
@@ -63,6 +63,11 @@ impl DataLocation {
             Some(path) => Ok(Store::open(&path.join(STORE_FILE), name, history, &fresh, waker)?),
             None => Ok(Store::in_memory(name, fresh)),
         }
+    }
+
+    /// Returns the directory of the visitors.
+    pub(super) fn visitors(&self) -> PathBuf {
+        self.path().map_or_else(|| self.uploads(), Path::to_owned).join("visitors")
     }
 }
 

@@ -14,6 +14,8 @@ use thiserror::Error;
 /// The reason why a node could not start or continue. Each message is one sentence for the user.
 #[derive(Debug, Error)]
 pub(crate) enum RunError {
+    #[error(transparent)]
+    Certificate(#[from] crate::web::BadCertificate),
     /// Another node uses the data directory.
     #[error(
         "another running node uses the data directory {0}; choose another name with --name, or another directory with \

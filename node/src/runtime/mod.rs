@@ -2,12 +2,16 @@
 
 mod data_location;
 mod error;
+mod exchange;
+mod guest;
 mod start;
 
 use std::collections::VecDeque;
 use std::io;
+use std::path::PathBuf;
 use std::time::Duration;
 
+use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::io::Driver;
 use decury::machine::{Machine as _, Wakeup};
@@ -15,8 +19,8 @@ use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_tracker::tcp::Streams;
 
-use crate::front_end::EditedTerminal;
-use crate::model::{Command, InputLine, Notice, Program, SessionEvent};
+use crate::front_end::{self, EditedTerminal};
+use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
 use crate::network::{MachineNetwork, print_status};
 use crate::own_tracker::OwnTracker;
 use crate::session::{Ending, Session};
@@ -70,7 +74,9 @@ struct Runtime {
     /// The terminal, if a person edits lines.
     edited_terminal: Option<EditedTerminal>,
     /// The pages in browsers.
-    pages: Option<Pages>,
+    pages: Pages,
+    /// The user, and the data directory.
+    recall: Option<(UserName, PathBuf)>,
     own_tracker: OwnTracker,
     stay: bool,
     /// Whether the user has asked to end. The next signal then ends the process at once.
@@ -102,6 +108,7 @@ impl Runtime {
             if self.store.has_failed() {
                 return Err(RunError::StoreEnded);
             }
+            exchange::tell_time(&self.driver, &mut self.session);
             self.driver.receive(&mut self.session);
             self.network.receive(&mut self.driver, &mut self.session);
             self.streams.receive(&mut self.driver, &mut self.session);
@@ -110,8 +117,11 @@ impl Runtime {
             self.session.set_own_tracker(self.own_tracker.address());
             self.take_input(now);
             self.take_lines_of_pages(now);
-            self.exchange_files(now);
+            exchange::exchange_files(&mut self.session, &self.files, now);
             self.watch_reader(now);
+            if self.session.is_over() {
+                self.pages.close();
+            }
             let more = self.send_and_show(now);
             if let Some(show_until) = self.session.show_until() {
                 let by = *flushed_by.get_or_insert(now + FLUSH_WITHIN);
@@ -139,7 +149,7 @@ impl Runtime {
         {
             self.driver.stay_awake();
         }
-        if self.pages.as_ref().is_some_and(|pages| !pages.may_sleep()) && self.session.wants_aside() {
+        if !self.pages.may_sleep() && self.session.wants_aside() {
             self.driver.stay_awake();
         }
         if !self.store.may_sleep() || !self.files.may_sleep() {
@@ -180,26 +190,10 @@ impl Runtime {
         some
     }
 
-    /// Passes tasks to the disk, and processes its answers.
-    fn exchange_files(&mut self, now: Instant) {
-        while let Some(reply) = self.files.poll() {
-            self.session.handle_file_reply(now, reply);
-        }
-        while let Some(task) = self.session.poll_file_task() {
-            self.files.put(task);
-        }
-    }
-
     /// Passes records to the store. Returns whether it accepted all of them.
     fn pass_records(&mut self, now: Instant) -> bool {
         let at = self.driver.clock().unix_micros(now);
-        while self.store.has_room() {
-            match self.session.poll_task() {
-                Some(task) => self.store.put(at, task),
-                None => return true,
-            }
-        }
-        false
+        exchange::pass_records(&mut self.session, &mut self.store, at)
     }
 
     fn take_input(&mut self, now: Instant) {
@@ -238,7 +232,7 @@ impl Runtime {
             if !self.session.wants_aside() || !self.pass_records(now) {
                 return;
             }
-            let Some(line) = self.pages.as_ref().and_then(Pages::take) else { return };
+            let Some(line) = self.pages.take() else { return };
             if line.command == Command::Quit {
                 self.input = None;
                 self.why.get_or_insert("ended from the page".to_owned());
@@ -293,18 +287,8 @@ impl Runtime {
                     }
                     break;
                 };
-                self.own_tracker.handle_event(&event);
-                if self.offer_groups && knows_tracker(&event) {
-                    self.offer_groups = false;
-                    self.first.push_back(InputLine { re: None, command: Command::Groups });
-                }
-                if let SessionEvent::Bye { why, .. } = &mut event {
-                    *why = self.why.take();
-                }
-                let own = match &self.pages {
-                    Some(pages) => pages.show(at, event),
-                    None => Some(event),
-                };
+                self.note(&mut event);
+                let own = self.pages.show(at, event);
                 self.output.show(at, own);
                 left -= 1;
             }
@@ -315,6 +299,31 @@ impl Runtime {
             if left == before {
                 return self.session.has_events();
             }
+        }
+    }
+
+    /// Does what follows from an event outside of the session.
+    fn note(&mut self, event: &mut SessionEvent) {
+        self.own_tracker.handle_event(event);
+        if self.offer_groups && knows_tracker(event) {
+            self.offer_groups = false;
+            self.first.push_back(InputLine { re: None, command: Command::Groups });
+        }
+        match event {
+            SessionEvent::Bye { why, .. } => *why = self.why.take(),
+            SessionEvent::Joined { group, .. } => {
+                self.session
+                    .invitation(*group)
+                    .into_iter()
+                    .for_each(|invitation| self.pages.invite(invitation));
+            }
+            SessionEvent::Amended { from, change: Change::Unsend, .. } => {
+                self.recall
+                    .iter()
+                    .filter(|(me, _)| me == from)
+                    .for_each(|(_, path)| front_end::forget_typed(path));
+            }
+            _ => {}
         }
     }
 
@@ -332,11 +341,7 @@ impl Runtime {
         let (output, shown) = self.output.close(show_until.since(self.driver.clock().now()));
         self.session.handle_shown(shown);
         let at = self.driver.clock().unix_micros(self.driver.now());
-        while self.store.has_room()
-            && let Some(task) = self.session.poll_task()
-        {
-            self.store.put(at, task);
-        }
+        exchange::pass_records(&mut self.session, &mut self.store, at);
         if !self.store.close(STORE_WITHIN) {
             log::warn!("the disk is slow; the last messages may not be saved");
         }

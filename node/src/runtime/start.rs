@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
+use std::sync::Arc;
 
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
@@ -12,18 +13,18 @@ use decury_cli::platform::signals::Signals;
 use decury_cli::platform::{open_in_browser, terminal};
 use decury_tracker::tcp::Streams;
 
-use super::Runtime;
 use super::data_location::DataLocation;
 use super::error::RunError;
+use super::{Runtime, guest};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::front_end::{self, FrontEndHandles};
-use crate::model::{Command, HostName, InputLine, Invitation, Program, Restored};
+use crate::model::{Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored};
 use crate::network::{MachineNetwork, print_status};
 use crate::own_tracker::OwnTracker;
 use crate::remembered::{self, Remembered};
 use crate::session::{Session, SessionConfig};
 use crate::user_files::UserFiles;
-use crate::web::{PagePlace, Pages, delete_unused_uploads};
+use crate::web::{Certificate, Guests, PagePlace, Pages, delete_unused_uploads};
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
@@ -74,7 +75,7 @@ fn start(
     let waker = driver.waker();
     let signals = Signals::catch(move || waker.wake())?;
 
-    let config = session_config(args, name, data, &restored, &network, &trackers)?;
+    let config = session_config(args, name, data.path().is_some(), &restored, &network, &trackers)?;
     let first = first_requests(args, &restored);
     // The sign-in precedes the invitation's request.
     restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
@@ -86,9 +87,9 @@ fn start(
     let anywhere = group.is_some() || !restored.groups.is_empty();
     let offer_groups = !anywhere && !config.lists_nearby && args.ui == Ui::Line && terminal::is_interactive();
     delete_unused_uploads(&data.uploads(), &restored.files);
-    let pages = serve_pages(args, network.port(), data, &restored, &mut settings, &driver)?;
+    let (pages, page) = serve_pages(args, network.port(), data, &restored, &mut settings, &driver)?;
     if let Some(directory) = remembering {
-        settings.save(args, directory, name, pages.as_ref().map(|pages| &*pages.url));
+        settings.save(args, directory, name, page.as_deref());
     }
     let FrontEndHandles { output, input, edited_terminal } =
         front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
@@ -109,6 +110,7 @@ fn start(
         output,
         edited_terminal,
         pages,
+        recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,
         quit: false,
@@ -120,10 +122,10 @@ fn start(
     })
 }
 
-fn session_config(
+pub(super) fn session_config(
     args: &NodeArgs,
     name: UserName,
-    data: &DataLocation,
+    is_kept: bool,
     restored: &Restored,
     network: &MachineNetwork,
     trackers: &[HostName],
@@ -131,7 +133,7 @@ fn session_config(
     Ok(SessionConfig {
         name,
         protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
-        is_guest: data.path().is_none(),
+        is_guest: !is_kept,
         tracker_key: args.only_tracker_key(&restored.trackers),
         tracker_token: args.tracker_token,
         addresses: network.addresses().clone(),
@@ -149,7 +151,7 @@ fn session_config(
     })
 }
 
-/// Starts to serve the page if the user wants it, and prints its address.
+/// Starts to serve the page if the user or a visitor wants it. Prints and returns the address of the user's own.
 fn serve_pages(
     args: &NodeArgs,
     udp_port: u16,
@@ -157,20 +159,45 @@ fn serve_pages(
     restored: &Restored,
     settings: &mut Remembered,
     driver: &Driver,
-) -> Result<Option<Pages>, RunError> {
-    let Some(addr) = args.web else { return Ok(None) };
-    let (port, secret) = (settings.web_port.unwrap_or(udp_port), settings.web_secret(random_bytes()?));
-    let place = PagePlace { addr, public: args.web_url.clone(), port, secret };
-    let pages = Pages::serve(place, &data.uploads(), restored, driver.waker());
-    let pages = pages.map_err(|error| RunError::Web(addr, error))?;
-    if settings.web_port.replace(pages.port).is_some() && addr.port() == 0 && pages.port != port {
-        print_status(&format!("another program has the port {port}, so the page has a new address"));
+) -> Result<(Pages, Option<String>), RunError> {
+    let (host, is_kept) = (args.clone(), data.path().is_some());
+    let run = move |driver, connector, guest| guest::run(&host, is_kept, driver, connector, guest);
+    let (guests, warning) = Guests::open(data.visitors(), Arc::new(run));
+    warning.iter().for_each(|line| print_status(line));
+    let files = args.web_cert.as_ref().zip(args.web_key.as_ref());
+    let certificate = files.map(|(chain, key)| Certificate::read(chain, key)).transpose()?;
+    let (port, fresh) = (settings.web_port.unwrap_or(udp_port), random_bytes()?);
+    let secret = if args.web.is_some() { settings.web_secret(fresh) } else { fresh };
+    let place = PagePlace {
+        addr: args.web,
+        public: args.web_url.clone(),
+        port,
+        secret,
+        certificate,
+        uploads: data.uploads(),
+    };
+    let mut pages = Pages::new(place, guests, restored, driver.waker());
+    let Some(addr) = args.web else {
+        match pages.is_awaited().then(|| pages.serve()) {
+            Some(Err(error)) => print_status(&format!("cannot serve the page to visitors: {error}")),
+            Some(Ok(page)) if page.port != port => print_status(&moved(port)),
+            Some(Ok(_)) | None => {}
+        }
+        return Ok((pages, None));
+    };
+    let page = pages.serve().map_err(|error| RunError::Web(addr, error))?;
+    if settings.web_port.replace(page.port).is_some() && addr.port() == 0 && page.port != port {
+        print_status(&moved(port));
     }
-    pages.greeting().iter().for_each(|line| print_status(line));
+    page.greeting.iter().for_each(|line| print_status(line));
     if args.program == Program::Decury && !args.stay {
-        show(&pages.url);
+        show(&page.url);
     }
-    Ok(Some(pages))
+    Ok((pages, Some(page.url)))
+}
+
+fn moved(port: u16) -> String {
+    format!("another program has the port {port}, so the page has a new address")
 }
 
 /// Returns the requests to process before the first input line.
@@ -180,5 +207,13 @@ fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
     let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
     let invitation = args.invitation.iter().map(|invitation| Box::new(invitation.clone()));
     let accepted = invitation.map(|invitation| Command::Accept { invitation });
-    args.join.iter().map(join).chain(accepted).map(|command| InputLine { re: None, command }).collect()
+    // A later `!nick` counts more than the name at the start.
+    let is_named = restored.people.iter().any(|person| person.key == restored.user.key());
+    let nick = args.name.as_ref().and_then(|name| name.display.clone()).filter(|_| !is_named);
+    let nick = nick.map(|name| Command::People(PeopleCommand::Nick(Some(name))));
+    nick.into_iter()
+        .chain(args.join.iter().map(join))
+        .chain(accepted)
+        .map(|command| InputLine { re: None, command })
+        .collect()
 }

@@ -184,7 +184,10 @@ impl Session {
             name_conflicts: NameConflicts::default(),
             foreign_traffic: ForeignTraffic::default(),
             sleep: SleepDetector::new(now),
-            shown: ShownEvents::new(std::mem::take(&mut restored.unshown), std::mem::take(&mut restored.written)),
+            shown: ShownEvents::new(
+                std::mem::take(&mut restored.unshown),
+                std::mem::take(&mut restored.written),
+            ),
             progress: Progress::default(),
         };
         session.lookups.start(&session.core.config, now);
@@ -295,7 +298,8 @@ impl Session {
     }
 
     fn has_room(&self) -> bool {
-        let has_room = self.core.queued() < EVENTS_MAX && self.history.has_room() && self.responses.is_idle(&self.core);
+        let has_room =
+            self.core.queued() < EVENTS_MAX && self.history.has_room() && self.responses.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }
 
@@ -366,6 +370,11 @@ impl Session {
             self.leave_all(now, end);
         }
         self.settle(now);
+    }
+
+    /// Whether the session is leaving its groups, or has ended.
+    pub fn is_over(&self) -> bool {
+        self.core.phase.is_over()
     }
 
     /// Returns why the session has ended, or `None` while it continues. The last events may still be queued.

@@ -7,15 +7,19 @@ use std::path::{Path, PathBuf};
 use decury_cli::{private_file, typed_path};
 
 use super::shiviz::ShivizLog;
+use super::transcript::Transcript;
 use crate::model::StoreReply;
 use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
-use super::transcript::Transcript;
 
 /// Takes the next message of an export.
 type Add<'a> = &'a mut dyn FnMut(HistoryEntry) -> io::Result<()>;
 
 /// Exports the messages that `read` passes on. The store has dropped `missing` earlier ones.
-pub(super) fn export(request: &ExportRequest, missing: u64, read: impl FnOnce(Add<'_>) -> io::Result<()>) -> StoreReply {
+pub(super) fn export(
+    request: &ExportRequest,
+    missing: u64,
+    read: impl FnOnce(Add<'_>) -> io::Result<()>,
+) -> StoreReply {
     let written = typed_path::absolute(&request.path).map_err(|error| error.to_string()).and_then(|path| {
         write(&path, request, read).map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists if path.is_dir() => {
@@ -32,7 +36,11 @@ pub(super) fn export(request: &ExportRequest, missing: u64, read: impl FnOnce(Ad
     }
 }
 
-fn write(path: &Path, request: &ExportRequest, read: impl FnOnce(Add<'_>) -> io::Result<()>) -> io::Result<usize> {
+fn write(
+    path: &Path,
+    request: &ExportRequest,
+    read: impl FnOnce(Add<'_>) -> io::Result<()>,
+) -> io::Result<usize> {
     must_be_new(path)?;
     let (draft, file) = Draft::beside(path)?;
     let (output, count) = if request.format == ExportFormat::Shiviz {
@@ -81,8 +89,16 @@ mod tests {
         let scratch = ScratchDir::new();
         let old = scratch.write("old.log", 3);
         let (chat, format) = (crate::model::Chat::Group("g".parse().unwrap()), ExportFormat::Shiviz);
-        let request = |path: &Path| ExportRequest { chat, format, names: [].into(), hidden: Vec::new(), path: path.into() };
-        let failure = |path: &Path, read: Vec<io::Result<()>>| match export(&request(path), 0, |_| read.into_iter().collect()) {
+        let request = |path: &Path| ExportRequest {
+            chat,
+            format,
+            names: [].into(),
+            hidden: Vec::new(),
+            path: path.into(),
+        };
+        let failure = |path: &Path, read: Vec<io::Result<()>>| match export(&request(path), 0, |_| {
+            read.into_iter().collect()
+        }) {
             StoreReply::Exported(Err(why)) => why,
             reply => panic!("{reply:?}"),
         };

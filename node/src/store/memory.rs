@@ -84,7 +84,9 @@ impl Memory {
             JournalRecord::Joined { group, order, key } => self.joined(group, order, key),
             JournalRecord::Rekeyed { group, key } => self.rekeyed(group, key),
             JournalRecord::Facts { group, facts } => _ = restored.facts.insert(group, *facts),
-            JournalRecord::Person(person) => replace(&mut restored.people, (*person).clone(), |old| old.key == person.key),
+            JournalRecord::Person(person) => {
+                replace(&mut restored.people, (*person).clone(), |old| old.key == person.key)
+            }
             JournalRecord::Left { group } => {
                 restored.facts.remove(&group);
                 restored.groups.retain(|place| place.group != group);
@@ -116,7 +118,13 @@ impl Memory {
             JournalRecord::Known { group, last } => note_known(restored, group, &last),
             JournalRecord::PrivateSent { to, id, text } => {
                 restored.outbox.push(UnconfirmedMessage { to, id, text: text.clone() });
-                return self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text), at, false, None);
+                return self.add_message(
+                    Chat::User(to),
+                    &StoredMessage::direct(id, self.me, text),
+                    at,
+                    false,
+                    None,
+                );
             }
             JournalRecord::Settled { id } => restored.outbox.retain(|message| message.id != id),
             JournalRecord::PrivateReceived { from, id, text } => return self.received(at, from, id, text),
@@ -156,7 +164,14 @@ impl Memory {
         is_new
     }
 
-    fn delivered(&mut self, at: u64, group: GroupName, message: StoredMessage, caught_up: bool, written_at: Option<u64>) -> bool {
+    fn delivered(
+        &mut self,
+        at: u64,
+        group: GroupName,
+        message: StoredMessage,
+        caught_up: bool,
+        written_at: Option<u64>,
+    ) -> bool {
         // A record about what is known follows history.
         if !caught_up {
             note_known(&mut self.restored, group, &[message.id]);
@@ -176,7 +191,9 @@ impl Memory {
         for (id, content) in self.reviews.last().into_iter().flat_map(|review| &review.erased) {
             let mut recent = if let Chat::Group(group) = chat { self.recent.get_mut(&group) } else { None };
             let copies = recent.iter_mut().flat_map(|recent| &mut recent.messages);
-            for message in copies.chain(self.unshown.get_mut(&chat).into_iter().flatten()).filter(|copy| copy.id == *id) {
+            for message in
+                copies.chain(self.unshown.get_mut(&chat).into_iter().flatten()).filter(|copy| copy.id == *id)
+            {
                 (message.payload, message.proof) = (content.clone(), None);
             }
             if let Some(recent) = recent {
@@ -233,7 +250,14 @@ impl Memory {
         }
     }
 
-    fn add_message(&mut self, chat: Chat, message: &StoredMessage, at: u64, caught_up: bool, written_at: Option<u64>) -> bool {
+    fn add_message(
+        &mut self,
+        chat: Chat,
+        message: &StoredMessage,
+        at: u64,
+        caught_up: bool,
+        written_at: Option<u64>,
+    ) -> bool {
         if self.chats.len() >= CHATS_MAX && !self.chats.contains_key(&chat) {
             self.chats.pop_first();
         }
@@ -247,7 +271,10 @@ impl Memory {
 
     /// Returns the lines of a conversation, oldest first, and the number of dropped ones.
     pub fn messages(&self, chat: Chat, hidden: &[UserName]) -> (Vec<HistoryEntry>, u64) {
-        self.chats.get(&chat).map(|stored| (stored.lines(hidden).collect(), stored.dropped)).unwrap_or_default()
+        self.chats
+            .get(&chat)
+            .map(|stored| (stored.lines(hidden).collect(), stored.dropped))
+            .unwrap_or_default()
     }
 
     /// Returns the latest messages that match, oldest first.
@@ -275,7 +302,6 @@ impl Memory {
             unshown.pop_front();
         }
     }
-
 }
 
 /// Adds an item in place of the one that it replaces.

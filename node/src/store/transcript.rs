@@ -21,7 +21,9 @@ pub(super) struct Transcript<'a, W> {
 impl<'a, W: Write> Transcript<'a, W> {
     pub(super) fn new(mut output: W, request: &'a ExportRequest) -> io::Result<Transcript<'a, W>> {
         match (request.format, request.chat) {
-            (ExportFormat::Json, Chat::Group(group)) => write!(output, r#"{{"group":"{group}","messages":["#)?,
+            (ExportFormat::Json, Chat::Group(group)) => {
+                write!(output, r#"{{"group":"{group}","messages":["#)?
+            }
             (ExportFormat::Json, Chat::User(user)) => write!(output, r#"{{"with":"{user}","messages":["#)?,
             _ => {}
         }
@@ -55,10 +57,16 @@ impl<'a, W: Write> Transcript<'a, W> {
         let time = |micros: u64| Timestamp::from_microsecond(micros.try_into().ok()?).ok();
         let time = text.written_at.and_then(time).or_else(|| time(*at)).unwrap_or_default();
         let time = time.to_zoned(self.zone.clone()).strftime("%Y-%m-%d %H:%M:%S").to_string();
-        let marks = [(text.reply_to().is_some(), " (reply)"), (text.is_edited(), " (edited)"), (!proven, " (unproven)")];
+        let marks = [
+            (text.reply_to().is_some(), " (reply)"),
+            (text.is_edited(), " (edited)"),
+            (!proven, " (unproven)"),
+        ];
         let marks: String = marks.into_iter().filter_map(|(is_so, mark)| is_so.then_some(mark)).collect();
         let first = format!("{time} {}{marks}: {}", self.name(*from), text.safe().replace('\n', "\n    "));
-        text.reactions().iter().fold(first, |lines, (user, emoji)| format!("{lines}\n  {emoji} {}", self.name(*user)))
+        text.reactions()
+            .iter()
+            .fold(first, |lines, (user, emoji)| format!("{lines}\n  {emoji} {}", self.name(*user)))
     }
 
     /// The fields are those of a message in the event `history`.

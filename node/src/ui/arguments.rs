@@ -150,7 +150,8 @@ impl Arguments<'_> {
     /// Parses the format of an export, and the whole text after it as the file's path.
     pub(super) fn export(self) -> Result<Command, CommandError> {
         let (format, rest) = split_word(self.text);
-        let formats = [("text", ExportFormat::Text), ("json", ExportFormat::Json), ("shiviz", ExportFormat::Shiviz)];
+        let formats =
+            [("text", ExportFormat::Text), ("json", ExportFormat::Json), ("shiviz", ExportFormat::Shiviz)];
         match (formats.into_iter().find(|(name, _)| is_keyword(format, name)), path(rest)) {
             (Some(_), "") => Err(self.wrong("no file given")),
             (Some((_, format)), path) => Ok(Command::Export { chat: None, format, path: path.into() }),

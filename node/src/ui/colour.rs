@@ -36,10 +36,10 @@ mod tests {
 
     #[test]
     fn a_user_keeps_one_colour_and_users_differ() {
-        let colour = |name: &str| of(name.parse().unwrap()).replace(name, "");
+        let colour = |name: &str| of(name.parse().unwrap(), "");
         assert_eq!(colour("ann"), colour("ann"));
         let names = ["ann", "bob", "cid", "dan", "eva", "fay", "gus", "hal"];
         assert!(names.map(colour).into_iter().collect::<BTreeSet<_>>().len() >= 4);
-        assert!(of("ann".parse().unwrap()).ends_with("mann\x1b[0m"));
+        assert!(of("ann".parse().unwrap(), "ann").ends_with("mann\x1b[0m"));
     }
 }

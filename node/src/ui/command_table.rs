@@ -461,8 +461,10 @@ fn help(topic: Option<&str>) -> Result<Command, CommandError> {
 
 /// Lists the commands on one small screen: the everyday ones with their usage, and the others by name.
 fn overview() -> String {
-    const EVERYDAY: [&str; 16] =
-        ["j", "w", "invite", "visitors", "nick", "p", "re", "g", "lm", "u", "send", "accept", "h", "find", "e", "q"];
+    const EVERYDAY: [&str; 16] = [
+        "j", "w", "invite", "visitors", "nick", "p", "re", "g", "lm", "u", "send", "accept", "h", "find",
+        "e", "q",
+    ];
     let mut text = String::from("type a line to send it to the current group, or use a command:\n");
     let everyday = || EVERYDAY.into_iter().filter_map(find);
     let width = everyday().map(|spec| spec.usage.len()).max().unwrap_or_default();
@@ -503,8 +505,7 @@ mod tests {
 
     #[test]
     fn no_two_commands_share_a_name() {
-        let mut names: Vec<_> =
-            commands().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
+        let mut names: Vec<_> = commands().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
         let all = names.len();
         names.sort();
         names.dedup();

@@ -52,8 +52,13 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<C
         (Command::Send { group: None, text }, Chat::User(_), Some(id)) => {
             return Some(private_reply(chat, MessageRef::Id(id), text.clone()));
         }
-        (Command::Reply { group: None, to, text }, Chat::User(_), _) => return Some(private_reply(chat, *to, text.clone())),
-        (Command::Export { chat: its, .. } | Command::People(PeopleCommand::Respond { chat: its, .. }), ..) => *its = Some(chat),
+        (Command::Reply { group: None, to, text }, Chat::User(_), _) => {
+            return Some(private_reply(chat, *to, text.clone()));
+        }
+        (
+            Command::Export { chat: its, .. } | Command::People(PeopleCommand::Respond { chat: its, .. }),
+            ..,
+        ) => *its = Some(chat),
         (Command::Send { group: None, text }, Chat::User(to), _) => {
             return Some(Command::Private { to, text: text.clone() });
         }
@@ -79,7 +84,11 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<C
 
 /// Returns the command that answers a message in a private conversation.
 pub fn private_reply(chat: Chat, to: MessageRef, text: bytes::Bytes) -> Command {
-    Command::People(PeopleCommand::Respond { chat: Some(chat), message: Some(to), response: Response::Reply(text) })
+    Command::People(PeopleCommand::Respond {
+        chat: Some(chat),
+        message: Some(to),
+        response: Response::Reply(text),
+    })
 }
 
 /// Refuses a text in which a later line is a command that chooses other readers.

@@ -341,13 +341,22 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         SessionEvent::Current { re, group } => ("current", *re, Fields::Current { group: *group }),
         SessionEvent::Sent { re, group, id } => ("sent", *re, Fields::Sent { group: *group, id: *id }),
         SessionEvent::PrivateSent { re, to, id } => ("sent", *re, Fields::SentTo { to: *to, id: *id }),
-        SessionEvent::Private { from, to, id, text, stored, .. } => {
-            ("private", None, Fields::Private { from: *from, to: *to, id: *id, text: text.into(), stored: *stored })
-        }
+        SessionEvent::Private { from, to, id, text, stored, .. } => (
+            "private",
+            None,
+            Fields::Private { from: *from, to: *to, id: *id, text: text.into(), stored: *stored },
+        ),
         SessionEvent::Stored { id, to, .. } => ("receipt", None, receipt(*id, "stored", *to)),
         SessionEvent::Receipt { id, by, .. } => ("receipt", None, receipt(*id, "delivered", *by)),
-        SessionEvent::Message { message, order, text, .. } => ("message", None, delivered(message, *order, text)),
-        SessionEvent::Talking { .. } | SessionEvent::Amended { .. } | SessionEvent::Named { .. } | SessionEvent::Titled { .. } | SessionEvent::Door { .. } | SessionEvent::Entrance { .. } => {
+        SessionEvent::Message { message, order, text, .. } => {
+            ("message", None, delivered(message, *order, text))
+        }
+        SessionEvent::Talking { .. }
+        | SessionEvent::Amended { .. }
+        | SessionEvent::Named { .. }
+        | SessionEvent::Titled { .. }
+        | SessionEvent::Door { .. }
+        | SessionEvent::Entrance { .. } => {
             let (name, re, fields) = people::fields(event);
             (name, re, Fields::People(fields))
         }
@@ -375,20 +384,20 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
 }
 
 fn delivered<'a>(message: &'a Message, order: decury::order::Order, text: &'a Text) -> Fields<'a> {
-            let Message { group, from, id, ref clock, position, uniform, caught_up, proven, .. } = *message;
-Fields::Message {
-                group,
-                from,
-                id,
-                text: text.into(),
-                order: order.as_str(),
-                seq: id.count,
-                clock,
-                position,
-                uniform,
-                caught_up,
-                proven,
-            }
+    let Message { group, from, id, ref clock, position, uniform, caught_up, proven, .. } = *message;
+    Fields::Message {
+        group,
+        from,
+        id,
+        text: text.into(),
+        order: order.as_str(),
+        seq: id.count,
+        clock,
+        position,
+        uniform,
+        caught_up,
+        proven,
+    }
 }
 
 fn progress(group: GroupName, id: MessageId, by: UserName, state: Spread) -> Fields<'static> {

@@ -20,8 +20,7 @@ use super::sleep_summary::AbsenceSummary;
 use super::{FrontEnd, colour, figures, markup, people_lines, qr_code};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{
-    Alerts, Change, Chat, HostName, Invitation, Notice, Program,
-    SessionEvent, Text, UserSummary,
+    Alerts, Change, Chat, HostName, Invitation, Notice, Program, SessionEvent, Text, UserSummary,
 };
 
 /// The front end for plain terminals and pipes.
@@ -181,7 +180,9 @@ impl<M: Write, T: Write> LineMode<M, T> {
             SessionEvent::Files { files, .. } => Some(file_lines::listed(self.me(), files)),
             SessionEvent::Groups { groups, .. } => Some(groups_listed(groups)),
             SessionEvent::Users { users, more_after, .. } => Some(self.users(users, *more_after)),
-            SessionEvent::Members { group, members, .. } => Some(self.model.read(|model| members_listed(*group, members, model))),
+            SessionEvent::Members { group, members, .. } => {
+                Some(self.model.read(|model| members_listed(*group, members, model)))
+            }
             SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting)),
             SessionEvent::Info { members, .. } => Some(spread_listed(members)),
             SessionEvent::Invite { group, text, .. } => Some(self.invitation(*group, text)),
@@ -282,10 +283,12 @@ impl<M: Write, T: Write> LineMode<M, T> {
                     label = colour::inverted(&label);
                 }
                 let time = self.time_if(*caught_up, text);
-                (!typed_here).then(|| format!("{time}{label}{marks} {}: {}", self.speaker(*from), self.answer(text)))
+                (!typed_here)
+                    .then(|| format!("{time}{label}{marks} {}: {}", self.speaker(*from), self.answer(text)))
             }
             SessionEvent::Private { from, text, again, stored, .. } => {
-                let (time, mark) = (self.time_if(*again || *stored, text), if *again { " (earlier)" } else { "" });
+                let (time, mark) =
+                    (self.time_if(*again || *stored, text), if *again { " (earlier)" } else { "" });
                 Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
             }
             SessionEvent::Amended { chat, id, from, change } => Some(self.amended(*chat, *id, *from, change)),

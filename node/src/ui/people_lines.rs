@@ -9,8 +9,12 @@ use crate::model::{SessionEvent, Text};
 /// Returns the lines for an event about people. At a terminal they have a QR code, with or without colours.
 pub(super) fn words(event: &SessionEvent, model: &Model, terminal: Option<bool>) -> Option<String> {
     Some(match event {
-        SessionEvent::Talking { user, .. } => format!("you are talking to {} in private - !help", model.name(*user)),
-        SessionEvent::Titled { group, from: None, title: Some(title) } => format!("the title of #{group} is: {title}"),
+        SessionEvent::Talking { user, .. } => {
+            format!("you are talking to {} in private - !help", model.name(*user))
+        }
+        SessionEvent::Titled { group, from: None, title: Some(title) } => {
+            format!("the title of #{group} is: {title}")
+        }
         SessionEvent::Titled { group, from: Some(from), title: Some(title) } => {
             format!("{} has set the title of #{group}: {title}", model.name(*from))
         }
@@ -18,7 +22,9 @@ pub(super) fn words(event: &SessionEvent, model: &Model, terminal: Option<bool>)
         SessionEvent::Entrance { group: Some(group), url: None, .. } => {
             format!("no one new can ask to join #{group} from a browser; !deny NAME sends a visitor away")
         }
-        SessionEvent::Entrance { group: None, url: None, .. } => "the link to your page no longer works".to_owned(),
+        SessionEvent::Entrance { group: None, url: None, .. } => {
+            "the link to your page no longer works".to_owned()
+        }
         SessionEvent::Entrance { group, url: Some(url), .. } => {
             let code = terminal.and_then(|colours| qr_code::draw(url, colours));
             format!("{}{}", code.map_or(String::new(), |code| code + "\n"), entrance(*group, url))
@@ -29,10 +35,16 @@ pub(super) fn words(event: &SessionEvent, model: &Model, terminal: Option<bool>)
 
 fn entrance(group: Option<GroupName>, url: &str) -> String {
     let (what, own) = match group {
-        Some(group) => (format!("to ask to join #{group}"), "this computer can read all that its visitors write"),
+        Some(group) => {
+            (format!("to ask to join #{group}"), "this computer can read all that its visitors write")
+        }
         None => ("to talk as you".to_owned(), "whoever has this address acts as you, until !link off"),
     };
-    let network = if url.starts_with("https:") { "" } else { "\nthe connection is not encrypted, so the network can read it" };
+    let network = if url.starts_with("https:") {
+        ""
+    } else {
+        "\nthe connection is not encrypted, so the network can read it"
+    };
     format!("scan the code or open this address {what}: {url}\n{own}{network}")
 }
 

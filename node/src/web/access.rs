@@ -16,34 +16,76 @@ use super::public_url::{PublicUrl, WebOrigin};
 pub(super) struct Access {
     /// The addresses at which this server listens, the best one first.
     own: Vec<WebOrigin>,
+    /// The address that the user has asked for, as `own` was when the server began.
+    first: Option<WebOrigin>,
+    /// The port, while browsers in the network may come in. This computer's addresses can change then.
+    open_at: Option<u16>,
+    is_secure: bool,
     public: Option<PublicUrl>,
     secret: String,
 }
 
 impl Access {
     /// Creates the rules for a server that is bound to this address, and perhaps has a public one.
-    pub(super) fn new(bound: SocketAddr, public: Option<PublicUrl>, secret: &[u8; 32]) -> Access {
+    pub(super) fn new(
+        bound: SocketAddr,
+        public: Option<PublicUrl>,
+        secret: &[u8; 32],
+        is_secure: bool,
+    ) -> Access {
+        let secret = BASE64URL_NOPAD.encode(secret);
+        let mut access = Access { own: Vec::new(), first: None, open_at: None, is_secure, public, secret };
+        access.rebind(bound, false);
+        access.first = access.own.first().cloned();
+        access
+    }
+
+    /// Notes where the server listens now, and whether browsers in the network may come in.
+    pub(super) fn rebind(&mut self, bound: SocketAddr, is_open: bool) {
         let port = bound.port();
+        self.open_at = (is_open && bound.ip().is_unspecified()).then_some(port);
         let without_scope = |at: &SocketAddr| SocketAddr::new(at.ip(), port).to_string();
         let mut hosts: Vec<String> = reachable_at(bound).iter().map(without_scope).collect();
         if bound.ip().is_loopback() || bound.ip().is_unspecified() {
             let loopback = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port).to_string();
             hosts.extend([loopback, format!("localhost:{port}"), format!("[::1]:{port}")]);
         }
-        let own = hosts.iter().filter_map(|host| WebOrigin::new(false, host)).collect();
-        Access { own, public, secret: BASE64URL_NOPAD.encode(secret) }
+        self.own = hosts.iter().filter_map(|host| WebOrigin::new(self.is_secure, host)).collect();
     }
 
     /// Returns the page's address with its secret. A browser never sends the part after `#`.
     pub(super) fn url(&self) -> String {
-        let own = || self.own.first().map(|own| format!("{own}/")).unwrap_or_default();
-        format!("{}#{}", self.public.as_ref().map_or_else(own, PublicUrl::to_string), self.secret)
+        self.url_at(self.first.as_ref(), &self.secret)
+    }
+
+    /// Returns the address at which a browser in the network names this secret. Phones are surest to have IPv4.
+    pub(super) fn url_for_others(&self, secret: &str) -> String {
+        let is_usual = |own: &&WebOrigin| own.ip().is_some_and(|ip| ip.is_ipv4() && !ip.is_loopback());
+        self.url_at(self.own.iter().find(is_usual).or(self.own.first()), secret)
+    }
+
+    fn url_at(&self, own: Option<&WebOrigin>, secret: &str) -> String {
+        let own = || own.map(|own| format!("{own}/")).unwrap_or_default();
+        format!("{}#{secret}", self.public.as_ref().map_or_else(own, PublicUrl::to_string))
+    }
+
+    /// Whether browsers open the page at another address than this server's.
+    pub(super) fn is_public(&self) -> bool {
+        self.public.is_some()
+    }
+
+    /// No other site has an IP address of this computer for its name.
+    fn is_own(&self, origin: &WebOrigin) -> bool {
+        let is_address =
+            origin.ip().is_some() && self.open_at == Some(origin.port) && origin.is_secure == self.is_secure;
+        is_address || self.own.contains(origin)
     }
 
     /// Whether the header `Host` names this server.
     pub(super) fn allows_host(&self, host: &str) -> bool {
         let public = self.public.as_ref().map(|public| &public.origin);
-        self.own.iter().chain(public).any(|known| known.has_host(host))
+        WebOrigin::new(self.is_secure, host).is_some_and(|origin| self.is_own(&origin))
+            || public.is_some_and(|public| public.has_host(host))
     }
 
     /// Whether the header `Origin` names the page at this host, or at its public address.
@@ -54,7 +96,7 @@ impl Access {
             return false;
         };
         let is_public = self.public.as_ref().is_some_and(|public| public.origin == origin);
-        is_public || (self.own.contains(&origin) && origin.has_host(host))
+        is_public || (self.is_own(&origin) && origin.has_host(host))
     }
 
     /// Returns the paths that a request may mean. Some proxies remove the public address's path, and others do not.
@@ -63,12 +105,16 @@ impl Access {
         [path].into_iter().chain(below)
     }
 
-    /// Whether this is the secret. The time that the answer takes does not depend on the guess.
+    /// Whether this is the secret.
     pub(super) fn opens(&self, guess: &str) -> bool {
-        let difference = |(a, b): (u8, u8)| a ^ b;
-        let pairs = self.secret.bytes().zip(guess.bytes());
-        guess.len() == self.secret.len() && pairs.map(difference).fold(0, |all, one| all | one) == 0
+        is_same(&self.secret, guess)
     }
+}
+
+/// Compares a guess with a secret, in a time that does not depend on the guess.
+pub(super) fn is_same(secret: &str, guess: &str) -> bool {
+    let differences = secret.bytes().zip(guess.bytes()).map(|(a, b)| a ^ b);
+    guess.len() == secret.len() && differences.fold(0, |all, one| all | one) == 0
 }
 
 #[cfg(test)]
@@ -76,7 +122,7 @@ mod tests {
     use super::*;
 
     fn at(bound: &str) -> Access {
-        Access::new(bound.parse().unwrap(), None, &[7; 32])
+        Access::new(bound.parse().unwrap(), None, &[7; 32], false)
     }
 
     #[test]
@@ -119,7 +165,7 @@ mod tests {
     #[test]
     fn a_public_address_is_the_page_itself() {
         let public = "https://chat.example.org/ann".parse().ok();
-        let access = Access::new("127.0.0.1:8000".parse().unwrap(), public, &[7; 32]);
+        let access = Access::new("127.0.0.1:8000".parse().unwrap(), public, &[7; 32], false);
         assert!(access.url().starts_with("https://chat.example.org/ann/#"));
         for host in ["chat.example.org", "chat.example.org:443", "127.0.0.1:8000"] {
             assert!(access.allows_origin("https://chat.example.org", host), "{host}");

@@ -1,188 +1,214 @@
-//! The page: a front end in the browser, beside the one at the terminal (`--web`).
+//! The page: a front end in the browser, beside the one at the terminal (`--web`), and for visitors.
 //!
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs [`server`], a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, `page_socket` speaks
-//! WebSocket, `access` decides who may come in, and `routing` which front end gets an answer. `page_lines` turns a
-//! page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
-//! begins with. The page itself is in the directory `page`.
-//!
-//! Events cross to the thread in a queue. If it is full, the node does not wait: all pages are disconnected, connect
-//! again, and read the history.
+//! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
+//! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
+//! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
 
 mod access;
+mod connector;
 mod files;
+mod guests;
+mod listener;
 mod page_files;
 mod page_json;
 mod page_lines;
 mod page_socket;
 mod public_url;
+mod reception;
 mod request;
 mod routing;
 mod server;
 mod snapshot;
 mod standing_notices;
+mod thread;
+mod tls;
+mod visitor_rules;
 
 use std::io;
 use std::net::SocketAddr;
-use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::path::PathBuf;
+use std::thread::JoinHandle;
 
-use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
-use decury::io::{Driver, Waker, random_u64};
-use decury::machine::Wakeup;
+use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_tracker::tcp::Streams;
 
-use crate::model::{InputLine, Restored, SessionEvent};
-use crate::user_files::download_dir;
+use crate::model::{ErrorCode, InputLine, Invitation, Restored, SessionEvent};
 use crate::wake::LoopWaker;
 use access::Access;
+pub(crate) use connector::Connector;
+use connector::News;
+pub(crate) use guests::{Guest, Guests};
+use listener::Listener;
 pub(crate) use page_files::delete_unused_uploads;
 pub(crate) use public_url::PublicUrl;
-use routing::PageEvent;
-use server::{PageDirectories, PageServer};
+use reception::Reception;
+use server::PageServer;
+pub(crate) use server::VISITOR_HISTORY;
 use snapshot::Snapshot;
+use thread::PageThread;
+use tls::Secured;
+pub(crate) use tls::{BadCertificate, Certificate};
 
-/// The number of events that wait for the thread. Their texts may take 64 KiB each.
-const EVENTS: usize = 2_048;
-/// The same for events that change the state, which no page could read from the history.
-const CHANGES: usize = 16 * EVENTS;
-/// The number of typed lines that wait for the main loop. Further ones wait in the thread.
-const LINES: usize = 256;
+/// The directory for the files of a user's pages, in that user's data directory.
+pub(crate) const UPLOADS: &str = "uploads";
 /// Unwritten bytes of one page, above which it is disconnected: more than the largest answer to `!h` takes.
 const UNWRITTEN_MAX: usize = 20 * 1024 * 1024;
-/// Time for the last events to leave when the node ends.
-const FLUSH_WITHIN: Duration = Duration::from_millis(300);
 
-/// The main loop's end of the thread that serves the page.
+/// The main loop's end of the thread that serves the page. The thread starts when it is first needed.
 #[derive(Debug)]
 pub(crate) struct Pages {
-    /// The address with the secret.
-    pub(crate) url: String,
-    pub(crate) port: u16,
-    greeting: Vec<String>,
-    events: Sender<PageEvent>,
-    lines: Receiver<InputLine>,
-    shared: Arc<PageFlags>,
-    /// Wakes the main loop when a line comes.
-    loop_waker: Arc<LoopWaker>,
-    /// Wakes the thread when an event comes.
-    thread_waker: Arc<LoopWaker>,
-    thread: Option<JoinHandle<()>>,
+    place: PagePlace,
+    waker: Waker,
+    /// What the thread will begin with, until it runs.
+    dormant: Option<(Box<Snapshot>, Guests)>,
+    running: Option<(Connector, JoinHandle<()>)>,
+    is_closing: bool,
 }
 
-/// The parts of the page's address.
+/// Where the page is served.
 #[derive(Debug)]
 pub(crate) struct PagePlace {
-    pub(crate) addr: SocketAddr,
+    /// The address of the user's own page, if the user wants one.
+    pub(crate) addr: Option<SocketAddr>,
     /// The address at which browsers open the page, if that is another one.
     pub(crate) public: Option<PublicUrl>,
     /// The port to try first if `addr` has none. A browser keeps what it remembers about a page by address.
     pub(crate) port: u16,
     pub(crate) secret: [u8; 32],
+    pub(crate) certificate: Option<Certificate>,
+    /// The directory into which the user's pages upload.
+    pub(crate) uploads: PathBuf,
 }
 
-/// The state that both ends share.
-#[derive(Debug, Default)]
-struct PageFlags {
-    /// Whether events are missing in the queue, so that pages must start anew.
-    has_lost: AtomicBool,
-    has_ended: AtomicBool,
+/// The user's own page.
+#[derive(Debug)]
+pub(crate) struct OwnPage {
+    /// The address with the secret.
+    pub(crate) url: String,
+    pub(crate) port: u16,
+    /// The lines that tell the user how to open it.
+    pub(crate) greeting: Vec<String>,
 }
 
 impl Pages {
-    /// Starts to serve the page.
-    ///
-    /// Pages upload files into the directory `uploads`.
-    pub(crate) fn serve(
-        PagePlace { addr, public, port, secret }: PagePlace,
-        uploads: &Path,
-        restored: &Restored,
-        waker: Waker,
-    ) -> io::Result<Pages> {
-        let driver = Driver::new()?;
+    pub(crate) fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
+        let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
+        Pages { place, waker, dormant, running: None, is_closing: false }
+    }
+
+    /// Whether a former run has left a way in for browsers in the network.
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.dormant.as_ref().is_some_and(|(_, guests)| guests.register().is_open())
+    }
+
+    /// Starts the thread. Call this only while it does not run.
+    pub(crate) fn serve(&mut self) -> io::Result<OwnPage> {
+        let (PagePlace { addr, public, port, secret, certificate, uploads }, is_open) =
+            (&self.place, self.is_awaited());
+        let (driver, is_secure) = (Driver::new()?, certificate.is_some());
         let mut streams = Streams::new(&driver)?;
         streams.set_unwritten_max(UNWRITTEN_MAX);
-        let usual = SocketAddr::new(addr.ip(), if addr.port() == 0 { port } else { addr.port() });
-        let bound = match streams.listen(usual) {
-            Err(error) if usual != addr && error.kind() == io::ErrorKind::AddrInUse => {
-                streams.listen(addr)?
-            }
-            bound => bound?,
-        };
-        let access = Access::new(bound, public.clone(), &secret);
+        let mut listener = Listener::new(&mut streams, *addr, *port, public.is_some() && !is_secure)?;
+        let (bound, mut access) =
+            (listener.bound, Access::new(listener.bound, public.clone(), secret, is_secure));
         let url = access.url();
-        let greeting = greeting(&url, bound, public.as_ref());
-        let (events, arriving) = unbounded();
-        let (typed, lines) = bounded(LINES);
-        let (shared, loop_waker) = (Arc::new(PageFlags::default()), LoopWaker::new(waker));
-        let thread_waker = LoopWaker::new(driver.waker());
-        // Former sessions may have left files there, which this session still offers.
-        let session = random_u64().map_err(io::Error::other)?;
-        let directories =
-            PageDirectories { uploads: uploads.join(format!("{session:x}-")), downloads: download_dir };
-        let server = PageServer::new(access, directories, Snapshot::restore(restored));
+        let own =
+            OwnPage { greeting: greeting(&url, bound, public.as_ref(), is_secure), url, port: bound.port() };
+        if is_open {
+            listener.set_open(&mut streams, true)?;
+            access.rebind(listener.bound, true);
+        }
+        let (run, seed) =
+            (random_u64().map_err(io::Error::other)?, random_bytes().map_err(io::Error::other)?);
+        let (snapshot, guests) =
+            self.dormant.take().ok_or_else(|| io::Error::other("its thread could not be started"))?;
+        let waker = LoopWaker::new(driver.waker());
+        let (connector, host) = connector::pair(self.waker.clone(), waker.clone());
+        connector.tell(News::Start(snapshot));
+        let server = PageServer::new(access, Reception::new(guests.register().clone(), seed));
+        let server = Secured::new(server, certificate.clone());
         let thread = PageThread {
             driver,
             streams,
+            listener,
             server,
-            events: arriving,
-            lines: typed,
-            shared: shared.clone(),
-            loop_waker: loop_waker.clone(),
-            thread_waker: thread_waker.clone(),
+            host,
+            guests,
+            uploads: uploads.clone().into(),
+            run,
+            waker,
         };
-        let thread = thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
-        Ok(Pages {
-            url,
-            port: bound.port(),
-            greeting,
-            events,
-            lines,
-            shared,
-            loop_waker,
-            thread_waker,
-            thread: Some(thread),
-        })
-    }
-
-    /// Returns the lines that tell the user how to open the page.
-    pub(crate) fn greeting(&self) -> &[String] {
-        &self.greeting
+        self.running = Some((
+            connector,
+            std::thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?,
+        ));
+        Ok(own)
     }
 
     /// Returns the next line that was typed in a page.
     pub(crate) fn take(&self) -> Option<InputLine> {
-        let line = self.lines.try_recv().ok()?;
-        self.thread_waker.wake();
-        Some(line)
+        self.running.as_ref()?.0.take()
     }
 
     /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.
     pub(crate) fn may_sleep(&self) -> bool {
-        self.loop_waker.arm();
-        self.lines.is_empty()
+        self.running.as_ref().is_none_or(|(connector, _)| connector.may_sleep())
+    }
+
+    /// Notes the invitation with which visitors join one of the user's groups.
+    pub(crate) fn invite(&mut self, invitation: Invitation) {
+        match (&self.running, &mut self.dormant) {
+            (Some((connector, _)), _) => {
+                connector.tell(News::Invitation(invitation.group, Box::new(invitation)))
+            }
+            (None, dormant) => {
+                dormant.iter_mut().for_each(|(_, guests)| guests.invite(invitation.group, invitation.clone()))
+            }
+        }
+    }
+
+    /// Lets the visitors leave together with the user.
+    pub(crate) fn close(&mut self) {
+        if !std::mem::replace(&mut self.is_closing, true) {
+            self.running.iter().for_each(|(connector, _)| connector.tell(News::Closing));
+        }
     }
 
     /// Passes an event on to the pages. Returns what the node's own front end shows of it, if anything.
-    pub(crate) fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
-        let (own, for_pages) = routing::split(at, event);
-        if let Some(event) = for_pages {
-            let room = if Snapshot::depends_on(&event.event) { CHANGES } else { EVENTS };
-            if self.events.len() >= room || self.events.send(event).is_err() {
-                self.shared.has_lost.store(true, Ordering::Release);
-            }
-            self.thread_waker.wake();
+    pub(crate) fn show(&mut self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
+        if let SessionEvent::Door { re, .. } = event
+            && self.running.is_none()
+            && let Err(error) = self.serve()
+        {
+            let text = format!("cannot serve the page: {error}");
+            return Some(SessionEvent::Error { re, code: ErrorCode::WebUnavailable, id: None, text });
         }
-        own
+        match (&self.running, event) {
+            (Some((connector, _)), SessionEvent::Door { re, request }) => {
+                connector.tell(News::Request(re, request));
+                None
+            }
+            (Some((connector, _)), event) => connector.show(at, event),
+            (None, event) => {
+                if let Some((snapshot, _)) =
+                    self.dormant.as_mut().filter(|_| !matches!(event, SessionEvent::Message { .. }))
+                {
+                    snapshot.apply(at, &event, routing::is_answer(&event));
+                }
+                Some(event)
+            }
+        }
     }
 }
 
 /// Says where the page is, and which part of the way to it others can read.
-fn greeting(url: &str, bound: SocketAddr, public: Option<&PublicUrl>) -> Vec<String> {
+fn greeting(url: &str, bound: SocketAddr, public: Option<&PublicUrl>, is_secure: bool) -> Vec<String> {
     let mut lines = vec![format!("open {url} in your browser")];
+    if is_secure {
+        return lines;
+    }
     lines.extend(public.map(|_| format!("the proxy must pass requests and WebSockets on to {bound}")));
     let reader = match public {
         Some(public) if public.origin.is_secure => (!bound.ip().is_loopback()).then_some("the proxy"),
@@ -199,78 +225,11 @@ fn greeting(url: &str, bound: SocketAddr, public: Option<&PublicUrl>) -> Vec<Str
 
 impl Drop for Pages {
     fn drop(&mut self) {
-        self.shared.has_ended.store(true, Ordering::Release);
-        self.thread_waker.wake_always();
-        if let Some(thread) = self.thread.take()
-            && thread.join().is_err()
-        {
-            log::error!("internal error: the thread that serves the page has panicked");
+        if let Some((connector, thread)) = self.running.take() {
+            drop(connector);
+            if thread.join().is_err() {
+                log::error!("internal error: the thread that serves the page has panicked");
+            }
         }
-    }
-}
-
-/// The thread that serves the page.
-struct PageThread {
-    driver: Driver,
-    streams: Streams,
-    server: PageServer,
-    events: Receiver<PageEvent>,
-    lines: Sender<InputLine>,
-    shared: Arc<PageFlags>,
-    loop_waker: Arc<LoopWaker>,
-    thread_waker: Arc<LoopWaker>,
-}
-
-impl PageThread {
-    fn run(mut self) {
-        if let Err(error) = self.serve() {
-            log::error!("the page has ended: {error}");
-        }
-    }
-
-    fn serve(&mut self) -> io::Result<()> {
-        while !self.shared.has_ended.load(Ordering::Acquire) {
-            self.turn()?;
-        }
-        self.events.try_iter().for_each(|event| self.server.handle_event(event));
-        self.server.end();
-        self.streams.transmit(&mut self.driver, &mut self.server);
-        let give_up =
-            Wakeup { at: self.driver.now() + FLUSH_WITHIN, reason: "web: end without the last events" };
-        while !self.streams.is_idle() && self.driver.now() < give_up.at {
-            self.driver.wait(Some(give_up))?;
-            self.streams.receive(&mut self.driver, &mut self.server);
-            self.streams.transmit(&mut self.driver, &mut self.server);
-        }
-        Ok(())
-    }
-
-    fn turn(&mut self) -> io::Result<()> {
-        self.thread_waker.arm();
-        if !self.events.is_empty() {
-            self.driver.stay_awake();
-        }
-        self.driver.wait(self.streams.poll_timeout(&self.server))?;
-        self.server.set_time(self.driver.clock().unix_micros(self.driver.now()));
-        if self.shared.has_lost.swap(false, Ordering::AcqRel) {
-            log::debug!("pages start anew, because events came faster than they could be passed on");
-            self.server.disconnect();
-        }
-        for event in self.events.try_iter().take(EVENTS) {
-            self.server.handle_event(event);
-        }
-        self.streams.receive(&mut self.driver, &mut self.server);
-        while !self.lines.is_full()
-            && let Some(line) = self.server.poll_line()
-        {
-            _ = self.lines.try_send(line);
-            self.loop_waker.wake();
-        }
-        while let Some((stream, task)) = self.server.poll_file_task() {
-            self.server.handle_file_answer(stream, task.run());
-        }
-        self.server.flush();
-        self.streams.transmit(&mut self.driver, &mut self.server);
-        Ok(())
     }
 }

@@ -29,7 +29,9 @@ enum PageRequest {
     Read { file: u32, at: u64 },
     /// Return the size that the file with this number has on the disk.
     Size { file: u32 },
-    /// Delete an upload that cannot be completed.
+    /// Read a part of the export with this name.
+    Export { name: String, at: u64 },
+    /// Delete an upload that cannot be completed, or an export.
     Discard { name: String },
 }
 
@@ -82,6 +84,10 @@ impl PageUploads {
             Ok(PageRequest::Read { file, at }) => {
                 (find(file).map(|path| PageFileTask::Read { path, at }), absent)
             }
+            Ok(PageRequest::Export { name, at }) => (
+                self.files.get(&file_name(&name)).map(|path| PageFileTask::Read { path: path.clone(), at }),
+                absent,
+            ),
             Ok(PageRequest::Size { file }) => (find(file).map(|path| PageFileTask::Size { path }), absent),
             Ok(PageRequest::Discard { name }) => {
                 (self.take(Path::new(&name)).map(|path| PageFileTask::Delete { path }), absent)
@@ -106,6 +112,20 @@ impl PageUploads {
             return None;
         }
         self.files.get(&name).cloned()
+    }
+
+    /// Creates a directory for one file that the page will read.
+    pub(super) fn folder(&mut self) -> io::Result<PathBuf> {
+        self.count += 1;
+        let folder = self.directory.join(self.count.to_string());
+        private_file::create_dir_all(&folder).map(|()| folder)
+    }
+
+    /// Returns the path for an export, which the page reads by its name.
+    pub(super) fn export(&mut self, name: &Path) -> io::Result<PathBuf> {
+        let path =
+            self.place(&name.to_string_lossy(), 0).ok_or_else(|| io::Error::other("too many files wait"))?;
+        path.parent().map_or(Ok(()), private_file::create_dir_all).map(|()| path)
     }
 
     /// Returns the work that remains when the page is gone.

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::page_lines::LineMeaning;
 use super::snapshot::Snapshot;
 use crate::model::journal_record::HistoryEntry;
-use crate::model::{SessionEvent, Text};
+use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
 use crate::ui::FrontEnd as _;
 use crate::ui::json_mode::JsonMode;
 use crate::ui::markup::{self, Style, StyledPart};
@@ -17,19 +17,10 @@ use crate::ui::mentions::mentions;
 /// Fields that json mode does not have.
 type PageFields = Map<String, Value>;
 
-/// Returns the first lines for a page, once the node is ready. `is_local` says whether its connection comes from this computer.
-pub(super) fn beginning(snapshot: &Snapshot, is_local: bool) -> Vec<u8> {
-    let line = |(at, known)| match known {
-        SessionEvent::Ready { .. } => {
-            let fields = [("local", json!(is_local)), ("users", json!(snapshot.users()))];
-            with_fields(
-                plain(at, &known),
-                fields.map(|(name, value)| (name.to_owned(), value)).into_iter().collect(),
-            )
-        }
-        _ => event(snapshot, at, &known),
-    };
-    snapshot.me().map(|_| snapshot.events().flat_map(line).collect()).unwrap_or_default()
+/// Returns the line `ready` for a page, with the fields of `about`.
+pub(super) fn ready(snapshot: &Snapshot, at: u64, event: &SessionEvent, mut about: Value) -> Vec<u8> {
+    (about["users"], about["blocked"]) = (json!(snapshot.users()), json!(snapshot.blocked()));
+    with_fields(plain(at, event), about.as_object().cloned().unwrap_or_default())
 }
 
 /// Returns the line for an event.
@@ -45,6 +36,15 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         SessionEvent::Found { messages, .. } => {
             return with_messages(line, messages.iter().map(|found| past(&found.message)));
         }
+        SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
+            about_message(snapshot, *id, *from, &Text::plain(text.clone()))
+        }
+        SessionEvent::Notice { notice: notice @ Notice::People(PeopleNotice::Knock(_, _, name)), .. } => [
+            ("standing".to_owned(), json!(snapshot.standing(notice))),
+            ("display_name".to_owned(), json!(name)),
+        ]
+        .into_iter()
+        .collect(),
         SessionEvent::Notice { re: None, notice } => snapshot
             .standing(notice)
             .map(|number| ("standing".to_owned(), json!(number)))
@@ -128,6 +128,6 @@ fn with_messages(line: Vec<u8>, fields: impl Iterator<Item = PageFields>) -> Vec
     line_of(&event)
 }
 
-fn line_of(event: &Value) -> Vec<u8> {
+pub(super) fn line_of(event: &Value) -> Vec<u8> {
     format!("{event}\n").into_bytes()
 }

@@ -11,7 +11,7 @@ use decury::base::id::MessageId;
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef};
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response};
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 
@@ -19,7 +19,8 @@ use crate::ui::line_reader::InputText;
 #[derive(Debug)]
 pub(super) struct PagePlaces<'a> {
     pub(super) uploads: &'a mut PageUploads,
-    pub(super) downloads: fn() -> io::Result<PathBuf>,
+    /// Returns the user's download folder. `None` if the browser is on another computer, and saves files itself.
+    pub(super) downloads: Option<fn() -> io::Result<PathBuf>>,
 }
 
 /// The meaning of a typed line, which the page learns ahead of the node's answer.
@@ -33,12 +34,14 @@ pub(super) enum LineMeaning {
     Command,
 }
 
-/// A message in JSON. It has either `typed` or `offer`.
+/// A message in JSON. It has one of `typed`, `offer` and `fetch`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
     typed: Option<String>,
     /// The name of an upload to offer.
     offer: Option<PathBuf>,
+    /// The number of a file to get for the page itself.
+    fetch: Option<u32>,
     /// The open conversation, as `#GROUP` or `@USER`.
     #[serde(rename = "in")]
     chat: Option<String>,
@@ -52,11 +55,14 @@ struct PageInput {
 }
 
 /// Returns the command of a message, and its meaning if a person has typed it. An empty line has none.
-pub(super) fn read(message: &str, places: PagePlaces<'_>) -> Option<(Command, Option<LineMeaning>)> {
+pub(super) fn read(message: &str, mut places: PagePlaces<'_>) -> Option<(Command, Option<LineMeaning>)> {
     let (command, meaning) = match message.starts_with('{') {
         true => of_json(message).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
         false => (input::parse(InputText::Whole(message.as_bytes()))?, None),
     };
+    if meaning.is_none() && message.starts_with('{') {
+        places.downloads = None;
+    }
     Some((for_page(command, places), meaning))
 }
 
@@ -68,6 +74,9 @@ fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str
     let reply_to =
         input.reply_to.map(|id| id.parse()).transpose().map_err(|_| "\"reply_to\" must be an id")?;
     let (typed, chat) = match (input.typed, input.offer, chat) {
+        (None, None, _) if input.fetch.is_some() => {
+            return Ok((Command::AcceptFile { number: input.fetch, path: None }, None));
+        }
         (None, Some(path), Some(chat)) => return Ok((Command::SendFile { chats: vec![chat], path }, None)),
         (Some(typed), None, chat) => (typed, chat),
         _ => return Err(USAGE),
@@ -134,6 +143,9 @@ fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
             (group.map(Chat::Group) == Some(chat)).then_some(text)
         }
         Command::Private { to, text } => (Chat::User(*to) == chat).then_some(text),
+        Command::People(PeopleCommand::Respond { chat: its, response: Response::Reply(text), .. }) => {
+            (*its == Some(chat)).then_some(text)
+        }
         _ => None,
     }
 }
@@ -142,6 +154,7 @@ fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
     // The parser drops this line break, and so keeps the text's own.
     match (input::as_text(&format!("{typed}\n"), Some(chat)), reply_to) {
         (Command::Send { group, text }, Some(id)) => Command::Reply { group, to: MessageRef::Id(id), text },
+        (Command::Private { text, .. }, Some(id)) => input::private_reply(chat, MessageRef::Id(id), text),
         (command, _) => command,
     }
 }
@@ -155,19 +168,34 @@ fn for_page(command: Command, places: PagePlaces<'_>) -> Command {
         | Command::Members { group: None }
         | Command::Why { group: None }
         | Command::Reply { group: None, .. }
+        | Command::Export { chat: None, .. }
+        | Command::People(
+            PeopleCommand::Manage(None, _)
+            | PeopleCommand::Respond { chat: None, message: None | Some(MessageRef::LatestOf(_)), .. },
+        )
         | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
         Command::SendFile { chats, path } => match places.uploads.take(&path) {
             Some(path) => return Command::SendFile { chats, path },
-            None => "upload the file first, or type !send at the terminal",
+            None => "the page reads no paths; attach the file instead",
         },
-        Command::AcceptFile { number, path: None } => match (places.downloads)() {
+        Command::AcceptFile { number, path: None } => match places
+            .downloads
+            .map_or_else(|| places.uploads.folder(), |folder| folder())
+        {
             Ok(folder) => return Command::AcceptFile { number, path: Some(folder) },
             Err(error) => {
                 return refuse(ErrorCode::NoSuchFile, &format!("cannot use the download folder: {error}"));
             }
         },
-        Command::AcceptFile { path: Some(_), .. } => "type !accept with a path at the terminal",
-        Command::Export { .. } => "type !export at the terminal; the page writes no files",
+        Command::AcceptFile { path: Some(_), .. } => {
+            "the page saves files in your download folder; leave out the path"
+        }
+        Command::Export { chat, format, path } => match places.uploads.export(&path) {
+            Ok(path) => return Command::Export { chat, format, path },
+            Err(error) => {
+                return refuse(ErrorCode::StoreUnavailable, &format!("nothing was exported: {error}"));
+            }
+        },
         // The terminal keeps its current group.
         Command::RefuseJoin { code, text } => return Command::Refuse { code, text },
         command => return command,

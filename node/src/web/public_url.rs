@@ -12,7 +12,7 @@ use tungstenite::http::Uri;
 pub(super) struct WebOrigin {
     pub(super) is_secure: bool,
     host: String,
-    port: u16,
+    pub(super) port: u16,
 }
 
 /// The page's public address.
@@ -59,6 +59,11 @@ impl WebOrigin {
             false => format!("[{}]", host.strip_prefix('[')?.strip_suffix(']')?.parse::<Ipv6Addr>().ok()?),
         };
         Some(WebOrigin { is_secure, host, port })
+    }
+
+    /// Returns the host if it is an IP address.
+    pub(super) fn ip(&self) -> Option<std::net::IpAddr> {
+        self.host.trim_matches(['[', ']']).parse().ok()
     }
 
     /// Reads the header `Origin`.

@@ -4,7 +4,7 @@
 //! answer goes only to the front end that asked. A change, such as a new group, goes to all of them, and only the one
 //! that caused it sees the number of its line.
 
-use crate::model::SessionEvent;
+use crate::model::{Notice, SessionEvent};
 
 /// The bits of a number that count a page's lines. Those above name the page; 0 is the node's own front end.
 const LINE_BITS: u32 = 40;
@@ -29,6 +29,8 @@ pub(super) struct PageEvent {
     pub(super) answers: Option<PageLine>,
     /// Whether only that page gets it.
     pub(super) is_answer: bool,
+    /// Whether a line in any front end has caused it.
+    pub(super) is_typed: bool,
 }
 
 impl PageLine {
@@ -47,13 +49,13 @@ impl PageLine {
 pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, Option<PageEvent>) {
     let is_answer = is_answer(&event);
     let number = event.re_mut().and_then(Option::take);
-    let answers = number.and_then(PageLine::from_number);
+    let (answers, is_typed) = (number.and_then(PageLine::from_number), number.is_some());
     if is_answer && answers.is_some() {
-        return (None, Some(PageEvent { at, event, answers, is_answer }));
+        return (None, Some(PageEvent { at, event, answers, is_answer, is_typed }));
     }
     // An answer at the terminal can end a warning on the pages.
     let is_needed = !is_answer || matches!(event, SessionEvent::Notice { .. });
-    let for_pages = is_needed.then(|| PageEvent { at, event: event.clone(), answers, is_answer });
+    let for_pages = is_needed.then(|| PageEvent { at, event: event.clone(), answers, is_answer, is_typed });
     if let Some(re) = event.re_mut().filter(|_| answers.is_none()) {
         *re = number;
     }
@@ -68,10 +70,12 @@ pub(super) fn answer(event: &mut SessionEvent, line: u64) {
 }
 
 /// Whether an event concerns only the front end that asked for it.
-fn is_answer(event: &SessionEvent) -> bool {
+pub(super) fn is_answer(event: &SessionEvent) -> bool {
     match event {
         // Pages have no current group: each of their lines names its group.
         SessionEvent::Current { .. }
+        | SessionEvent::Talking { .. }
+        | SessionEvent::Entrance { .. }
         | SessionEvent::Files { .. }
         | SessionEvent::Groups { .. }
         | SessionEvent::Users { .. }
@@ -84,6 +88,7 @@ fn is_answer(event: &SessionEvent) -> bool {
         | SessionEvent::Figures { .. }
         | SessionEvent::Help { .. } => true,
         SessionEvent::Error { re, id, .. } => re.is_some() && id.is_none(),
+        SessionEvent::Notice { notice: Notice::People(_), .. } => false,
         SessionEvent::Faults { re, .. } | SessionEvent::Notice { re, .. } => re.is_some(),
         _ => false,
     }

@@ -3,13 +3,17 @@
 //! A connection begins with a request. It gets a file, or becomes a socket. The first message on a socket must be the
 //! page's secret. From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
 //! and sends lines (`page_lines`). Binary messages carry files (`page_files`).
+//!
+//! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`).
+
+mod door;
+mod seat;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::time::Duration;
 
+use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_tracker::protocol::allowance::Allowance;
@@ -21,41 +25,38 @@ use super::page_files::{PageFileTask, PageUploads};
 use super::page_json;
 use super::page_lines::{self, PagePlaces};
 use super::page_socket::{Heard, PageSocket};
+use super::reception::{Reception, Register};
 use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
 use crate::model::{InputLine, SessionEvent};
+use seat::Seat;
+pub(crate) use seat::{HOST, PageDirectories, SeatId, VISITOR_HISTORY};
 
 /// The largest number of connections. A browser opens one for each file, and one for the socket.
-const CONNECTIONS_MAX: usize = 64;
-/// The largest number of connected pages.
+const CONNECTIONS_MAX: usize = 192;
+/// The largest number of connected pages of the host.
 const PAGES_MAX: usize = 16;
+/// The same for a visitor.
+const VISITOR_PAGES_MAX: usize = 3;
+/// A page's test of its connection, which has the answer `pong`.
+const PING: &str = "{}";
 /// Time for a request, and for the secret.
 const ADMIT_WITHIN: Duration = Duration::from_secs(5);
 /// The number of typed lines that may wait for the node.
 const LINES_MAX: usize = 1_024;
 /// The number of requests about files that may wait for the disk. A page waits for each answer.
-const FILE_TASKS_MAX: usize = PAGES_MAX;
-
-/// The places of files that people exchange in pages.
-#[derive(Debug)]
-pub(super) struct PageDirectories {
-    /// The start of the names of the directories into which pages upload. Each page has one.
-    pub(super) uploads: PathBuf,
-    /// Returns the directory for files from others, as it is at this moment.
-    pub(super) downloads: fn() -> io::Result<PathBuf>,
-}
+const FILE_TASKS_MAX: usize = CONNECTIONS_MAX / 2;
 
 /// The server of the page.
 #[derive(Debug)]
 pub(super) struct PageServer {
-    access: Access,
-    visitors: BTreeMap<StreamId, Visitor>,
-    snapshot: Snapshot,
+    pub(super) access: Access,
+    reception: Reception,
+    connections: BTreeMap<StreamId, Connection>,
+    seats: BTreeMap<SeatId, Seat>,
     actions: VecDeque<StreamAction>,
-    lines: VecDeque<InputLine>,
     file_tasks: VecDeque<(StreamId, PageFileTask)>,
-    directories: PageDirectories,
     /// The number of pages so far.
     pages: u64,
     /// The connections that come from this computer.
@@ -66,7 +67,7 @@ pub(super) struct PageServer {
 
 /// The other end of a connection.
 #[derive(Debug)]
-enum Visitor {
+enum Connection {
     /// A browser that has not completed its request.
     Browser {
         request: Vec<u8>,
@@ -77,6 +78,13 @@ enum Visitor {
         socket: PageSocket,
         until: Instant,
     },
+    /// A socket that has a group's code, and has knocked if it has a name.
+    Caller {
+        socket: PageSocket,
+        until: Instant,
+        group: GroupName,
+        name: Option<UserName>,
+    },
     Page(Page),
 }
 
@@ -84,6 +92,9 @@ enum Visitor {
 #[derive(Debug)]
 struct Page {
     socket: PageSocket,
+    seat: SeatId,
+    /// Whether it has come in with the link.
+    is_linked: bool,
     number: u64,
     /// The number of lines typed so far.
     typed: u64,
@@ -94,56 +105,76 @@ struct Page {
 }
 
 impl PageServer {
-    /// Creates a server whose pages begin with this state.
-    pub(super) fn new(access: Access, directories: PageDirectories, snapshot: Snapshot) -> PageServer {
-        PageServer {
-            access,
-            visitors: BTreeMap::new(),
-            snapshot,
-            actions: VecDeque::new(),
-            lines: VecDeque::new(),
-            file_tasks: VecDeque::new(),
-            directories,
-            pages: 0,
-            local: BTreeSet::new(),
-            unix_us: 0,
+    /// Creates a server without users.
+    pub(super) fn new(access: Access, reception: Reception) -> PageServer {
+        let (connections, seats, actions, file_tasks, local) = Default::default();
+        PageServer { access, reception, connections, seats, actions, file_tasks, pages: 0, local, unix_us: 0 }
+    }
+
+    /// Returns who may come in from the network.
+    pub(super) fn register(&self) -> &Register {
+        self.reception.register()
+    }
+
+    /// Serves a session that has begun with this state.
+    pub(super) fn seat(
+        &mut self,
+        now: Instant,
+        seat: SeatId,
+        snapshot: Snapshot,
+        directories: PageDirectories,
+    ) {
+        let group = self.register().visitors().iter().find(|it| Some(it.name) == seat).map(|it| it.group);
+        if seat == HOST || group.is_some() {
+            self.disconnect(seat);
+            self.seats.insert(seat, Seat::new(snapshot, directories, group));
+            seat.into_iter().for_each(|name| self.let_in(now, name));
         }
+    }
+
+    /// Passes an event of a session on to the pages that it concerns.
+    pub(super) fn handle_event(
+        &mut self,
+        id: SeatId,
+        PageEvent { at, event, answers, is_answer, is_typed }: PageEvent,
+    ) {
+        let Some(seat) = self.seats.get_mut(&id) else { return };
+        let (over, mut line) = (seat.snapshot.apply(at, &event, is_answer), None);
+        let ready =
+            matches!(event, SessionEvent::Ready { .. }).then(|| self.streams(|it| it.seat() == Some(id)));
+        let abouts: BTreeMap<_, _> =
+            ready.into_iter().flatten().map(|stream| (stream, self.about(id, stream))).collect();
+        let pages = self
+            .connections
+            .iter_mut()
+            .filter_map(|(stream, connection)| Some((stream, connection.as_page()?)));
+        for (stream, page) in pages.filter(|(_, page)| page.seat == id) {
+            let seat = &self.seats[&id];
+            page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
+            match (answers.filter(|answers| answers.page == page.number), abouts.get(stream)) {
+                (Some(answers), _) => {
+                    let mut event = event.clone();
+                    routing::answer(&mut event, answers.line);
+                    page.unsent.extend(seat.line(at, &event));
+                }
+                (None, Some(about)) => page.unsent.extend(seat.beginning(about)),
+                (None, None) if !is_answer => {
+                    page.unsent.extend(&*line.get_or_insert_with(|| seat.line(at, &event)))
+                }
+                (None, None) => {}
+            }
+        }
+        self.watch(id, &event, is_typed);
+    }
+
+    /// Returns the next line for a session.
+    pub(super) fn poll_line(&mut self, seat: SeatId) -> Option<InputLine> {
+        self.seats.get_mut(&seat)?.lines.pop_front()
     }
 
     /// Sets the time that answers carry, in microseconds since 1970.
     pub(super) fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
-    }
-
-    /// Passes an event on to the pages that it concerns.
-    pub(super) fn handle_event(&mut self, PageEvent { at, event, answers, is_answer }: PageEvent) {
-        let over = self.snapshot.apply(at, &event, is_answer);
-        let mut line = None;
-        for (stream, page) in
-            self.visitors.iter_mut().filter_map(|(stream, visitor)| Some((stream, visitor.as_page()?)))
-        {
-            page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
-            match answers.filter(|answers| answers.page == page.number) {
-                Some(answers) => {
-                    let mut event = event.clone();
-                    routing::answer(&mut event, answers.line);
-                    page.unsent.extend(page_json::event(&self.snapshot, at, &event));
-                }
-                None if matches!(event, SessionEvent::Ready { .. }) => {
-                    page.unsent.extend(page_json::beginning(&self.snapshot, self.local.contains(stream)));
-                }
-                None if !is_answer => {
-                    page.unsent
-                        .extend(&*line.get_or_insert_with(|| page_json::event(&self.snapshot, at, &event)));
-                }
-                None => {}
-            }
-        }
-    }
-
-    /// Returns the next line that was typed in a page.
-    pub(super) fn poll_line(&mut self) -> Option<InputLine> {
-        self.lines.pop_front()
     }
 
     /// Returns the next task for the disk, and the connection that its answer goes to.
@@ -153,7 +184,7 @@ impl PageServer {
 
     /// Sends a page the answer to a request about a file.
     pub(super) fn handle_file_answer(&mut self, stream: StreamId, answer: Vec<u8>) {
-        if let Some(page) = self.visitors.get_mut(&stream).and_then(Visitor::as_page) {
+        if let Some(page) = self.connections.get_mut(&stream).and_then(Connection::as_page) {
             page.socket.send_bytes(answer);
             self.actions.extend(write(stream, page.socket.take_bytes()));
         }
@@ -161,8 +192,8 @@ impl PageServer {
 
     /// Sends each page the lines that it has not received.
     pub(super) fn flush(&mut self) {
-        for (&stream, visitor) in &mut self.visitors {
-            if let Visitor::Page(page) = visitor
+        for (&stream, connection) in &mut self.connections {
+            if let Connection::Page(page) = connection
                 && !page.unsent.is_empty()
             {
                 let text = String::from_utf8(std::mem::take(&mut page.unsent)).unwrap_or_default();
@@ -172,28 +203,47 @@ impl PageServer {
         }
     }
 
-    /// Disconnects all pages, because they have missed events. They connect again and read the history.
-    pub(super) fn disconnect(&mut self) {
-        self.close_all(CloseCode::Again, "events are missing");
+    /// Disconnects a user's pages, because they have missed events. They connect again and read the history.
+    pub(super) fn disconnect(&mut self, seat: SeatId) {
+        self.close_where(
+            CloseCode::Again,
+            "events are missing",
+            |it| matches!(it, Connection::Page(page) if page.seat == seat),
+        );
     }
 
     /// Says goodbye to all pages, because the node ends.
     pub(super) fn end(&mut self) {
         self.flush();
-        self.close_all(CloseCode::Away, "the node has ended");
+        self.close_where(CloseCode::Away, "the node has ended", |it| {
+            matches!(it, Connection::Page(_) | Connection::Caller { .. })
+        });
     }
 
-    fn close_all(&mut self, code: CloseCode, reason: &'static str) {
-        let pages = self.visitors.iter().filter(|(_, visitor)| matches!(visitor, Visitor::Page(_)));
-        for stream in pages.map(|(stream, _)| *stream).collect::<Vec<_>>() {
-            self.close(stream, code, reason);
-        }
+    fn streams(&self, matches: impl Fn(&Connection) -> bool) -> Vec<StreamId> {
+        self.connections
+            .iter()
+            .filter(|(_, connection)| matches(connection))
+            .map(|(stream, _)| *stream)
+            .collect()
+    }
+
+    fn close_where(&mut self, code: CloseCode, reason: &'static str, matches: impl Fn(&Connection) -> bool) {
+        self.streams(matches).into_iter().for_each(|stream| self.close(stream, code, reason));
+    }
+
+    /// Whether a page's browser is on this computer. Behind a proxy, that is unknown.
+    fn is_local(&self, stream: StreamId) -> bool {
+        let is_own = |connection: &Connection| !matches!(connection, Connection::Page(page) if page.is_linked || page.seat != HOST);
+        self.local.contains(&stream)
+            && !self.access.is_public()
+            && self.connections.get(&stream).is_some_and(is_own)
     }
 
     /// Closes a socket, and says why.
     fn close(&mut self, stream: StreamId, code: CloseCode, reason: &'static str) {
         log::debug!("closing a connection to the page: {reason}");
-        if let Some(socket) = self.visitors.get_mut(&stream).and_then(Visitor::socket) {
+        if let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
             socket.close(code, reason);
         }
         self.forget(stream);
@@ -201,7 +251,7 @@ impl PageServer {
 
     /// Closes a connection once everything is written.
     fn forget(&mut self, stream: StreamId) {
-        if let Some(socket) = self.visitors.get_mut(&stream).map(Visitor::socket) {
+        if let Some(socket) = self.connections.get_mut(&stream).map(Connection::socket) {
             let rest = socket.map(PageSocket::take_bytes).unwrap_or_default();
             self.actions.extend(write(stream, rest));
             self.actions.push_back(StreamAction::Close { stream });
@@ -211,13 +261,13 @@ impl PageServer {
 
     fn remove(&mut self, stream: StreamId) {
         self.local.remove(&stream);
-        if let Some(Visitor::Page(page)) = self.visitors.remove(&stream) {
+        if let Some(Connection::Page(page)) = self.connections.remove(&stream) {
             self.file_tasks.extend(page.uploads.end().map(|task| (stream, task)));
         }
     }
 
     /// Answers a browser's request, as far as it has arrived. Returns whether the connection is a socket now.
-    fn handle_request(&mut self, now: Instant, stream: StreamId, request: &[u8]) -> bool {
+    fn handle_http(&mut self, now: Instant, stream: StreamId, request: &[u8]) -> bool {
         match request::answer(&self.access, self.unix_us, request) {
             HttpAnswer::Later => return false,
             HttpAnswer::Whole(response) => {
@@ -228,7 +278,7 @@ impl PageServer {
                 let mut socket = PageSocket::new();
                 socket.handle_bytes(&request[request_len..]);
                 self.actions.extend(write(stream, response));
-                self.visitors.insert(stream, Visitor::Stranger { socket, until: now + ADMIT_WITHIN });
+                self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
             }
         }
         true
@@ -236,7 +286,7 @@ impl PageServer {
 
     /// Handles the messages that have arrived on a socket.
     fn read(&mut self, now: Instant, stream: StreamId) {
-        while let Some(socket) = self.visitors.get_mut(&stream).and_then(Visitor::socket) {
+        while let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
             match socket.poll() {
                 Heard::Text(text) => self.handle_text(now, stream, &text),
                 Heard::Bytes(message) => self.handle_file_request(stream, &message),
@@ -247,82 +297,130 @@ impl PageServer {
     }
 
     fn handle_text(&mut self, now: Instant, stream: StreamId, text: &str) {
-        let Some(page) = self.visitors.get_mut(&stream).and_then(Visitor::as_page) else {
-            return match self.access.opens(text) {
-                true => self.admit(now, stream),
-                false => self.close(stream, CloseCode::Policy, "wrong secret"),
-            };
+        let is_local = self.is_local(stream);
+        let page = match self.connections.get_mut(&stream) {
+            Some(Connection::Page(page)) => page,
+            Some(Connection::Caller { .. }) if text == PING => {
+                return self.say(stream, &serde_json::json!({ "event": "pong" }));
+            }
+            Some(&mut Connection::Caller { group, name: None, .. }) => {
+                return self.handle_knock(now, stream, group, text);
+            }
+            Some(Connection::Caller { .. }) => {
+                return self.close(stream, CloseCode::Policy, "wait for the answer");
+            }
+            _ if self.access.opens(text) => return self.admit(now, stream, HOST, false),
+            _ => return self.handle_secret(now, stream, text),
         };
-        if !page.allowance.take(now, 1) || self.lines.len() == LINES_MAX {
+        let seat = self.seats.get_mut(&page.seat).filter(|seat| seat.lines.len() < LINES_MAX);
+        let Some(seat) = seat.filter(|_| page.allowance.take(now, 1)) else {
             return self.close(stream, CloseCode::Policy, "too many lines at once");
+        };
+        if text == PING {
+            return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
         }
         page.typed += 1;
         let line = PageLine { page: page.number, line: page.typed };
-        let places = PagePlaces { uploads: &mut page.uploads, downloads: self.directories.downloads };
+        let places = PagePlaces {
+            uploads: &mut page.uploads,
+            downloads: is_local.then_some(seat.directories.downloads),
+        };
         let Some((command, meaning)) = page_lines::read(text, places) else { return };
         page.unsent.extend(
             meaning.iter().flat_map(|meaning| page_json::understood(self.unix_us, line.line, meaning)),
         );
-        self.lines.push_back(InputLine { re: Some(line.number()), command });
+        let command = seat.allow(command);
+        seat.lines.push_back(InputLine { re: Some(line.number()), command });
     }
 
     fn handle_file_request(&mut self, stream: StreamId, message: &[u8]) {
-        let Some(page) = self.visitors.get_mut(&stream).and_then(Visitor::as_page) else {
+        let page = self.connections.get_mut(&stream).and_then(Connection::as_page);
+        let Some((seat, page)) = page.and_then(|page| Some((self.seats.get_mut(&page.seat)?, page))) else {
             return self.close(stream, CloseCode::Policy, "wrong secret");
         };
-        if self.file_tasks.len() >= FILE_TASKS_MAX {
+        let own = self.file_tasks.iter().filter(|(its, _)| *its == stream).count();
+        if own >= PAGES_MAX || self.file_tasks.len() >= FILE_TASKS_MAX {
             return self.close(stream, CloseCode::Policy, "too many requests about files at once");
         }
-        let task = page.uploads.handle(message, |file| self.snapshot.path_of(file));
-        self.file_tasks.push_back((stream, task));
+        let task = page.uploads.handle(message, |file| seat.snapshot.path_of(file));
+        self.file_tasks.push_back((stream, seat.allow_task(task)));
     }
 
-    /// Lets a page in that knows the secret.
-    fn admit(&mut self, now: Instant, stream: StreamId) {
-        if self.visitors.values().filter(|visitor| matches!(visitor, Visitor::Page(_))).count() >= PAGES_MAX {
+    /// Makes a socket a page of this user.
+    fn admit(&mut self, now: Instant, stream: StreamId, seat: SeatId, is_linked: bool) {
+        // A phone that loses its network leaves its socket behind, so the oldest one makes room.
+        let phones = self.streams(|it| matches!(it, Connection::Page(page) if page.seat == seat && (seat != HOST || page.is_linked)));
+        if let Some(&oldest) =
+            phones.first().filter(|_| phones.len() >= VISITOR_PAGES_MAX && (seat != HOST || is_linked))
+        {
+            self.close(oldest, CloseCode::Normal, "the page is open elsewhere");
+        }
+        if self.streams(|it| matches!(it, Connection::Page(page) if page.seat == seat)).len() >= PAGES_MAX {
             return self.close(stream, CloseCode::Again, "too many pages are open");
         }
-        if let Some(Visitor::Stranger { socket, .. }) = self.visitors.remove(&stream) {
+        if let Some(Connection::Stranger { socket, .. } | Connection::Caller { socket, .. }) =
+            self.connections.remove(&stream)
+            && let Some(user) = self.seats.get(&seat)
+        {
             self.pages += 1;
-            let unsent = page_json::beginning(&self.snapshot, self.local.contains(&stream));
-            let allowance = Allowance::for_requests(now);
-            let mut uploads = self.directories.uploads.clone().into_os_string();
+            let mut uploads = user.directories.uploads.clone().into_os_string();
             uploads.push(self.pages.to_string());
-            let uploads = PageUploads::new(uploads.into());
-            let page = Page { socket, number: self.pages, typed: 0, allowance, unsent, uploads };
-            self.visitors.insert(stream, Visitor::Page(page));
+            let (allowance, uploads) = (Allowance::for_requests(now), PageUploads::new(uploads.into()));
+            let page = Page {
+                socket,
+                seat,
+                is_linked,
+                number: self.pages,
+                typed: 0,
+                allowance,
+                unsent: Vec::new(),
+                uploads,
+            };
+            self.connections.insert(stream, Connection::Page(page));
+            let beginning = user.beginning(&self.about(seat, stream));
+            self.connections
+                .get_mut(&stream)
+                .and_then(Connection::as_page)
+                .into_iter()
+                .for_each(|page| page.unsent.extend(&beginning));
         }
     }
 }
 
 impl StreamMachine for PageServer {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
-        if self.visitors.len() >= CONNECTIONS_MAX {
+        if self.connections.len() >= CONNECTIONS_MAX {
             // The connection that has waited longest for its request or the secret makes room.
-            let waiting =
-                self.visitors.iter().filter_map(|(stream, visitor)| Some((visitor.until()?, *stream)));
+            let waiting = self
+                .connections
+                .iter()
+                .filter_map(|(stream, connection)| Some((connection.until()?, *stream)));
             let Some((_, oldest)) = waiting.min() else {
                 return self.actions.push_back(StreamAction::Close { stream });
             };
             self.forget(oldest);
         }
         self.local.extend(peer.ip().to_canonical().is_loopback().then_some(stream));
-        let browser = Visitor::Browser { request: Vec::new(), until: now + ADMIT_WITHIN };
-        self.visitors.insert(stream, browser);
+        let browser = Connection::Browser { request: Vec::new(), until: now + ADMIT_WITHIN };
+        self.connections.insert(stream, browser);
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        match self.visitors.get_mut(&stream) {
-            Some(Visitor::Browser { request, .. }) => {
+        match self.connections.get_mut(&stream) {
+            Some(Connection::Browser { request, .. }) => {
                 request.extend(bytes);
                 let request = std::mem::take(request);
-                if !self.handle_request(now, stream, &request)
-                    && let Some(Visitor::Browser { request: kept, .. }) = self.visitors.get_mut(&stream)
+                if !self.handle_http(now, stream, &request)
+                    && let Some(Connection::Browser { request: kept, .. }) = self.connections.get_mut(&stream)
                 {
                     *kept = request;
                 }
             }
-            Some(Visitor::Stranger { socket, .. } | Visitor::Page(Page { socket, .. })) => {
+            Some(
+                Connection::Stranger { socket, .. }
+                | Connection::Caller { socket, .. }
+                | Connection::Page(Page { socket, .. }),
+            ) => {
                 socket.handle_bytes(bytes);
             }
             None => return,
@@ -335,12 +433,10 @@ impl StreamMachine for PageServer {
     }
 
     fn handle_stream_timeout(&mut self, now: Instant) {
-        let is_late = |visitor: &Visitor| visitor.until().is_some_and(|until| until <= now);
-        let late = self.visitors.iter().filter(|(_, visitor)| is_late(visitor));
-        for stream in late.map(|(stream, _)| *stream).collect::<Vec<_>>() {
-            // A slow browser is no intruder: its page may connect again.
-            self.close(stream, CloseCode::Again, "the secret did not come in time");
-        }
+        let is_late = |connection: &Connection| connection.until().is_some_and(|until| until <= now);
+        self.dismiss(None, |_, until| until.is_some_and(|until| until <= now));
+        // A slow browser is no intruder: its page may connect again.
+        self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
     }
 
     fn poll_stream(&mut self, _now: Instant) -> Option<StreamAction> {
@@ -348,28 +444,42 @@ impl StreamMachine for PageServer {
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
-        let until = self.visitors.values().filter_map(Visitor::until).min();
+        let until =
+            self.connections.values().filter_map(Connection::until).chain(self.reception.timeout()).min();
         until.map(|at| Wakeup { at, reason: "web: a browser must say what it wants" })
     }
 }
 
-impl Visitor {
+impl Connection {
+    /// Returns the user whose page this is, or will be after the answer to a knock.
+    fn seat(&self) -> Option<SeatId> {
+        match self {
+            Connection::Page(page) => Some(page.seat),
+            Connection::Caller { name, .. } => name.map(Some),
+            Connection::Browser { .. } | Connection::Stranger { .. } => None,
+        }
+    }
+
     fn as_page(&mut self) -> Option<&mut Page> {
-        if let Visitor::Page(page) = self { Some(page) } else { None }
+        if let Connection::Page(page) = self { Some(page) } else { None }
     }
 
     fn socket(&mut self) -> Option<&mut PageSocket> {
         match self {
-            Visitor::Browser { .. } => None,
-            Visitor::Stranger { socket, .. } | Visitor::Page(Page { socket, .. }) => Some(socket),
+            Connection::Browser { .. } => None,
+            Connection::Stranger { socket, .. }
+            | Connection::Caller { socket, .. }
+            | Connection::Page(Page { socket, .. }) => Some(socket),
         }
     }
 
     /// Returns the latest time for the request or the secret.
     fn until(&self) -> Option<Instant> {
         match self {
-            Visitor::Browser { until, .. } | Visitor::Stranger { until, .. } => Some(*until),
-            Visitor::Page(_) => None,
+            Connection::Browser { until, .. }
+            | Connection::Stranger { until, .. }
+            | Connection::Caller { until, .. } => Some(*until),
+            Connection::Page(_) => None,
         }
     }
 }

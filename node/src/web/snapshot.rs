@@ -7,7 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
 use super::standing_notices::StandingNotices;
-use crate::model::{FileReport, Notice, Restored, SessionEvent};
+use crate::model::{DisplayName, FileReport, Notice, PeopleNotice, Restored, SessionEvent, Title};
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;
@@ -18,7 +18,7 @@ const USERS_MAX: usize = 8_192;
 
 /// The user, the groups with their latest views, and whatever else the history does not have.
 #[derive(Debug, Default)]
-pub(super) struct Snapshot {
+pub(crate) struct Snapshot {
     ready: Option<(u64, SessionEvent)>,
     groups: BTreeMap<GroupName, JoinedGroup>,
     nearby: Option<(u64, SessionEvent)>,
@@ -29,6 +29,10 @@ pub(super) struct Snapshot {
     /// The last messages that were the first ones of their views.
     first_of_view: VecDeque<MessageId>,
     notices: StandingNotices,
+    names: BTreeMap<UserName, DisplayName>,
+    blocked: BTreeSet<UserName>,
+    /// The members of all views so far.
+    seen: BTreeSet<UserName>,
 }
 
 #[derive(Debug)]
@@ -37,6 +41,7 @@ struct JoinedGroup {
     view: ViewInfo,
     is_open: bool,
     has_message: bool,
+    title: Option<Title>,
 }
 
 /// The latest state of a file here (`None`), and at each user who fetches it from here.
@@ -44,7 +49,7 @@ type FileStates = BTreeMap<Option<UserName>, (u64, FileReport)>;
 
 impl Snapshot {
     /// Returns the state that former sessions have left.
-    pub(super) fn restore(restored: &Restored) -> Snapshot {
+    pub(crate) fn restore(restored: &Restored) -> Snapshot {
         let senders = restored.last_private.iter().map(|(user, _)| *user);
         let receivers = restored.outbox.iter().map(|message| message.to);
         let known = restored.known_users.iter().map(|known| known.user);
@@ -56,7 +61,7 @@ impl Snapshot {
 
     /// Whether the state would be wrong without this event.
     pub(super) fn depends_on(event: &SessionEvent) -> bool {
-        use SessionEvent::{File, Joined, Left, Nearby, Notice, Ready, View};
+        use SessionEvent::{File, Joined, Left, Named, Nearby, Notice, Ready, Titled, View};
         matches!(
             event,
             Ready { .. }
@@ -66,16 +71,21 @@ impl Snapshot {
                 | File { .. }
                 | Notice { .. }
                 | Nearby { .. }
+                | Named { .. }
+                | Titled { .. }
         )
     }
 
     /// Notes an event that happened at this time. Returns the numbers of the standing notices that it ends.
     pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
+        self.note_people(event);
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
             &SessionEvent::Joined { group, ref view, is_open, .. } => {
-                self.groups
-                    .insert(group, JoinedGroup { at, view: view.clone(), is_open, has_message: false });
+                self.groups.insert(
+                    group,
+                    JoinedGroup { at, view: view.clone(), is_open, has_message: false, title: None },
+                );
             }
             SessionEvent::View { group, view, .. } => {
                 if let Some(joined) = self.groups.get_mut(group) {
@@ -102,6 +112,63 @@ impl Snapshot {
         }
         let is_member = |user| self.groups.values().any(|group| group.view.names().any(|name| name == user));
         self.notices.apply(at, event, is_answer, is_member)
+    }
+
+    fn note_people(&mut self, event: &SessionEvent) {
+        match event {
+            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. }
+                if self.seen.len() < USERS_MAX =>
+            {
+                self.seen.extend(view.names());
+            }
+            SessionEvent::Named { user, name: Some(name) } => _ = self.names.insert(*user, name.clone()),
+            SessionEvent::Named { user, name: None } => _ = self.names.remove(user),
+            SessionEvent::Titled { group, title, .. } => {
+                self.groups.entry(*group).and_modify(|group| group.title.clone_from(title));
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Blocked(user, is_on)), .. } => {
+                self.blocked.remove(user);
+                self.blocked.extend(is_on.then_some(*user));
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether this user or another one is known by this login name.
+    pub(super) fn knows(&self, user: UserName) -> bool {
+        self.me() == Some(user) || self.users.contains(&user) || self.seen.contains(&user)
+    }
+
+    pub(super) fn blocked(&self) -> &BTreeSet<UserName> {
+        &self.blocked
+    }
+
+    /// Returns the name under which this node's user is shown.
+    pub(super) fn own_name(&self) -> Option<String> {
+        self.me().map(|me| self.names.get(&me).map_or(me.to_string(), DisplayName::to_string))
+    }
+
+    pub(super) fn title(&self, group: GroupName) -> Option<&Title> {
+        self.groups.get(&group)?.title.as_ref()
+    }
+
+    pub(super) fn members(&self, group: GroupName) -> Vec<UserName> {
+        self.groups.get(&group).map(|group| group.view.names().collect()).unwrap_or_default()
+    }
+
+    /// Returns the size of a file.
+    pub(super) fn size_of(&self, file: u32) -> Option<u64> {
+        Some(self.files.get(&file)?.get(&None)?.1.offer.bytes)
+    }
+
+    /// Returns the size of all files that have a place on this node's disk.
+    pub(super) fn stored_bytes(&self) -> u64 {
+        let here = self
+            .files
+            .values()
+            .filter_map(|states| states.get(&None))
+            .filter(|(_, file)| file.path.is_some());
+        here.fold(0, |sum, (_, file)| sum.saturating_add(file.offer.bytes))
     }
 
     fn note_message(&mut self, group: GroupName, id: MessageId) {
@@ -159,7 +226,15 @@ impl Snapshot {
         let files =
             files.map(|(at, file)| (*at, SessionEvent::File { re: None, file: Box::new(file.clone()) }));
         let receipts = self.receipts.iter().map(|(_, at, event)| (*at, event.clone()));
-        let groups = self.ready.iter().cloned().chain(joined).chain(self.nearby.clone());
+        let names = self
+            .names
+            .iter()
+            .map(|(&user, name)| (0, SessionEvent::Named { user, name: Some(name.clone()) }));
+        let titles = self.groups.iter().filter(|(_, joined)| joined.title.is_some());
+        let titles = titles
+            .map(|(&group, it)| (it.at, SessionEvent::Titled { group, from: None, title: it.title.clone() }));
+        let groups =
+            self.ready.iter().cloned().chain(names).chain(joined).chain(titles).chain(self.nearby.clone());
         groups.chain(files).chain(receipts).chain(self.notices.events())
     }
 }

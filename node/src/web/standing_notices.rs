@@ -2,7 +2,7 @@
 
 use decury::base::id::UserName;
 
-use crate::model::{Notice, SessionEvent};
+use crate::model::{Notice, PeopleNotice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -84,6 +84,7 @@ fn lasts(notice: &Notice) -> bool {
             | Notice::MergeRefused { .. }
             | Notice::NameConflict { .. }
             | Notice::OrderConflict { .. }
+            | Notice::People(PeopleNotice::Knock(..))
     )
 }
 
@@ -131,6 +132,10 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
         (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
         (Notice::PeerSuspected { .. }, Notice::PeerBack { .. })
+        | (
+            Notice::People(PeopleNotice::Knock(..)),
+            Notice::People(PeopleNotice::Admitted(..) | PeopleNotice::Denied(..)),
+        )
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
             (standing.group(), standing.user()) == (news.group(), news.user())
         }

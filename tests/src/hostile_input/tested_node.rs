@@ -67,6 +67,7 @@ impl TestedNode {
                     StoreReply::Stored(self.records)
                 }
                 StoreTask::Query(_) => StoreReply::History(Ok(None)),
+                StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(None)),
                 StoreTask::Export(_) => StoreReply::Exported(Ok(0)),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
             };

@@ -107,6 +107,11 @@ impl Streams {
         Ok(self.acceptor.insert(acceptor).local_addr())
     }
 
+    /// Accepts no more connections. The open ones stay.
+    pub fn stop_listening(&mut self) {
+        self.acceptor = None;
+    }
+
     /// Whether all writes and closes are complete. A program can wait for this before it exits.
     pub fn is_idle(&self) -> bool {
         !self.slots.iter().flatten().any(|connection| {

@@ -35,9 +35,12 @@ impl Extra {
         let (text, id, verb, version): (&[u8], _, _, _) = match self {
             Extra::Reply(to, text) => (text, Some(to), "reply", 0),
             Extra::Amendment(Amendment { target, version, change }) => match change {
-                Change::React(emoji) => {
-                    (emoji.as_ref().map_or("", |emoji| emoji.as_str()).as_bytes(), Some(target), "react", *version)
-                }
+                Change::React(emoji) => (
+                    emoji.as_ref().map_or("", |emoji| emoji.as_str()).as_bytes(),
+                    Some(target),
+                    "react",
+                    *version,
+                ),
                 Change::Edit(text) => (text, Some(target), "edit", *version),
                 Change::Unsend => (b"", Some(target), "unsend", *version),
             },
@@ -60,7 +63,9 @@ impl Extra {
         let amend = |target, change| Extra::Amendment(Amendment { target, version, change });
         Some(match (verb, id) {
             ("reply", Some(to)) if !text.is_empty() => Extra::Reply(to, text),
-            ("react", Some(id)) => optional(&text).map_or(Extra::Void, |emoji| amend(id, Change::React(emoji))),
+            ("react", Some(id)) => {
+                optional(&text).map_or(Extra::Void, |emoji| amend(id, Change::React(emoji)))
+            }
             ("edit", Some(id)) if !text.is_empty() => amend(id, Change::Edit(text)),
             ("unsend", Some(id)) => amend(id, Change::Unsend),
             ("title", None) => optional(&text).map_or(Extra::Void, |title| Extra::Title(version, title)),
@@ -105,9 +110,12 @@ mod tests {
     fn all() -> Vec<Extra> {
         let target = format!("ffffffffffffffff.{}-{}", u32::MAX, u64::MAX).parse().unwrap();
         let longest = Bytes::from("x".repeat(RESPONSE_MAX));
-        let changes = [Change::React("👍".parse().ok()), Change::React(None), Change::Edit(longest), Change::Unsend];
-        let amendments = changes.map(|change| Extra::Amendment(Amendment { target, version: u64::MAX, change }));
-        let others = [Extra::Reply(target, "yes".into()), Extra::Title(7, "Camp".parse().ok()), Extra::Title(8, None)];
+        let changes =
+            [Change::React("👍".parse().ok()), Change::React(None), Change::Edit(longest), Change::Unsend];
+        let amendments =
+            changes.map(|change| Extra::Amendment(Amendment { target, version: u64::MAX, change }));
+        let others =
+            [Extra::Reply(target, "yes".into()), Extra::Title(7, "Camp".parse().ok()), Extra::Title(8, None)];
         amendments.into_iter().chain(others).chain([Extra::Withdrawn, Extra::Void]).collect()
     }
 
@@ -117,7 +125,10 @@ mod tests {
             assert!(extra.encode().len() <= MESSAGE_MAX);
             assert_eq!(Extra::decode(&extra.encode()), Some(extra));
         }
-        assert_eq!(["", "plain", "\x1d", "x\x1d- poll 1"].map(|text| Extra::decode(&text.into())), [None, None, None, None]);
+        assert_eq!(
+            ["", "plain", "\x1d", "x\x1d- poll 1"].map(|text| Extra::decode(&text.into())),
+            [None, None, None, None]
+        );
     }
 
     #[test]

@@ -17,13 +17,18 @@ pub struct Stamp {
 impl Stamp {
     /// Encodes the stamp.
     pub fn encode(&self) -> Bytes {
-        [&self.micros.to_le_bytes(), self.name.as_ref().map_or("", DisplayName::as_str).as_bytes()].concat().into()
+        [&self.micros.to_le_bytes(), self.name.as_ref().map_or("", DisplayName::as_str).as_bytes()]
+            .concat()
+            .into()
     }
 
     /// Decodes a stamp. An invalid name counts as none. A later version may add fields behind a zero byte.
     pub fn decode(bytes: &[u8]) -> Option<Stamp> {
         let name = bytes.get(8..)?.split(|&byte| byte == 0).next()?;
-        Some(Stamp { micros: Stamp::micros(bytes)?, name: str::from_utf8(name).ok().and_then(|name| name.parse().ok()) })
+        Some(Stamp {
+            micros: Stamp::micros(bytes)?,
+            name: str::from_utf8(name).ok().and_then(|name| name.parse().ok()),
+        })
     }
 
     /// Decodes only the time.

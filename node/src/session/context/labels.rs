@@ -26,7 +26,9 @@ impl Core {
         if message.caught_up {
             let label = self.endpoint.label(group, id)?.clone();
             let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
-            if let Some((key, stamp)) = signer.or_else(|| self.known_users.key(from)).zip(Stamp::decode(&label)) {
+            if let Some((key, stamp)) =
+                signer.or_else(|| self.known_users.key(from)).zip(Stamp::decode(&label))
+            {
                 self.note_name(from, key, stamp);
             }
             return Some(label);

@@ -9,8 +9,8 @@ mod journal;
 mod known_users;
 mod labels;
 mod letter_keys;
-mod people;
 mod part;
+mod people;
 mod phase;
 mod secret_groups;
 mod shared_errors;
@@ -244,7 +244,13 @@ impl Core {
     }
 
     /// Records a delivery. Lines may wait for the user's last message to be in the history.
-    pub(crate) fn record_delivery(&mut self, group: GroupName, message: StoredMessage, caught_up: bool, written_at: Option<u64>) {
+    pub(crate) fn record_delivery(
+        &mut self,
+        group: GroupName,
+        message: StoredMessage,
+        caught_up: bool,
+        written_at: Option<u64>,
+    ) {
         if self.undelivered.get(&group) == Some(&message.id) {
             self.stop_awaiting(group);
         }

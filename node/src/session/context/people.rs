@@ -9,7 +9,9 @@ use decury::identity::UserKey;
 use super::Core;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
-use crate::model::{DisplayName, ErrorCode, JournalRecord, Notice, PeopleNotice, Person, SessionEvent, looks};
+use crate::model::{
+    DisplayName, ErrorCode, JournalRecord, Notice, PeopleNotice, Person, SessionEvent, looks,
+};
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
 const STEP: u64 = 50_000;
@@ -83,9 +85,11 @@ impl Core {
 
     /// Whether a user is blocked, under this name or by this key.
     pub(crate) fn is_blocked(&self, user: UserName, key: Option<UserKey>) -> bool {
-        let has_blocked_key = || key.or_else(|| self.known_users.key(user)).and_then(|key| self.people.get(key));
+        let has_blocked_key =
+            || key.or_else(|| self.known_users.key(user)).and_then(|key| self.people.get(key));
         !self.people.blocked.is_empty()
-            && (self.people.blocked.contains(&user) || has_blocked_key().is_some_and(|person| person.is_blocked))
+            && (self.people.blocked.contains(&user)
+                || has_blocked_key().is_some_and(|person| person.is_blocked))
     }
 
     /// Changes what is known about a person, and stores that unless only the time has changed.
@@ -107,7 +111,8 @@ impl Core {
 
     /// Notes the display name that a user has had at this time, unless a later one is known.
     pub(crate) fn note_name(&mut self, user: UserName, key: UserKey, Stamp { micros, name }: Stamp) {
-        let is_present = |node: &Incarnation| self.endpoint.certificate(*node).is_some_and(|its| its.user == key);
+        let is_present =
+            |node: &Incarnation| self.endpoint.certificate(*node).is_some_and(|its| its.user == key);
         if key != self.me
             && self.people.get(key).is_none_or(|person| person.named_at <= micros)
             && !self.people.nodes.iter().any(is_present)
@@ -122,7 +127,10 @@ impl Core {
         self.show_card(now);
         self.show_names();
         let is_ambiguous = self.people.shown.get(&self.config.name) != name.as_ref();
-        self.emit_when_stored(SessionEvent::Notice { re, notice: Notice::People(PeopleNotice::Nick(name, is_ambiguous)) });
+        self.emit_when_stored(SessionEvent::Notice {
+            re,
+            notice: Notice::People(PeopleNotice::Nick(name, is_ambiguous)),
+        });
     }
 
     /// Blocks a user, or no longer.
@@ -130,7 +138,10 @@ impl Core {
         let user = self.known_users.current_name(user);
         let persons = self.people.persons.values().map(|person| (person.name, person.key));
         let mut others = persons.chain(self.endpoint.certificates().map(|its| (its.name, its.user)));
-        let key = self.known_users.key(user).or_else(|| Some(others.find(|&(name, key)| self.name_of(name, key) == user)?.1));
+        let key = self
+            .known_users
+            .key(user)
+            .or_else(|| Some(others.find(|&(name, key)| self.name_of(name, key) == user)?.1));
         drop(others);
         match key {
             _ if user == self.config.name => self.error(re, ErrorCode::BadCommand, format!("you are {user}")),
@@ -173,21 +184,27 @@ impl Core {
 
     /// Works out which names to show and to hide, and reports the changes.
     fn show_names(&mut self) {
-        let persons = || self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
+        let persons =
+            || self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
         let logins = || {
             let known = self.known_users.iter().map(|known| (known.user, known.key));
-            known.chain(persons().map(|(user, person)| (user, person.key))).chain([(self.config.name, self.me)])
+            known
+                .chain(persons().map(|(user, person)| (user, person.key)))
+                .chain([(self.config.name, self.me)])
         };
         let is_blocked = |key| self.people.get(key).is_some_and(|person| person.is_blocked);
         let blocked = logins().filter(|(_, key)| is_blocked(*key)).map(|(user, _)| user).collect();
-        let named: Vec<_> = persons().filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?))).collect();
+        let named: Vec<_> =
+            persons().filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?))).collect();
         let mut owners = BTreeMap::<String, BTreeSet<UserKey>>::new();
-        let logins = logins().filter(|_| !named.is_empty()).map(|(user, key)| (looks(user.unmarked().as_str()), key));
+        let logins =
+            logins().filter(|_| !named.is_empty()).map(|(user, key)| (looks(user.unmarked().as_str()), key));
         for (forms, key) in logins.chain(named.iter().map(|(_, key, name)| (looks(name.as_str()), *key))) {
             forms.into_iter().for_each(|form| _ = owners.entry(form).or_default().insert(key));
         }
         let is_unique = |name: &DisplayName| looks(name.as_str()).iter().all(|form| owners[form].len() == 1);
-        let shown = named.iter().filter(|(.., name)| is_unique(name)).map(|&(user, _, name)| (user, name.clone()));
+        let shown =
+            named.iter().filter(|(.., name)| is_unique(name)).map(|&(user, _, name)| (user, name.clone()));
         let shown: BTreeMap<UserName, DisplayName> = shown.collect();
         let before = std::mem::replace(&mut self.people.shown, shown.clone());
         self.people.blocked = blocked;
@@ -208,7 +225,9 @@ impl Core {
                 messages.iter_mut().for_each(|past| past.text.display_name = name(&past.from));
             }
             SessionEvent::Found { messages, .. } => {
-                messages.iter_mut().for_each(|found| found.message.text.display_name = name(&found.message.from));
+                messages
+                    .iter_mut()
+                    .for_each(|found| found.message.text.display_name = name(&found.message.from));
             }
             _ => {}
         }

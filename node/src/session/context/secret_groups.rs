@@ -50,7 +50,12 @@ impl SecretGroups {
     }
 
     /// Notes the ids that a group has had, and who may have its present key.
-    pub(crate) fn set_lineage(&mut self, group: GroupName, earlier: Vec<GroupId>, entitled: BTreeSet<UserKey>) {
+    pub(crate) fn set_lineage(
+        &mut self,
+        group: GroupName,
+        earlier: Vec<GroupId>,
+        entitled: BTreeSet<UserKey>,
+    ) {
         self.lineages.remove(&group);
         self.lineages.extend((!earlier.is_empty()).then_some((group, (earlier, entitled))));
     }
@@ -66,10 +71,16 @@ impl SecretGroups {
     }
 
     /// Returns a subscription as it holds under the group's present key, unless its user may not have that key.
-    pub(crate) fn renewed(&self, group: GroupName, Subscription { key, ticket }: Subscription) -> Option<Subscription> {
+    pub(crate) fn renewed(
+        &self,
+        group: GroupName,
+        Subscription { key, ticket }: Subscription,
+    ) -> Option<Subscription> {
         match self.lineages.get(&group).zip(self.present_id(group)) {
             None => Some(Subscription { key, ticket }),
-            Some(((_, entitled), id)) => entitled.contains(&key).then(|| Subscription { key, ticket: ticket.under(id) }),
+            Some(((_, entitled), id)) => {
+                entitled.contains(&key).then(|| Subscription { key, ticket: ticket.under(id) })
+            }
         }
     }
 

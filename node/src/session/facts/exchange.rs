@@ -55,8 +55,14 @@ impl Facts {
             let has_content = title.0 > 0 || charter.is_some();
             let Some(id) = present_id(core, groups, group).filter(|_| has_content) else { continue };
             let view = groups.view(core, group);
-            let is_member = |node: Incarnation| view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node);
-            let entitled = if charter.as_ref().and_then(Charter::key).is_some() { known.entitled() } else { BTreeSet::new() };
+            let is_member = |node: Incarnation| {
+                view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node)
+            };
+            let entitled = if charter.as_ref().and_then(Charter::key).is_some() {
+                known.entitled()
+            } else {
+                BTreeSet::new()
+            };
             let mut users: BTreeSet<UserName> = view.iter().flat_map(ViewInfo::names).collect();
             if !entitled.is_empty() {
                 users.extend(core.endpoint.users_in_reach());
@@ -93,7 +99,13 @@ impl Facts {
     }
 
     /// Handles the fate of such a letter. If no tracker has answered, it is posted again at the next sign-in.
-    pub(crate) fn handle_posted(&mut self, core: &mut Core, group: GroupName, key: UserKey, result: Result<(), QuestionFailure>) {
+    pub(crate) fn handle_posted(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        key: UserKey,
+        result: Result<(), QuestionFailure>,
+    ) {
         if self.posting.remove(&(group, key))
             && !matches!(result, Err(QuestionFailure::Unavailable))
             && let Some(known) = self.groups.get_mut(&group)
@@ -104,15 +116,31 @@ impl Facts {
     }
 
     /// Handles the facts that the user with this key has sent.
-    pub(crate) fn handle_facts(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, from: UserKey, (id, facts): (GroupId, Box<GroupFacts>)) {
+    pub(crate) fn handle_facts(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        from: UserKey,
+        (id, facts): (GroupId, Box<GroupFacts>),
+    ) {
         self.receive(core, groups, now, ReceivedFacts { from, id, facts });
     }
 
     /// A charter proves itself. All else counts only from a member of the view, and waits for that view.
-    pub(super) fn receive(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, received: ReceivedFacts) {
+    pub(super) fn receive(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        received: ReceivedFacts,
+    ) {
         let ReceivedFacts { from, id, facts } = &received;
         let fits = |group: &GroupName| {
-            core.secrets.key(*group).zip(facts.charter.as_ref()).is_some_and(|(key, charter)| charter.fits(key))
+            core.secrets
+                .key(*group)
+                .zip(facts.charter.as_ref())
+                .is_some_and(|(key, charter)| charter.fits(key))
         };
         let named = core.secrets.names().filter(|group| core.journal.returns_to(*group)).find(fits);
         if let Some(group) = named {
@@ -122,7 +150,9 @@ impl Facts {
         let is_meant = |group: &GroupName| {
             present_id(core, groups, *group) == Some(*id) && groups.view(core, *group).is_some_and(has_sender)
         };
-        let Some((group, known)) = groups.joined().find(is_meant).and_then(|it| Some((it, self.groups.get_mut(&it)?))) else {
+        let Some((group, known)) =
+            groups.joined().find(is_meant).and_then(|it| Some((it, self.groups.get_mut(&it)?)))
+        else {
             self.early.retain(|early| (early.from, early.id) != (*from, *id));
             self.early.drain(..self.early.len().saturating_sub(EARLY_MAX - 1));
             return self.early.push_back(received);

@@ -73,7 +73,14 @@ impl KnownGroup {
     }
 
     /// Takes a title if it is the latest one.
-    fn entitle(&mut self, core: &mut Core, now: Instant, group: GroupName, from: Option<UserName>, new: (u64, Option<Title>)) {
+    fn entitle(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        from: Option<UserName>,
+        new: (u64, Option<Title>),
+    ) {
         if new > self.stored.facts.title && new.0 < core.time_of_day(now).saturating_add(AHEAD_MAX) {
             core.emit(SessionEvent::Titled { group, from, title: new.1.clone() });
             self.stored.facts.title = new;
@@ -112,15 +119,24 @@ impl Facts {
     }
 
     /// Handles a view of a group that this node is in under its present key.
-    pub(crate) fn handle_view(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, group: GroupName, view: &ViewInfo) {
+    pub(crate) fn handle_view(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        group: GroupName,
+        view: &ViewInfo,
+    ) {
         let known = self.groups.entry(group).or_default();
         let before = known.stored.clone();
-        let present: BTreeSet<Incarnation> = view.members.iter().map(|member| member.id.incarnation).collect();
+        let present: BTreeSet<Incarnation> =
+            view.members.iter().map(|member| member.id.incarnation).collect();
         known.told.retain(|node, _| known.present.contains(node) == present.contains(node));
         known.present = present;
         if let Some(key) = core.secrets.key(group) {
             let charter = &mut known.stored.facts.charter;
-            *charter = charter.take().filter(|charter| charter.fits(key)).or_else(|| Charter::founded(core.me, key));
+            *charter =
+                charter.take().filter(|charter| charter.fits(key)).or_else(|| Charter::founded(core.me, key));
             known.enrol(view.members.iter().filter_map(|member| Some((member.key?, member.name))));
         }
         if known.stored != before {
@@ -139,7 +155,14 @@ impl Facts {
     }
 
     /// Handles such a message.
-    pub(crate) fn handle_title(&mut self, core: &mut Core, now: Instant, group: GroupName, from: UserName, new: (u64, Option<Title>)) {
+    pub(crate) fn handle_title(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        from: UserName,
+        new: (u64, Option<Title>),
+    ) {
         if let Some(known) = self.groups.get_mut(&group) {
             known.entitle(core, now, group, Some(from), new);
             known.save(core, group);

@@ -32,15 +32,18 @@ fn report(core: &mut Core, re: Option<u64>, notice: PeopleNotice) {
 /// Invites a user whose node cannot follow by itself.
 fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
     let invitation = core.invitation(*group, view.order);
-    let text = format!("#{group} continues with a new key. To follow, type !e {group} and then !j {invitation}");
+    let text =
+        format!("#{group} continues with a new key. To follow, type !e {group} and then !j {invitation}");
     core.push(Effect::Tell(user, text.into()));
 }
 
 impl Request {
     /// Returns the members of the view, and then the absent ones.
     fn users(&self, facts: &GroupFacts) -> Vec<(UserKey, UserName)> {
-        let mut users: Vec<_> = self.view.members.iter().filter_map(|it| Some((it.key?, it.name.unmarked()))).collect();
-        let absent = facts.roster.iter().filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
+        let mut users: Vec<_> =
+            self.view.members.iter().filter_map(|it| Some((it.key?, it.name.unmarked()))).collect();
+        let absent =
+            facts.roster.iter().filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
         users.extend(absent.map(|(key, name)| (*key, *name)));
         users
     }
@@ -52,8 +55,11 @@ impl Facts {
         let group = request.group;
         let facts = self.groups.get(&group).map(|known| &known.stored.facts);
         let Some((facts, charter)) = facts.and_then(|facts| Some((facts, facts.charter.as_ref()?))) else {
-            let why = if core.secrets.contains(group) { "has no known founder" } else { "is open to any new name" };
-            let offer = format!("!secret {user} continues it as your secret group, and invites all others who are here");
+            let why =
+                if core.secrets.contains(group) { "has no known founder" } else { "is open to any new name" };
+            let offer = format!(
+                "!secret {user} continues it as your secret group, and invites all others who are here"
+            );
             return Err((ErrorCode::NotSecret, format!("#{group} {why}, so no one can be removed; {offer}")));
         };
         let mut users = request.users(facts).into_iter();
@@ -64,7 +70,9 @@ impl Facts {
         let why = if key == core.me {
             format!("you are {user}; !e leaves the group")
         } else if !charter.may_remove(core.me) {
-            format!("only the founder of #{group} and its admins can remove members; !block {user} hides this user from you")
+            format!(
+                "only the founder of #{group} and its admins can remove members; !block {user} hides this user from you"
+            )
         } else if !is_founder && charter.may_remove(key) {
             format!("{user} is the founder or an admin of #{group}, whom no admin can remove")
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
@@ -76,14 +84,27 @@ impl Facts {
     }
 
     /// Lets a member remove others.
-    pub(crate) fn appoint(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, request: &Request, user: UserName) {
+    pub(crate) fn appoint(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        request: &Request,
+        user: UserName,
+    ) {
         let Request { re, group, .. } = *request;
         match self.check(core, request, user) {
             Err((code, text)) => core.error(re, code, text),
             Ok((charter, _)) if charter.founder() != core.me => {
-                core.error(re, ErrorCode::NotAllowed, format!("only the founder of #{group} can name admins"));
+                core.error(
+                    re,
+                    ErrorCode::NotAllowed,
+                    format!("only the founder of #{group} can name admins"),
+                );
             }
-            Ok((charter, key)) if charter.may_remove(key) => report(core, re, PeopleNotice::Admin(group, user)),
+            Ok((charter, key)) if charter.may_remove(key) => {
+                report(core, re, PeopleNotice::Admin(group, user))
+            }
             Ok((mut charter, key)) => {
                 charter.decide(core.letters.user(), Decision::Admin(key, user.unmarked()));
                 self.adopt(core, groups, now, (re, group), charter);
@@ -92,7 +113,14 @@ impl Facts {
     }
 
     /// Removes a user, and gives all other members the group's new key.
-    pub(crate) fn remove(&mut self, core: &mut Core, (groups, outbox): (&mut Groups, &mut Outbox), now: Instant, request: &Request, user: UserName) {
+    pub(crate) fn remove(
+        &mut self,
+        core: &mut Core,
+        (groups, outbox): (&mut Groups, &mut Outbox),
+        now: Instant,
+        request: &Request,
+        user: UserName,
+    ) {
         let Request { re, group, .. } = *request;
         let (mut charter, key) = match self.check(core, request, user) {
             Ok(checked) => checked,
@@ -102,15 +130,23 @@ impl Facts {
         let mut stay = request.users(&known.stored.facts);
         stay.retain(|(other, _)| *other != key && !gone.contains(other));
         stay.truncate(ROSTER_MAX);
-        let (name, left, secret) = (user.unmarked(), core.secrets.id(group, request.view.order), core.secrets.random());
+        let (name, left, secret) =
+            (user.unmarked(), core.secrets.id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), gone.into_iter().collect());
-        charter.decide(core.letters.user(), Decision::Removal(Removal { key, name, left, secret, stay: keys, gone }));
+        charter.decide(
+            core.letters.user(),
+            Decision::Removal(Removal { key, name, left, secret, stay: keys, gone }),
+        );
         known.stored.facts.roster = stay.iter().copied().collect();
         stay.retain(|(key, _)| *key != core.me);
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
         known.stored.unposted = stay.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
         self.adopt(core, groups, now, (re, group), charter);
-        report(core, re, PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()));
+        report(
+            core,
+            re,
+            PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()),
+        );
         self.post(core, outbox, now);
         for (key, name) in stay {
             if !core.people.get(key).is_some_and(|person| person.has_card) {
@@ -127,7 +163,14 @@ impl Facts {
     /// Continues a group without a known founder as this user's secret group, and invites the members except some.
     ///
     /// No one is entitled to make the others follow, so each of them decides.
-    pub(crate) fn secure(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, request: &Request, without: &[UserName]) {
+    pub(crate) fn secure(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        request: &Request,
+        without: &[UserName],
+    ) {
         let Request { re, group, ref view } = *request;
         let known = self.groups.entry(group).or_default();
         if known.stored.facts.charter.is_some() {
@@ -135,10 +178,18 @@ impl Facts {
             return core.error(re, ErrorCode::NotAllowed, text);
         }
         if let Some(user) = without.iter().find(|user| !core.seen().contains(user)) {
-            return core.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here; #{group} stays as it is"));
+            return core.error(
+                re,
+                ErrorCode::NoSuchUser,
+                format!("{user} has not been here; #{group} stays as it is"),
+            );
         }
         if group.as_str().len() > crate::model::invitation::SECRET_NAME_MAX {
-            return core.error(re, ErrorCode::BadName, format!("the name #{group} is too long for a secret group"));
+            return core.error(
+                re,
+                ErrorCode::BadName,
+                format!("the name #{group} is too long for a secret group"),
+            );
         }
         let key = Charter::first_key(core.me, core.secrets.random());
         known.leave_id(core.secrets.id(group, view.order));
@@ -147,7 +198,9 @@ impl Facts {
         groups.follow(core, now, group, key, view.order);
         known.save(core, group);
         core.push(Effect::Rekeyed(group));
-        let is_invited = |user: &UserName| *user != core.config.name && !without.contains(user) && !core.is_blocked(*user, None);
+        let is_invited = |user: &UserName| {
+            *user != core.config.name && !without.contains(user) && !core.is_blocked(*user, None)
+        };
         let invited: Vec<UserName> = view.names().filter(is_invited).collect();
         invited.iter().for_each(|user| invite(core, request, *user));
         report(core, re, PeopleNotice::Secured(group, invited));
@@ -157,7 +210,9 @@ impl Facts {
     pub(crate) fn handle_removed(&self, core: &mut Core, by: UserKey, id: GroupId) {
         for (&group, known) in &self.groups {
             let is_entitled = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
-            if core.secrets.present_id(group) == Some(id) && known.stored.facts.charter.as_ref().is_some_and(is_entitled) {
+            if core.secrets.present_id(group) == Some(id)
+                && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
+            {
                 report(core, None, PeopleNotice::Expelled(group, core.config.name));
                 core.push(Effect::Expelled(group));
             }
@@ -165,7 +220,14 @@ impl Facts {
     }
 
     /// Merges another member's charter, which fits the group's key.
-    pub(super) fn merge_charter(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, group: GroupName, theirs: &GroupFacts) {
+    pub(super) fn merge_charter(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        group: GroupName,
+        theirs: &GroupFacts,
+    ) {
         let (Some(other), Some(key)) = (&theirs.charter, core.secrets.key(group)) else { return };
         let known = self.groups.entry(group).or_default();
         let own = known.stored.facts.charter.as_ref();
@@ -189,7 +251,14 @@ impl Facts {
     }
 
     /// Makes a charter the group's, moves to its key, and reports what is new in it.
-    fn adopt(&mut self, core: &mut Core, groups: &mut Groups, now: Instant, (re, group): (Option<u64>, GroupName), charter: Charter) {
+    fn adopt(
+        &mut self,
+        core: &mut Core,
+        groups: &mut Groups,
+        now: Instant,
+        (re, group): (Option<u64>, GroupName),
+        charter: Charter,
+    ) {
         let known: &mut KnownGroup = self.groups.entry(group).or_default();
         let before = known.stored.facts.charter.replace(charter.clone()).unwrap_or_else(|| charter.blank());
         let key = charter.key().filter(|key| core.secrets.key(group) != Some(*key));
@@ -200,13 +269,17 @@ impl Facts {
         known.told.clear();
         known.save(core, group);
         core.push(Effect::ShareFacts);
-        for (key, name) in charter.admins().filter(|(key, _)| charter.may_remove(*key) && !before.may_remove(*key)) {
+        for (key, name) in
+            charter.admins().filter(|(key, _)| charter.may_remove(*key) && !before.may_remove(*key))
+        {
             report(core, re, PeopleNotice::Admin(group, core.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
         groups.follow(core, now, group, key, order);
         core.push(Effect::Rekeyed(group));
-        for (_, removal) in charter.removals().filter(|(_, new)| before.removals().all(|(_, old)| old != *new)) {
+        for (_, removal) in
+            charter.removals().filter(|(_, new)| before.removals().all(|(_, old)| old != *new))
+        {
             report(core, re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
         }
     }

@@ -178,10 +178,20 @@ impl Files {
     }
 
     /// Forgets a file whose offer is withdrawn. A copy that has arrived stays on the disk.
-    pub(crate) fn withdraw(&mut self, core: &mut Core, offer: &crate::model::Original, hash: crate::model::FileHash) {
-        let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) { Chat::User(core.config.name) } else { offer.chat };
+    pub(crate) fn withdraw(
+        &mut self,
+        core: &mut Core,
+        offer: &crate::model::Original,
+        hash: crate::model::FileHash,
+    ) {
+        let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) {
+            Chat::User(core.config.name)
+        } else {
+            offer.chat
+        };
         let is_it = |file: &&FileReport| (file.from, file.to, file.offer.hash) == (offer.from, to, hash);
-        let is_arriving = |number: &u32| self.incoming.get(number).is_some_and(|it| it.download.is_complete());
+        let is_arriving =
+            |number: &u32| self.incoming.get(number).is_some_and(|it| it.download.is_complete());
         let found = self.known.iter().rfind(is_it).map(|file| file.number);
         if let Some(number) = found.filter(|number| !is_arriving(number)) {
             self.cancel(core, None, number);

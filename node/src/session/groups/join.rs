@@ -87,14 +87,25 @@ impl Groups {
     }
 
     /// Continues a group under a new key. Lines wait until this node is in it again.
-    pub(crate) fn follow(&mut self, core: &mut Core, now: Instant, group: GroupName, key: GroupKey, order: Order) {
+    pub(crate) fn follow(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        key: GroupKey,
+        order: Order,
+    ) {
         core.ask_to_leave(now, group);
         core.secrets.set(group, Some(key), order);
         core.append(JournalRecord::Rekeyed { group, key });
         match self.get(group) {
-            Some(GroupState::Member { .. }) => self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order)))),
+            Some(GroupState::Member { .. }) => {
+                self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order))))
+            }
             Some(&GroupState::Joining { intent, .. }) => self.leave(core, now, group, Leave::Retry(intent)),
-            Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => self.join(core, now, group, intent),
+            Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
+                self.join(core, now, group, intent)
+            }
             Some(GroupState::Leaving(_)) | None => {}
         }
     }

@@ -148,6 +148,7 @@ impl GroupMail {
 
 /// Whether a letter has only messages that were sent under the group's present key here, or an earlier one.
 fn is_of_known_key(core: &Core, group: GroupName, ticket: Ticket) -> bool {
-    let mut ids = core.secrets.present_id(group).into_iter().chain(core.secrets.earlier(group).iter().copied());
+    let mut ids =
+        core.secrets.present_id(group).into_iter().chain(core.secrets.earlier(group).iter().copied());
     core.letters.group_of(ticket).is_some() || ids.any(|id| ticket.under(id) == ticket)
 }

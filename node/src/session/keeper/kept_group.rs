@@ -60,7 +60,9 @@ impl KeptGroup {
             None => return,
         };
         let labelled = messages[passed..].chunk_by(|_, next| next.is_label());
-        let kept = |both: &[StoredMessage]| Some(KeptMessage::of(both.first()?, both.get(1).map(|it| &it.payload), now));
+        let kept = |both: &[StoredMessage]| {
+            Some(KeptMessage::of(both.first()?, both.get(1).map(|it| &it.payload), now))
+        };
         let waiting: Vec<_> = labelled.filter_map(kept).collect();
         if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
             let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);

@@ -71,8 +71,9 @@ impl Keeper {
 
     /// Returns the group for which this node's user has given this ticket, under whichever key.
     pub(crate) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
-        let is_mine =
-            |kept: &KeptGroup| kept.subscriptions.get(&core.config.name).is_some_and(|own| own.ticket.root() == ticket.root());
+        let is_mine = |kept: &KeptGroup| {
+            kept.subscriptions.get(&core.config.name).is_some_and(|own| own.ticket.root() == ticket.root())
+        };
         self.groups.iter().find(|(_, kept)| is_mine(kept)).map(|(group, _)| *group)
     }
 
@@ -129,7 +130,11 @@ impl Keeper {
         self.latest.entry(group).or_default().note(message.id);
         if caught_up {
             // A new member learns the subscriptions later.
-            self.groups.entry(group).or_default().push(core, group, KeptMessage::of(message, label, now + HISTORY_AFTER));
+            self.groups.entry(group).or_default().push(
+                core,
+                group,
+                KeptMessage::of(message, label, now + HISTORY_AFTER),
+            );
         } else if let Some(kept) = self.groups.get_mut(&group)
             && kept.subscriptions.keys().any(|user| *user != core.config.name)
         {
@@ -161,7 +166,10 @@ impl Keeper {
             return;
         }
         core.append(JournalRecord::Subscription { group, user, subscription });
-        if user == core.config.name && core.journal.returns_to(group) && former.is_some() != subscription.is_some() {
+        if user == core.config.name
+            && core.journal.returns_to(group)
+            && former.is_some() != subscription.is_some()
+        {
             core.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: subscription.is_some() }));
         }
         if let Some(view) = core.endpoint.view(group) {
@@ -172,7 +180,9 @@ impl Keeper {
 
     /// Ends the subscriptions of users who may not have a group's present key, and binds the others to that key.
     pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        for (user, subscription) in self.groups.get(&group).map(|kept| kept.subscriptions.clone()).unwrap_or_default() {
+        for (user, subscription) in
+            self.groups.get(&group).map(|kept| kept.subscriptions.clone()).unwrap_or_default()
+        {
             self.note_subscription(core, now, group, user, Some(subscription));
         }
         if let Some(kept) = self.groups.get_mut(&group) {

@@ -17,9 +17,9 @@ use decury_tracker::limits::{
 use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
+use crate::model::payload::note::Note;
 use crate::model::payload::private_codec::{self, GroupContent};
 use crate::model::{AccountNotice, Notice};
-use crate::model::payload::note::Note;
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
-use decury::identity::UserKey;
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
@@ -43,8 +43,18 @@ impl Outbox {
     }
 
     /// Posts a note about a group, or about this node's user.
-    pub(crate) fn post_note(&mut self, core: &mut Core, now: Instant, (to, key): (UserName, UserKey), group: Option<GroupName>, note: &Note) {
-        let id = MessageId { sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX }, count: 0 };
+    pub(crate) fn post_note(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        (to, key): (UserName, UserKey),
+        group: Option<GroupName>,
+        note: &Note,
+    ) {
+        let id = MessageId {
+            sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX },
+            count: 0,
+        };
         self.post(core, now, Label { to, key, group, id, is_note: true }, &[], &note.to_letter());
     }
 

@@ -11,9 +11,9 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::PrivateMessages;
 use super::queue::QueueStage;
+use crate::model::payload::note::Note;
 use crate::model::payload::private_codec;
 use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent};
-use crate::model::payload::note::Note;
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;

@@ -28,7 +28,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use crate::model::journal_record::UnconfirmedMessage;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
-use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent, DisplayName};
+use crate::model::{DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Part, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -81,9 +81,17 @@ impl PrivateMessages {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
         } else if core.is_visitor && core.known_users.key(to).is_none() {
-            core.error(re, ErrorCode::NoSuchUser, format!("{to} is no member of your group; message not sent"));
+            core.error(
+                re,
+                ErrorCode::NoSuchUser,
+                format!("{to} is no member of your group; message not sent"),
+            );
         } else if core.is_blocked(to, None) && re.is_some() {
-            core.error(re, ErrorCode::NotAllowed, format!("you have blocked {to}; to write, first type !unblock {to}"));
+            core.error(
+                re,
+                ErrorCode::NotAllowed,
+                format!("you have blocked {to}; to write, first type !unblock {to}"),
+            );
         } else if self.queues.is_full(to, text.len()) {
             let text = format!("too many messages are waiting for {to}; message not sent");
             core.error(re, ErrorCode::MailboxFull, text);

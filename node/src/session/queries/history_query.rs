@@ -67,7 +67,11 @@ impl HistoryQueries {
     /// Requests the messages with these words from the store. Call this only if there is room.
     pub(crate) fn search(&mut self, core: &mut Core, re: Option<u64>, words: Vec<String>) {
         self.queries.push_back(PendingQuery { re, chats: Vec::new() });
-        core.journal.request(StoreTask::Search(SearchQuery { words, last: SEARCH_MAX, hidden: core.people.blocked() }));
+        core.journal.request(StoreTask::Search(SearchQuery {
+            words,
+            last: SEARCH_MAX,
+            hidden: core.people.blocked(),
+        }));
     }
 
     /// Writes the messages of a conversation to a file. Call this only if there is room.

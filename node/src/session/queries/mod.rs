@@ -3,5 +3,5 @@
 pub(super) mod history_query;
 pub(super) mod list_requests;
 pub(super) mod progress;
-pub(super) mod shown_events;
 pub(super) mod responses;
+pub(super) mod shown_events;

@@ -29,13 +29,25 @@ struct Pending {
 
 impl Responses {
     /// Looks for the message. Call this only while this part is idle.
-    pub(crate) fn begin(&mut self, core: &mut Core, re: Option<u64>, lookup: Lookup, response: Response, missing: ErrorCode) {
+    pub(crate) fn begin(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        lookup: Lookup,
+        response: Response,
+        missing: ErrorCode,
+    ) {
         core.journal.request(StoreTask::Lookup(lookup));
         self.pending = Some(Pending { re, lookup, response, missing });
     }
 
     /// Handles the store's answer. [`Effect::Respond`] follows, unless the line is refused.
-    pub(crate) fn handle_found(&mut self, core: &mut Core, now: Instant, found: Result<Option<(Original, u64)>, StoreTrouble>) {
+    pub(crate) fn handle_found(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        found: Result<Option<(Original, u64)>, StoreTrouble>,
+    ) {
         let Some(Pending { re, lookup, response, missing }) = self.pending.take() else { return };
         let is_reply = matches!(response, Response::Reply(_));
         // A reply must reach no others than its message did, and the line has named no other group.
@@ -43,8 +55,12 @@ impl Responses {
         let (original, version) = match (found, lookup) {
             (Ok(Some(found)), _) => found,
             (Err(trouble), _) => return unreadable(core, re, trouble),
-            (_, Lookup::Id(_, id)) => return core.error(re, missing, format!("there is no message {id} here")),
-            (_, Lookup::Latest(_, user)) => return core.error(re, missing, format!("{user} has written nothing here")),
+            (_, Lookup::Id(_, id)) => {
+                return core.error(re, missing, format!("there is no message {id} here"));
+            }
+            (_, Lookup::Latest(_, user)) => {
+                return core.error(re, missing, format!("{user} has written nothing here"));
+            }
         };
         if let Some((code, text)) = refusal(core, &original, &response) {
             return core.error(re, code, text);
@@ -52,7 +68,9 @@ impl Responses {
         self.version = core.time_of_day(now).max(version.max(self.version).saturating_add(1));
         let extra = match response {
             Response::Reply(text) => Extra::Reply(original.id, text),
-            Response::Amend(change) => Extra::Amendment(Amendment { target: original.id, version: self.version, change }),
+            Response::Amend(change) => {
+                Extra::Amendment(Amendment { target: original.id, version: self.version, change })
+            }
         };
         core.push(Effect::Respond { re, chat: original.chat, extra });
     }
@@ -61,16 +79,20 @@ impl Responses {
 fn refusal(core: &Core, original: &Original, response: &Response) -> Option<(ErrorCode, String)> {
     let from = original.from;
     Some(match response {
-        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been withdrawn".to_owned()),
-        Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => {
-            (ErrorCode::NotAllowed, format!("this message is from {from}; only its author can edit or withdraw it"))
+        _ if original.is_withdrawn => {
+            (ErrorCode::NoSuchMessage, "this message has been withdrawn".to_owned())
         }
+        Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
+            ErrorCode::NotAllowed,
+            format!("this message is from {from}; only its author can edit or withdraw it"),
+        ),
         Response::Amend(Change::Edit(_)) if !original.is_text => {
             (ErrorCode::NotAllowed, "the offer of a file cannot be edited; !unsend withdraws it".to_owned())
         }
-        Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => {
-            (ErrorCode::TooLong, format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent"))
-        }
+        Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => (
+            ErrorCode::TooLong,
+            format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent"),
+        ),
         _ => return None,
     })
 }

@@ -90,7 +90,8 @@ impl Part for ShownEvents {
     fn announce(&mut self, core: &mut Core) {
         let written = std::mem::take(&mut self.written);
         for UnshownMessages { chat, order, mut messages } in std::mem::take(&mut self.former) {
-            messages.retain(|it| payload::hidden(chat, &it.payload).is_none() && !core.is_blocked(it.from, None));
+            messages
+                .retain(|it| payload::hidden(chat, &it.payload).is_none() && !core.is_blocked(it.from, None));
             let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
             messages.drain(..surplus);
             if let Chat::Group(group) = chat

@@ -10,7 +10,8 @@ use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::{
-    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Response, SessionEvent,
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, Response,
+    SessionEvent,
 };
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
@@ -23,7 +24,15 @@ impl Command {
     /// Whether the lines after this one are meant for another group than those before it.
     pub fn changes_group(&self) -> bool {
         use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch, TalkTo};
-        matches!(self, Join { .. } | CreateSecret { .. } | Accept { .. } | Switch { .. } | TalkTo { .. } | RefuseJoin { .. })
+        matches!(
+            self,
+            Join { .. }
+                | CreateSecret { .. }
+                | Accept { .. }
+                | Switch { .. }
+                | TalkTo { .. }
+                | RefuseJoin { .. }
+        )
     }
 
     /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
@@ -215,7 +224,9 @@ impl Session {
     ///
     /// The answer includes everything that the user typed there before, so the request may have to wait for it.
     fn query_history(&mut self, re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart) {
-        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current_chat()) else { return };
+        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current_chat()) else {
+            return;
+        };
         if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
             return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
         }
@@ -236,7 +247,10 @@ impl Session {
     /// Exports a conversation, by default the current one.
     fn begin_export(&mut self, re: Option<u64>, chat: Option<Chat>, format: ExportFormat, path: PathBuf) {
         let chat = chat.or(self.groups.current_chat());
-        let Some(chat) = chat.or_else(|| self.groups.target(&mut self.core, re, None).map(Chat::Group)) else { return };
+        let Some(chat) = chat.or_else(|| self.groups.target(&mut self.core, re, None).map(Chat::Group))
+        else {
+            return;
+        };
         let (names, hidden) = (self.core.people.names().clone(), self.core.people.blocked());
         self.export(re, ExportRequest { chat, format, names, hidden, path });
     }

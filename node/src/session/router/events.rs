@@ -76,7 +76,9 @@ impl Session {
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => core.notice(None, Notice::HistoryGap { group }),
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
-            Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => self.handle_private(now, event),
+            Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => {
+                self.handle_private(now, event)
+            }
             Event::PrivateWritable { to } => {
                 self.private.look_again(core, now, |other, _| other == to);
                 core.push(Effect::ShareFacts);
@@ -110,14 +112,21 @@ impl Session {
         self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
         core.record_delivery(group, stored, caught_up, written_at);
         match payload::hidden(Chat::Group(group), &message.payload) {
-            Some(Extra::Title(version, title)) => self.facts.handle_title(core, now, group, from, (version, title)),
+            Some(Extra::Title(version, title)) => {
+                self.facts.handle_title(core, now, group, from, (version, title))
+            }
             // The store reports what an amendment changes.
             Some(_) => {}
             None if core.is_blocked(from, message.proof.as_ref().map(|proof| proof.author)) => {}
             None => {
                 self.groups.note_latest(group, from, id);
                 let (order, text) = (self.groups.order(core, group), group_codec::decode(&message.payload));
-                core.emit(SessionEvent::Message { message, order, text: text.written(written_at), again: false });
+                core.emit(SessionEvent::Message {
+                    message,
+                    order,
+                    text: text.written(written_at),
+                    again: false,
+                });
             }
         }
     }

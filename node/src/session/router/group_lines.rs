@@ -43,7 +43,9 @@ impl Session {
             GroupAction::Switch | GroupAction::Why | GroupAction::Invite => {
                 self.lists.reject(core, now, re, group, false);
             }
-            GroupAction::Send(_) | GroupAction::Keep { .. } | GroupAction::Manage(_) => core.not_a_member(re, group),
+            GroupAction::Send(_) | GroupAction::Keep { .. } | GroupAction::Manage(_) => {
+                core.not_a_member(re, group)
+            }
             GroupAction::Members => self.lists.list_members(core, now, re, group),
         }
     }

@@ -9,7 +9,8 @@ use crate::model::journal_record::Lookup;
 use crate::model::payload::note::Note;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, PeopleCommand, Response, Review, SessionEvent,
+    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, PeopleCommand, Response,
+    Review, SessionEvent,
 };
 use crate::session::Session;
 use crate::session::context::Part as _;
@@ -46,8 +47,15 @@ impl Session {
     }
 
     /// Responds to a stored message, once the user's earlier lines are in the history.
-    pub(super) fn respond(&mut self, re: Option<u64>, chat: Option<Chat>, message: Option<MessageRef>, response: Response) {
-        let (message, current) = (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
+    pub(super) fn respond(
+        &mut self,
+        re: Option<u64>,
+        chat: Option<Chat>,
+        message: Option<MessageRef>,
+        response: Response,
+    ) {
+        let (message, current) =
+            (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
         let (chat, lookup) = match (message, chat.or(current)) {
             (MessageRef::Id(id), _) => (chat, Lookup::Id(chat, id)),
             (MessageRef::LatestOf(user), Some(chat)) => (Some(chat), Lookup::Latest(chat, user)),

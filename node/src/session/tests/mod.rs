@@ -71,7 +71,7 @@ fn post_parts(
 ) {
     let (to, key) = (world.nodes[1].session.core.config.name, world.nodes[1].session.core.me);
     let core = &mut world.nodes[from].session.core;
-    let letter = seal(core, Label { to, key, group: None, id }, envelope, payload).unwrap();
+    let letter = seal(core, Label { is_note: false, to, key, group: None, id }, envelope, payload).unwrap();
     for part in letter.into_iter().take(parts) {
         core.tracker.ask(world.now, TrackerQuestion::Post { to, part: Box::new(part) });
     }

@@ -525,6 +525,11 @@ impl SessionNode {
                     }
                     self.session.handle_store_reply(now, StoreReply::History(self.memory.query(&query)));
                 }
+                StoreTask::Lookup(lookup) => {
+                    self.write(now);
+                    self.session
+                        .handle_store_reply(now, StoreReply::LookedUp(Ok(self.memory.look_up(lookup))));
+                }
                 StoreTask::Export(_) => self.session.handle_store_reply(now, StoreReply::Exported(Ok(0))),
                 StoreTask::Search(query) => {
                     if self.disk == TestDisk::Working {
@@ -548,6 +553,7 @@ impl SessionNode {
             assert!(self.memory.append(now.as_micros(), record.clone()), "kept twice: {record:?}");
         }
         self.session.handle_store_reply(now, StoreReply::Stored(self.records));
+        self.memory.take_reviews().for_each(|review| self.session.handle_store_reply(now, review));
     }
 
     /// Returns the number of stored records.

@@ -77,8 +77,8 @@ impl<'a> Batch<'a> {
         history: u64,
         cache: &'a mut StoredChats,
     ) -> Result<Batch<'a>, Error> {
-        let insert =
-            transaction.prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)")?;
+        let insert = transaction
+            .prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)")?;
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
         }
@@ -94,8 +94,14 @@ impl<'a> Batch<'a> {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
             match task {
                 StoreTask::Append(record) => self.append(record)?,
-                StoreTask::Query(query) => self.answers.push(StoreReply::History(Ok(reading::query(self.transaction, query)?))),
-                StoreTask::Lookup(lookup) => self.answers.push(StoreReply::LookedUp(Ok(reading::look_up(self.transaction, self.me, *lookup)?))),
+                StoreTask::Query(query) => {
+                    self.answers.push(StoreReply::History(Ok(reading::query(self.transaction, query)?)))
+                }
+                StoreTask::Lookup(lookup) => self.answers.push(StoreReply::LookedUp(Ok(reading::look_up(
+                    self.transaction,
+                    self.me,
+                    *lookup,
+                )?))),
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => {}
                 StoreTask::Search(query) => {
@@ -147,12 +153,12 @@ impl<'a> Batch<'a> {
                 last.iter().for_each(|&id| stored.note_known(id));
                 Ok(())
             }
-JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
+            JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
                 self.transaction.execute(sql, id_columns(*id)).map(drop)
             }
-JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from, *id, text),
+            JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from, *id, text),
             JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
                 let sql = "INSERT OR REPLACE INTO subscriptions VALUES (?, ?, ?)";
                 let row = params![group.as_str(), user.as_str(), subscription.encode()];
@@ -169,22 +175,22 @@ JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from
         }
     }
 
-fn private_sent(&mut self, to: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
-                let (incarnation, joined, count) = id_columns(id);
-                let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
+    fn private_sent(&mut self, to: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
                            VALUES (?, ?, ?, ?, ?)";
-                let row = params![incarnation, joined, count, to.as_str(), &text[..]];
-                self.transaction.execute(sql, row)?;
-                self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text.clone()), false, None)
-            }
+        let row = params![incarnation, joined, count, to.as_str(), &text[..]];
+        self.transaction.execute(sql, row)?;
+        self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text.clone()), false, None)
+    }
 
-fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
-                let (incarnation, joined, count) = id_columns(id);
-                let at = self.next_recency()?;
-                let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
-                self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
-                self.add_message(Chat::User(from), &StoredMessage::direct(id, from, text.clone()), false, None)
-            }
+    fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let at = self.next_recency()?;
+        let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
+        self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
+        self.add_message(Chat::User(from), &StoredMessage::direct(id, from, text.clone()), false, None)
+    }
 
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
         let sql = format!("UPDATE talks SET {column} = ? WHERE kind = 0 AND name = ?");
@@ -263,7 +269,13 @@ fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> R
         self.transaction.execute(sql, params![KNOWN_PEERS_MAX as i64]).map(drop)
     }
 
-    fn add_message(&mut self, chat: Chat, message: &StoredMessage, caught_up: bool, written_at: Option<u64>) -> Result<(), Error> {
+    fn add_message(
+        &mut self,
+        chat: Chat,
+        message: &StoredMessage,
+        caught_up: bool,
+        written_at: Option<u64>,
+    ) -> Result<(), Error> {
         let (at, id, clock) = (self.at, message.id, message.clock.to_string());
         let stored = self.stored(chat)?;
         let place = stored.message(stored.last + 1);
@@ -338,7 +350,14 @@ fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> R
                            FROM talks WHERE kind = ? AND name = ?";
                 let stored = self.transaction.query_row(sql, params![kind, name], |row| {
                     let (number, last, bytes) = (row.get(0)?, row.get(1)?, number(row, 2)?);
-                    Ok(StoredChat { number, last, bytes, known: Known::new(), is_changed: false, has_amendments: row.get(3)? })
+                    Ok(StoredChat {
+                        number,
+                        last,
+                        bytes,
+                        known: Known::new(),
+                        is_changed: false,
+                        has_amendments: row.get(3)?,
+                    })
                 })?;
                 Ok(new.insert(stored))
             }
@@ -385,7 +404,6 @@ fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> R
         }
         Ok(())
     }
-
 }
 
 /// Deletes the oldest messages of a conversation until the rest fits. Reads only the rows that it deletes.
@@ -406,4 +424,3 @@ fn trim(transaction: &Transaction<'_>, stored: &mut StoredChat, history: u64) ->
     drop(rows);
     transaction.execute("DELETE FROM messages WHERE number BETWEEN ? AND ?", params![first, upto]).map(drop)
 }
-

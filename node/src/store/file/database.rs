@@ -25,12 +25,12 @@ use super::row::{
     COUNT_BITS, author_proof, chat, message_id, number, parsed, pending_invitation, subscription,
 };
 use super::{limit, offered_files};
+use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
     UnconfirmedMessage, UnshownMessages,
 };
 use crate::model::{Chat, Person, Restored, StoreReply, StoreTask};
-use crate::model::group_facts::StoredFacts;
 use crate::store::export::export;
 
 /// The number of members of one group whose last message is remembered.
@@ -104,7 +104,8 @@ impl Database {
         if done.is_err() {
             self.cache = StoredChats::default();
         }
-        let erases = |answer: &StoreReply| matches!(answer, StoreReply::Reviewed(review) if !review.erased.is_empty());
+        let erases =
+            |answer: &StoreReply| matches!(answer, StoreReply::Reviewed(review) if !review.erased.is_empty());
         if done.iter().flatten().any(erases)
             && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
         {
@@ -114,17 +115,28 @@ impl Database {
     }
 
     /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.
-    pub(super) fn export(&self, request: &ExportRequest, is_closing: &AtomicBool) -> Result<StoreReply, Error> {
-        let Some(talk) = Talk::of(&self.connection, request.chat)? else { return Ok(export(request, 0, |_| Ok(()))) };
+    pub(super) fn export(
+        &self,
+        request: &ExportRequest,
+        is_closing: &AtomicBool,
+    ) -> Result<StoreReply, Error> {
+        let Some(talk) = Talk::of(&self.connection, request.chat)? else {
+            return Ok(export(request, 0, |_| Ok(())));
+        };
         let sql = "SELECT last - (SELECT count(*) FROM messages WHERE number >> 40 = ?1) FROM talks WHERE number = ?1";
         let missing = self.connection.query_row(sql, [talk.number], |row| number(row, 0))?;
         Ok(export(request, missing, |add| {
             let mut written = Ok(());
             let read = talk.scan(talk.whole(), true, &request.hidden, |line| {
-                written = if is_closing.load(Ordering::Relaxed) { Err(io::Error::other("the node ends")) } else { add(line) };
+                written = if is_closing.load(Ordering::Relaxed) {
+                    Err(io::Error::other("the node ends"))
+                } else {
+                    add(line)
+                };
                 written.is_ok()
             });
-            read.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}"))).and(written)
+            read.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}")))
+                .and(written)
         }))
     }
 }

@@ -18,7 +18,7 @@ fn found(messages: &[(u64, &str, &str)], word: &str, last: usize) -> Vec<String>
         memory.append(at, record.clone());
         database.write([(at, StoreTask::Append(record))].iter()).unwrap();
     }
-    let query = SearchQuery { words: vec![fold(word)], last };
+    let query = SearchQuery { hidden: Vec::new(), words: vec![fold(word)], last };
     let found = memory.search(&query);
     assert_eq!(answer(&mut database, &(0, StoreTask::Search(query))), StoreReply::Found(Ok(found.clone())));
     found.iter().map(|found| found.message.text.safe().into_owned()).collect()
@@ -58,7 +58,13 @@ fn an_export_has_all_stored_messages_and_counts_the_dropped_ones() {
     write(&mut database, (1..=203).map(|count| delivered("a", id(1, 0, count), &text)));
     write(&mut database, [delivered("b", id(1, 1, 1), "elsewhere")]);
     let export = |group: &str, is_closing: bool| {
-        let request = ExportRequest { group: name(group), path: scratch.0.join(group) };
+        let request = ExportRequest {
+            chat: Chat::Group(name(group)),
+            format: crate::model::journal_record::ExportFormat::Shiviz,
+            names: [].into(),
+            hidden: Vec::new(),
+            path: scratch.0.join(group),
+        };
         let reply = database.export(&request, &AtomicBool::new(is_closing)).unwrap();
         (reply, fs::read_to_string(request.path).ok().map(|log| log.lines().count()))
     };

@@ -1,5 +1,6 @@
 //! The store as the main loop uses it: a thread that writes to a file, or memory.
 
+mod amending;
 mod batch;
 mod database;
 pub(super) mod format;
@@ -9,9 +10,8 @@ mod limit;
 mod offered_files;
 #[cfg(test)]
 mod opening_tests;
-mod row;
 mod reading;
-mod amending;
+mod row;
 #[cfg(test)]
 mod tests;
 mod worker;
@@ -177,7 +177,9 @@ impl Store {
                     let (lines, missing) = memory.messages(request.chat, &request.hidden);
                     replies.push_back(export(&request, missing, |add| lines.into_iter().try_for_each(add)));
                 }
-                StoreTask::Lookup(lookup) => replies.push_back(StoreReply::LookedUp(Ok(memory.look_up(lookup)))),
+                StoreTask::Lookup(lookup) => {
+                    replies.push_back(StoreReply::LookedUp(Ok(memory.look_up(lookup))))
+                }
                 StoreTask::Search(query) => replies.push_back(StoreReply::Found(Ok(memory.search(&query)))),
             },
         }

@@ -6,7 +6,9 @@ use decury::base::id::{MessageId, UserName};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
 use super::row::{COUNT_BITS, ENTRY, chat, chat_key, entry, id_columns, message_id, parsed};
-use crate::model::journal_record::{FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery};
+use crate::model::journal_record::{
+    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery,
+};
 use crate::model::payload::{self, extra::Extra};
 use crate::model::{Amending, Chat, HistoryPart, Original};
 
@@ -84,7 +86,9 @@ impl<'a> Talk<'a> {
              WHERE number >> 40 = ? AND amends = ? AND amends > ''",
         )?;
         let rows = select.query_map(params![self.number, id.to_string()], |row| {
-            let Some(Extra::Amendment(amendment)) = payload::hidden(self.chat, &row.get::<_, Vec<u8>>(5)?.into()) else {
+            let Some(Extra::Amendment(amendment)) =
+                payload::hidden(self.chat, &row.get::<_, Vec<u8>>(5)?.into())
+            else {
                 return Ok(None);
             };
             Ok(Some(Amending { id: message_id(row)?, from: parsed(row, 3)?, proven: row.get(4)?, amendment }))
@@ -127,7 +131,10 @@ impl<'a> Talk<'a> {
     }
 }
 
-pub(super) fn query(db: &Connection, query: &HistoryQuery) -> Result<Option<(Chat, Vec<HistoryEntry>)>, Error> {
+pub(super) fn query(
+    db: &Connection,
+    query: &HistoryQuery,
+) -> Result<Option<(Chat, Vec<HistoryEntry>)>, Error> {
     for &chat in &query.chats {
         if let Some(lines) = Talk::of(db, chat)?.map(|talk| talk.read(query)).transpose()?.flatten() {
             return Ok(Some((chat, lines)));
@@ -150,7 +157,11 @@ pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMe
 }
 
 /// Returns a message, and the highest version among the amendments that `me` has made to it.
-pub(super) fn look_up(db: &Connection, me: UserName, lookup: Lookup) -> Result<Option<(Original, u64)>, Error> {
+pub(super) fn look_up(
+    db: &Connection,
+    me: UserName,
+    lookup: Lookup,
+) -> Result<Option<(Original, u64)>, Error> {
     let talks = match lookup {
         Lookup::Id(None, _) => Talk::all(db)?,
         Lookup::Id(Some(chat), _) | Lookup::Latest(chat, _) => Vec::from_iter(Talk::of(db, chat)?),
@@ -158,11 +169,16 @@ pub(super) fn look_up(db: &Connection, me: UserName, lookup: Lookup) -> Result<O
     for talk in talks {
         let line = match lookup {
             Lookup::Id(_, id) => talk.find(id)?.and_then(|(_, line)| line),
-            Lookup::Latest(_, user) => talk.latest(1, &[], |line| line.from == user && !line.text.is_withdrawn())?.pop(),
+            Lookup::Latest(_, user) => {
+                talk.latest(1, &[], |line| line.from == user && !line.text.is_withdrawn())?.pop()
+            }
         };
         if let Some(line) = line {
             let own = talk.amendments(line.id)?.into_iter().filter(|one| one.from == me);
-            return Ok(Some((line.original(talk.chat), own.map(|one| one.amendment.version).max().unwrap_or(0))));
+            return Ok(Some((
+                line.original(talk.chat),
+                own.map(|one| one.amendment.version).max().unwrap_or(0),
+            )));
         }
     }
     Ok(None)

@@ -70,13 +70,16 @@ pub(super) fn message_id(row: &Row<'_>) -> Result<MessageId, Error> {
 }
 
 /// The columns that [`entry`] reads.
-pub(super) const ENTRY: &str = "incarnation, joined, count, sender, at, caught_up, text, proven, clock, written";
+pub(super) const ENTRY: &str =
+    "incarnation, joined, count, sender, at, caught_up, text, proven, clock, written";
 
 /// Reads a message as it was written.
 pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
     let (id, payload) = (message_id(row)?, get::<Vec<u8>>(row, 6)?.into());
     let text = match chat {
-        Chat::Group(_) => group_codec::decode(&payload).written(get::<Option<i64>>(row, 9)?.map(i64::cast_unsigned)),
+        Chat::Group(_) => {
+            group_codec::decode(&payload).written(get::<Option<i64>>(row, 9)?.map(i64::cast_unsigned))
+        }
         Chat::User(_) => private_codec::text(id, payload),
     };
     let (from, at, clock) = (parsed(row, 3)?, number(row, 4)?, parsed(row, 8)?);

@@ -63,7 +63,12 @@ pub(super) fn id(node: u64, join: u32, count: u64) -> MessageId {
 }
 
 pub(super) fn delivered(group: &str, id: MessageId, text: &str) -> JournalRecord {
-    JournalRecord::Delivered { group: name(group), message: Box::new(entry(id, text)), caught_up: false }
+    JournalRecord::Delivered {
+        written_at: None,
+        group: name(group),
+        message: Box::new(entry(id, text)),
+        caught_up: false,
+    }
 }
 
 fn entry(id: MessageId, text: &str) -> StoredMessage {
@@ -103,7 +108,15 @@ pub(super) fn write(database: &mut Database, records: impl IntoIterator<Item = J
 }
 
 pub(super) fn history(database: &mut Database, chat: Chat, last: usize) -> Vec<HistoryEntry> {
-    let task = (0, StoreTask::Query(HistoryQuery { chats: vec![chat], last, part: HistoryPart::Latest }));
+    let task = (
+        0,
+        StoreTask::Query(HistoryQuery {
+            hidden: Vec::new(),
+            chats: vec![chat],
+            last,
+            part: HistoryPart::Latest,
+        }),
+    );
     let StoreReply::History(answer) = answer(database, &task) else { panic!() };
     answer.unwrap().map(|(_, messages)| messages).unwrap_or_default()
 }
@@ -406,20 +419,35 @@ fn it_keeps_what_a_store_in_memory_keeps() {
         assert_eq!(database.restored().unwrap(), memory.restored(), "round {round}");
         for chat in [Chat::Group(name("a")), Chat::Group(name("b")), Chat::User(name("bob"))] {
             let last = 1 + rng.below(50) as usize;
-            let kept =
-                memory.query(&HistoryQuery { chats: vec![chat], last, part: HistoryPart::Latest }).unwrap();
+            let kept = memory
+                .query(&HistoryQuery {
+                    hidden: Vec::new(),
+                    chats: vec![chat],
+                    last,
+                    part: HistoryPart::Latest,
+                })
+                .unwrap();
             let kept = kept.map(|(_, messages)| messages).unwrap_or_default();
             assert_eq!(history(&mut database, chat, last), kept, "round {round}");
             let Some(id) = kept.get(kept.len() / 2).map(|message| message.id) else { continue };
             for part in [HistoryPart::Before(id), HistoryPart::After(id)] {
-                let query = HistoryQuery { chats: vec![chat], last: 1 + rng.below(9) as usize, part };
+                let query = HistoryQuery {
+                    hidden: Vec::new(),
+                    chats: vec![chat],
+                    last: 1 + rng.below(9) as usize,
+                    part,
+                };
                 let kept = memory.query(&query).unwrap();
                 let task = (0, StoreTask::Query(query));
                 assert_eq!(answer(&mut database, &task), StoreReply::History(Ok(kept)), "round {round}");
             }
         }
         for word in ["e", "h", "text"] {
-            let query = SearchQuery { words: vec![word.to_owned()], last: 1 + rng.below(9) as usize };
+            let query = SearchQuery {
+                hidden: Vec::new(),
+                words: vec![word.to_owned()],
+                last: 1 + rng.below(9) as usize,
+            };
             let ids = |found: &[FoundMessage]| -> Vec<(Chat, MessageId)> {
                 found.iter().map(|found| (found.chat, found.message.id)).collect()
             };

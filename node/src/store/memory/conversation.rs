@@ -33,7 +33,13 @@ impl StoredChat {
     }
 
     /// Adds a message. Returns what follows if it amends a line, or has been amended.
-    pub(super) fn add(&mut self, message: &StoredMessage, at: u64, caught_up: bool, written_at: Option<u64>) -> Option<Review> {
+    pub(super) fn add(
+        &mut self,
+        message: &StoredMessage,
+        at: u64,
+        caught_up: bool,
+        written_at: Option<u64>,
+    ) -> Option<Review> {
         let StoredMessage { id, from, ref payload, ref clock, proven, .. } = *message;
         let original = match payload::hidden(self.chat, payload) {
             Some(Extra::Amendment(amendment)) => {
@@ -48,8 +54,17 @@ impl StoredChat {
                     Chat::Group(_) => group_codec::decode(payload).written(written_at),
                     Chat::User(_) => private_codec::text(id, payload.clone()),
                 };
-                self.lines.push_back(HistoryEntry { id, from, at, caught_up, clock: clock.clone(), proven, text });
-                self.dropped += self.lines.drain(..self.lines.len().saturating_sub(MESSAGES_MAX)).len() as u64;
+                self.lines.push_back(HistoryEntry {
+                    id,
+                    from,
+                    at,
+                    caught_up,
+                    clock: clock.clone(),
+                    proven,
+                    text,
+                });
+                self.dropped +=
+                    self.lines.drain(..self.lines.len().saturating_sub(MESSAGES_MAX)).len() as u64;
                 id
             }
         };
@@ -72,7 +87,12 @@ impl StoredChat {
         self.shown(0, self.lines.len(), hidden)
     }
 
-    fn shown(&self, first: usize, end: usize, hidden: &[UserName]) -> impl DoubleEndedIterator<Item = HistoryEntry> {
+    fn shown(
+        &self,
+        first: usize,
+        end: usize,
+        hidden: &[UserName],
+    ) -> impl DoubleEndedIterator<Item = HistoryEntry> {
         let lines = self.lines.range(first..end).filter(|line| !hidden.contains(&line.from));
         lines.map(|line| line.clone().revised(self.chat, self.amendments_of(line.id), hidden))
     }
@@ -83,7 +103,9 @@ impl StoredChat {
             HistoryPart::Latest => Some(self.lines.len()).filter(|len| *len > 0)?,
             HistoryPart::Before(id) => place(id)?,
             HistoryPart::After(id) => {
-                return Some(self.shown(place(id)? + 1, self.lines.len(), &query.hidden).take(query.last).collect());
+                return Some(
+                    self.shown(place(id)? + 1, self.lines.len(), &query.hidden).take(query.last).collect(),
+                );
             }
         };
         let mut lines: Vec<_> = self.shown(0, end, &query.hidden).rev().take(query.last).collect();

@@ -4,14 +4,19 @@ use std::str::FromStr;
 
 use super::CommandSpec;
 use crate::model::{
-    BadShortText, Change, Command, DoorRequest, ErrorCode, Management, MessageRef, PeopleCommand, Response, sanitise,
+    BadShortText, Change, Command, DoorRequest, ErrorCode, Management, MessageRef, PeopleCommand, Response,
+    sanitise,
 };
 use crate::ui::arguments::{Arguments, safe_text};
 use crate::ui::words::{CommandError, bare, is_keyword, split_word, user_name, without_margins};
 
 type Parser = fn(Arguments<'_>) -> Result<Command, CommandError>;
 
-const fn command(names: &'static [&'static str], [usage, brief, about, example]: [&'static str; 4], parse: Parser) -> CommandSpec {
+const fn command(
+    names: &'static [&'static str],
+    [usage, brief, about, example]: [&'static str; 4],
+    parse: Parser,
+) -> CommandSpec {
     CommandSpec { names, aliases: &[], usage, brief, about, example, parse: Some(parse) }
 }
 
@@ -24,7 +29,13 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
             "choose the name that others see, of up to 32 characters in any script; !nick - shows your login name again",
             "!nick José",
         ],
-        |arguments| Ok(Command::People(PeopleCommand::Nick(short_text(&arguments, arguments.text, ErrorCode::BadName)?))),
+        |arguments| {
+            Ok(Command::People(PeopleCommand::Nick(short_text(
+                &arguments,
+                arguments.text,
+                ErrorCode::BadName,
+            )?)))
+        },
     ),
     command(
         &["topic"],
@@ -34,7 +45,9 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
             "give the current group a title of up to 100 characters; !topic - removes it",
             "!topic Summer camp",
         ],
-        |arguments| Ok(manage(None, Management::Title(short_text(&arguments, arguments.text, ErrorCode::BadText)?))),
+        |arguments| {
+            Ok(manage(None, Management::Title(short_text(&arguments, arguments.text, ErrorCode::BadText)?)))
+        },
     ),
     command(
         &["react"],
@@ -80,9 +93,11 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
         ],
         |arguments| block(arguments, true),
     ),
-    command(&["unblock"], ["!unblock USER", "hear a user again", "show the messages of USER again", "!unblock eve"], |arguments| {
-        block(arguments, false)
-    }),
+    command(
+        &["unblock"],
+        ["!unblock USER", "hear a user again", "show the messages of USER again", "!unblock eve"],
+        |arguments| block(arguments, false),
+    ),
     command(
         &["remove"],
         [
@@ -112,7 +127,9 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
              you name or have blocked",
             "!secret eve",
         ],
-        |arguments| Ok(manage(None, Management::Secure(arguments.words.map(user_name).collect::<Result<_, _>>()?))),
+        |arguments| {
+            Ok(manage(None, Management::Secure(arguments.words.map(user_name).collect::<Result<_, _>>()?)))
+        },
     ),
     command(
         &["visitors"],
@@ -128,9 +145,11 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
             arguments.end(manage(group, Management::Visitors(is_on)))
         },
     ),
-    command(&["admit"], ["!admit NAME", "admit a visitor", "admit a person who wants to join from a browser", "!admit pia"], |arguments| {
-        door(&arguments, DoorRequest::Admit)
-    }),
+    command(
+        &["admit"],
+        ["!admit NAME", "admit a visitor", "admit a person who wants to join from a browser", "!admit pia"],
+        |arguments| door(&arguments, DoorRequest::Admit),
+    ),
     command(
         &["deny"],
         [
@@ -165,12 +184,19 @@ fn amend(message: Option<MessageRef>, change: Change) -> Command {
 }
 
 /// Parses a name, a title or a reaction. A hyphen stands for none.
-fn short_text<T: FromStr<Err = BadShortText>>(arguments: &Arguments<'_>, text: &str, code: ErrorCode) -> Result<Option<T>, CommandError> {
+fn short_text<T: FromStr<Err = BadShortText>>(
+    arguments: &Arguments<'_>,
+    text: &str,
+    code: ErrorCode,
+) -> Result<Option<T>, CommandError> {
     match text.trim() {
         "" => Err(arguments.wrong("no text given")),
         "-" => Ok(None),
         text => text.parse().map(Some).map_err(|bad: BadShortText| {
-            (if matches!(bad, BadShortText::TooLong(..)) { ErrorCode::TooLong } else { code }, bad.to_string())
+            (
+                if matches!(bad, BadShortText::TooLong(..)) { ErrorCode::TooLong } else { code },
+                bad.to_string(),
+            )
         }),
     }
 }
@@ -205,7 +231,10 @@ fn block(mut arguments: Arguments<'_>, is_on: bool) -> Result<Command, CommandEr
     arguments.end(Command::People(PeopleCommand::Block(user, is_on)))
 }
 
-fn about_member(mut arguments: Arguments<'_>, what: fn(decury::base::id::UserName) -> Management) -> Result<Command, CommandError> {
+fn about_member(
+    mut arguments: Arguments<'_>,
+    what: fn(decury::base::id::UserName) -> Management,
+) -> Result<Command, CommandError> {
     let (user, group) = (arguments.user()?, arguments.group_or_none()?);
     arguments.end(manage(group, what(user)))
 }

@@ -487,7 +487,14 @@ fn a_path_stays_as_it_was_typed() {
             parsed(&format!("!accept 2 {path}")),
             Command::AcceptFile { number: Some(2), path: Some(sent.clone()) }
         );
-        assert_eq!(parsed(&format!("!export shiviz {path}")), Command::Export { path: sent });
+        assert_eq!(
+            parsed(&format!("!export shiviz {path}")),
+            Command::Export {
+                chat: None,
+                format: crate::model::journal_record::ExportFormat::Shiviz,
+                path: sent
+            }
+        );
     }
 }
 

@@ -49,7 +49,11 @@ impl<'a> From<&'a Text> for JsonText<'a> {
             display_name: text.display_name.as_ref(),
             edited: text.is_edited(),
             unsent: text.is_withdrawn(),
-            reactions: text.reactions().iter().map(|(from, emoji)| JsonReaction { from: *from, emoji }).collect(),
+            reactions: text
+                .reactions()
+                .iter()
+                .map(|(from, emoji)| JsonReaction { from: *from, emoji })
+                .collect(),
         }
     }
 }
@@ -59,11 +63,15 @@ pub(super) fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Value)
     match event {
         SessionEvent::Talking { re, user } => ("current", *re, json!({ "group": null, "with": user })),
         SessionEvent::Named { user, name } => ("name", None, json!({ "user": user, "display_name": name })),
-        SessionEvent::Titled { group, from, title } => ("topic", None, json!({ "group": group, "from": from, "text": title })),
+        SessionEvent::Titled { group, from, title } => {
+            ("topic", None, json!({ "group": group, "from": from, "text": title }))
+        }
         SessionEvent::Entrance { re, group, url } => entrance(*re, *group, url.as_deref()),
         SessionEvent::Amended { chat, id, from, change } => {
             let (name, mut fields) = match change {
-                Change::React(emoji) => ("reaction", json!({ "emoji": emoji.as_ref().map_or("", Emoji::as_str) })),
+                Change::React(emoji) => {
+                    ("reaction", json!({ "emoji": emoji.as_ref().map_or("", Emoji::as_str) }))
+                }
                 Change::Edit(text) => ("edited", json!({ "text": Text::plain(text.clone()).safe() })),
                 Change::Unsend => ("unsent", json!({})),
             };
@@ -79,7 +87,11 @@ pub(super) fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Value)
     }
 }
 
-fn entrance(re: Option<u64>, group: Option<GroupName>, url: Option<&str>) -> (&'static str, Option<u64>, Value) {
+fn entrance(
+    re: Option<u64>,
+    group: Option<GroupName>,
+    url: Option<&str>,
+) -> (&'static str, Option<u64>, Value) {
     let qr = url.and_then(qr_code::rows);
     match group {
         Some(group) => ("visitors", re, json!({ "group": group, "url": url, "qr": qr })),

@@ -12,6 +12,8 @@ use decury::order::Order;
 use super::*;
 use crate::model::journal_record::FoundMessage;
 use crate::model::{ErrorCode, Text, sample};
+use crate::model::{GroupSummary, MemberSummary};
+use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
@@ -86,7 +88,7 @@ fn without_a_tracker_the_attempts_and_the_remedy_are_shown() {
 fn with_colours_the_sender_has_one_and_the_text_has_none_of_its_own() {
     let events = [ready(None), message("bob", "\x1b[31mred"), message("bob", "again")];
     let (messages, _) = shown_with(true, true, &events);
-    let bob = colour::of(name("bob"));
+    let bob = colour::of(name("bob"), "bob");
     assert_eq!(messages, format!("#lobby {bob}: \u{fffd}[31mred\n#lobby {bob}: again\n"));
     assert!(!shown(true, &events).0.contains('\x1b'));
 }

@@ -340,12 +340,15 @@ mod tests {
         assert_eq!(prompt(None), "> ");
         assert_eq!(prompt(Some(Chat::Group("lobby".parse().unwrap()))), "lobby> ");
         assert_eq!(prompt(Some(Chat::Group("sixteen-letters.".parse().unwrap()))), "sixteen-letters.> ");
-        assert_eq!(prompt(Some(Chat::Group("x".repeat(50).parse().unwrap()))), format!("{}..> ", "x".repeat(16)));
+        assert_eq!(
+            prompt(Some(Chat::Group("x".repeat(50).parse().unwrap()))),
+            format!("{}..> ", "x".repeat(16))
+        );
     }
 
     #[test]
     fn a_prompt_that_changes_amid_a_line_keeps_its_width() {
-        let group = |name: &str| Some(name.parse().unwrap());
+        let group = |name: &str| Some(Chat::Group(name.parse().unwrap()));
         assert_eq!(redrawn("lobby> ", group("lobby")), "lobby> ");
         assert_eq!(redrawn("lobby> ", None), "     > ");
         assert_eq!(redrawn("lobby> ", group("ops")), "  ops> ");

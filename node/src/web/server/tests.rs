@@ -11,6 +11,8 @@ use decury::order::Order;
 use serde_json::Value;
 use tungstenite::protocol::Role;
 
+use std::path::PathBuf;
+
 use super::*;
 use crate::model::{Chat, Command, sample};
 use crate::web::page_socket::PAGE_MESSAGE_MAX;
@@ -41,12 +43,16 @@ impl TestServer {
     }
 
     fn at(public: Option<&str>) -> TestServer {
-        let access = Access::new(HOST.parse().unwrap(), public.map(name), &[7; 32]);
+        let access = Access::new(HOST.parse().unwrap(), public.map(name), &[7; 32], false);
         let secret = access.url().split_once('#').unwrap().1.to_owned();
         let directories =
             PageDirectories { uploads: "uploads/".into(), downloads: || Ok("Downloads".into()) };
         TestServer {
-            server: PageServer::new(access, directories, Snapshot::default()),
+            server: {
+                let mut server = PageServer::new(access, Reception::new(Register::default(), [1; 32]));
+                server.seat(Instant::ZERO, seat::HOST, Snapshot::default(), directories);
+                server
+            },
             secret,
             now: Instant::ZERO,
             connections: 0,
@@ -142,7 +148,7 @@ impl TestServer {
     /// Passes an event through the routing, as the main loop does. Returns what the node's own front end gets.
     fn happens(&mut self, event: SessionEvent) -> Option<SessionEvent> {
         let (own, for_pages) = routing::split(7, event);
-        for_pages.into_iter().for_each(|event| self.server.handle_event(event));
+        for_pages.into_iter().for_each(|event| self.server.handle_event(seat::HOST, event));
         own
     }
 
@@ -232,7 +238,7 @@ fn a_socket_without_the_secret_gets_nothing() {
     test.types(&mut page, "!q");
     let last = test.closes(&page);
     assert!(last.contains("wrong secret") && !last.contains("message"), "{last}");
-    assert_eq!(test.server.poll_line(), None);
+    assert_eq!(test.server.poll_line(seat::HOST), None);
 }
 
 #[test]
@@ -262,20 +268,20 @@ fn requests_lines_pages_and_connections_are_limited() {
     assert!(test.closes(&page).contains("the line is too long"));
 
     let mut page = test.page();
-    while test.server.visitors.contains_key(&page.stream) {
+    while test.server.connections.contains_key(&page.stream) {
         test.types(&mut page, "hello");
     }
     assert!(test.closes(&page).contains("too many lines at once"));
-    assert!(test.server.lines.len() <= LINES_MAX);
+    assert!(test.server.seats[&seat::HOST].lines.len() <= LINES_MAX);
 
     let pages: Vec<TestPage> = (0..PAGES_MAX).map(|_| test.page()).collect();
     let one_more = test.page();
     assert!(test.closes(&one_more).contains("too many pages"));
-    assert_eq!(pages.len(), test.server.visitors.len());
+    assert_eq!(pages.len(), test.server.connections.len());
 
     let connections: Vec<StreamId> = (pages.len()..=CONNECTIONS_MAX).map(|_| test.connect()).collect();
     assert!(test.gets(connections[0]).1, "the oldest one makes room");
-    assert_eq!(test.server.visitors.len(), CONNECTIONS_MAX);
+    assert_eq!(test.server.connections.len(), CONNECTIONS_MAX);
 }
 
 #[test]
@@ -301,7 +307,7 @@ fn an_answer_goes_to_the_front_end_that_asked() {
     test.types(&mut first, "!lm lobby");
     test.types(&mut second, "");
     test.types(&mut second, "!g");
-    let [members, groups] = [(); 2].map(|()| test.server.poll_line().unwrap());
+    let [members, groups] = [(); 2].map(|()| test.server.poll_line(seat::HOST).unwrap());
     assert_eq!(members.command, Command::Members { group: Some(name("lobby")) });
 
     let answer = SessionEvent::Groups { re: groups.re, groups: Vec::new() };
@@ -327,7 +333,10 @@ fn a_page_names_no_paths_and_each_group() {
     let mut page = test.page();
     for line in ["!send #lobby /etc/passwd", "!accept 1 /tmp", "!export shiviz /tmp/log", "hello", "!e"] {
         test.types(&mut page, line);
-        assert!(matches!(test.server.poll_line().unwrap().command, Command::Refuse { .. }), "{line}");
+        assert!(
+            matches!(test.server.poll_line(seat::HOST).unwrap().command, Command::Refuse { .. }),
+            "{line}"
+        );
     }
     page.socket.send_bytes(b"{\"upload\":{\"name\":\"/etc/passwd\",\"at\":0}}\nx".to_vec());
     test.receives(&mut page);
@@ -336,11 +345,11 @@ fn a_page_names_no_paths_and_each_group() {
     assert_eq!(test.server.poll_file_task(), Some((page.stream, append)));
     test.types(&mut page, "!send #lobby passwd");
     let chats = vec![Chat::Group(name("lobby"))];
-    assert_eq!(test.server.poll_line().unwrap().command, Command::SendFile { chats, path });
+    assert_eq!(test.server.poll_line(seat::HOST).unwrap().command, Command::SendFile { chats, path });
 
     test.types(&mut page, "!accept 7");
     let accept = Command::AcceptFile { number: Some(7), path: Some("Downloads".into()) };
-    assert_eq!(test.server.poll_line().unwrap().command, accept);
+    assert_eq!(test.server.poll_line(seat::HOST).unwrap().command, accept);
 
     page.socket.send_bytes(b"{\"read\":{\"file\":1,\"at\":0}}".to_vec());
     test.receives(&mut page);
@@ -368,7 +377,7 @@ fn a_stranger_has_no_access_to_files() {
 fn pages_learn_why_they_are_disconnected() {
     let mut test = TestServer::new();
     let page = test.page();
-    test.server.disconnect();
+    test.server.disconnect(seat::HOST);
     assert!(test.closes(&page).contains("events are missing"));
     let page = test.page();
     test.server.end();

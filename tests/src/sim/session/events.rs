@@ -75,6 +75,12 @@ impl SessionHost {
             }
             SessionEvent::Refused { .. } => context.record(HostEvent::Ending),
             SessionEvent::Ready { .. }
+            | SessionEvent::Talking { .. }
+            | SessionEvent::Amended { .. }
+            | SessionEvent::Named { .. }
+            | SessionEvent::Titled { .. }
+            | SessionEvent::Door { .. }
+            | SessionEvent::Entrance { .. }
             | SessionEvent::Nearby { .. }
             | SessionEvent::Stored { .. }
             | SessionEvent::Progress { .. }

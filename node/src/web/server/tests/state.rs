@@ -89,7 +89,7 @@ fn a_page_gets_all_offers_with_their_own_states() {
     for file in [complete, fetched].into_iter().chain((2..=2_100).map(|number| file(number, "cid"))) {
         test.happens(SessionEvent::File { re: None, file: Box::new(file) });
     }
-    let files: Vec<FileReport> = (test.server.snapshot.events())
+    let files: Vec<FileReport> = (test.server.seats[&seat::HOST].snapshot.events())
         .filter_map(|(_, event)| if let SessionEvent::File { file, .. } = event { Some(*file) } else { None })
         .collect();
     assert_eq!((files[0].state, files[1].state), (FileState::Complete, FileState::Running));

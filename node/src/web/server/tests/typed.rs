@@ -11,7 +11,10 @@ fn meaning(message: Value) -> (Command, String) {
     let mut page = test.page();
     test.types(&mut page, &message.to_string());
     let understood = test.events(&mut page).pop().unwrap_or_default();
-    (test.server.poll_line().unwrap().command, understood["as"].as_str().unwrap_or_default().to_owned())
+    (
+        test.server.poll_line(seat::HOST).unwrap().command,
+        understood["as"].as_str().unwrap_or_default().to_owned(),
+    )
 }
 
 fn to_lobby(text: &str) -> (Command, String) {

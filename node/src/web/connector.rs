@@ -1,0 +1,137 @@
+//! The queues between a session's loop and the thread that serves the page.
+//!
+//! If the queue of events is full, the session does not wait: its pages are disconnected, connect again, and read the
+//! history.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
+use decury::base::id::GroupName;
+use decury::io::Waker;
+
+use super::routing::{self, PageEvent};
+use super::snapshot::Snapshot;
+use crate::model::{DoorRequest, InputLine, Invitation, Restored, SessionEvent};
+use crate::wake::LoopWaker;
+
+/// The number of events that wait for the thread. Their texts may take 64 KiB each.
+pub(super) const EVENTS: usize = 2_048;
+/// The same for events that change the state, which no page could read from the history.
+const CHANGES: usize = 16 * EVENTS;
+/// The number of typed lines that wait for the session. Further ones wait in the thread.
+const LINES: usize = 256;
+
+/// What a session's loop tells the thread.
+#[derive(Debug)]
+pub(super) enum News {
+    /// The session begins with this state.
+    Start(Box<Snapshot>),
+    Event(Box<PageEvent>),
+    Request(Option<u64>, DoorRequest),
+    /// The host is in a group, and visitors join it with this invitation.
+    Invitation(GroupName, Box<Invitation>),
+    /// The host leaves its groups, because the program ends.
+    Closing,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Flags {
+    /// Whether events are missing in the queue, so that pages must start anew.
+    pub(super) has_lost: AtomicBool,
+    /// Whether the session must end.
+    must_end: AtomicBool,
+    has_ended: AtomicBool,
+}
+
+/// A session's end of the queues.
+#[derive(Debug)]
+pub(crate) struct Connector {
+    news: Sender<News>,
+    lines: Receiver<InputLine>,
+    flags: Arc<Flags>,
+    /// Wakes the session's loop when a line comes.
+    loop_waker: Arc<LoopWaker>,
+    /// Wakes the thread when an event comes.
+    thread_waker: Arc<LoopWaker>,
+}
+
+/// The thread's end of the queues.
+#[derive(Debug)]
+pub(super) struct Port {
+    pub(super) news: Receiver<News>,
+    pub(super) lines: Sender<InputLine>,
+    pub(super) flags: Arc<Flags>,
+    pub(super) loop_waker: Arc<LoopWaker>,
+}
+
+/// Connects the loop with this waker to the thread.
+pub(super) fn pair(waker: Waker, thread_waker: Arc<LoopWaker>) -> (Connector, Port) {
+    let ((told, news), (typed, lines)) = (unbounded(), bounded(LINES));
+    let (flags, loop_waker) = (Arc::<Flags>::default(), LoopWaker::new(waker));
+    let port = Port { news, lines: typed, flags: flags.clone(), loop_waker: loop_waker.clone() };
+    (Connector { news: told, lines, flags, loop_waker, thread_waker }, port)
+}
+
+impl Drop for Connector {
+    fn drop(&mut self) {
+        self.flags.has_ended.store(true, Ordering::Release);
+        self.thread_waker.wake_always();
+    }
+}
+
+impl Port {
+    /// Whether the session's loop is gone.
+    pub(super) fn has_ended(&self) -> bool {
+        self.flags.has_ended.load(Ordering::Acquire)
+    }
+
+    /// Makes the session end.
+    pub(super) fn end(&self) {
+        self.flags.must_end.store(true, Ordering::Release);
+        self.loop_waker.wake_always();
+    }
+}
+
+impl Connector {
+    pub(super) fn tell(&self, news: News) {
+        // An error means that the thread has ended, and has said why.
+        _ = self.news.send(news);
+        self.thread_waker.wake();
+    }
+
+    /// Tells the thread what former sessions have left. It serves this session's pages from then on.
+    pub(crate) fn start(&self, restored: &Restored) {
+        self.tell(News::Start(Box::new(Snapshot::restore(restored))));
+    }
+
+    /// Returns the next line that was typed in a page.
+    pub(crate) fn take(&self) -> Option<InputLine> {
+        let line = self.lines.try_recv().ok()?;
+        self.thread_waker.wake();
+        Some(line)
+    }
+
+    /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.
+    pub(crate) fn may_sleep(&self) -> bool {
+        self.loop_waker.arm();
+        self.lines.is_empty()
+    }
+
+    /// Whether the thread wants the session to end.
+    pub(crate) fn must_end(&self) -> bool {
+        self.flags.must_end.load(Ordering::Acquire)
+    }
+
+    /// Passes an event on to the pages. Returns what the session's own front end shows of it, if anything.
+    pub(crate) fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
+        let (own, for_pages) = routing::split(at, event);
+        if let Some(event) = for_pages {
+            match self.news.len() < if Snapshot::depends_on(&event.event) { CHANGES } else { EVENTS } {
+                true => self.tell(News::Event(Box::new(event))),
+                false => self.flags.has_lost.store(true, Ordering::Release),
+            }
+        }
+        own
+    }
+}

@@ -1,0 +1,198 @@
+//! The server's part in letting people in: the host's commands, and the sockets of those who knock.
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury_tracker::stream_machine::StreamId;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tungstenite::protocol::frame::coding::CloseCode;
+
+use super::{Connection, HOST, PageServer, SeatId, write};
+use crate::model::{Command, DoorRequest, InputLine, Notice, PeopleNotice, SessionEvent};
+use crate::web::page_json;
+use crate::web::reception::{ANSWER_WITHIN, Entry, Refusal, Visitor};
+
+/// The only message that a socket at the door may send.
+#[derive(Deserialize)]
+struct Knock {
+    knock: String,
+}
+
+impl PageServer {
+    /// Executes a command of the host. For an address, the server must listen in the network already.
+    pub(in crate::web) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
+        let done = match request {
+            DoorRequest::Visitors(group, true) => {
+                let url = Some(self.access.url_for_others(&self.reception.open(group)));
+                return self.report(SessionEvent::Entrance { re, group: Some(group), url });
+            }
+            DoorRequest::Visitors(group, false) => {
+                self.close_door(group, false);
+                return self.report(SessionEvent::Entrance { re, group: Some(group), url: None });
+            }
+            DoorRequest::Link(is_on) => {
+                let url = is_on.then(|| self.access.url_for_others(&self.reception.link()));
+                if !is_on {
+                    self.reception.unlink();
+                    self.close_where(
+                        CloseCode::Policy,
+                        "the link has ended",
+                        |it| matches!(it, Connection::Page(page) if page.is_linked),
+                    );
+                }
+                return self.report(SessionEvent::Entrance { re, group: None, url });
+            }
+            DoorRequest::Admit(name) => self.admit_visitor(now, re, &name),
+            DoorRequest::Deny(name) => self
+                .reception
+                .find(&name)
+                .map(|it| it.name)
+                .map(|name| self.dismiss(re, |it, _| it.name == name)),
+        };
+        if let Err((code, text)) = done {
+            self.report(SessionEvent::Error { re, code, id: None, text });
+        }
+    }
+
+    /// Passes an event to the host's front ends.
+    pub(in crate::web) fn report(&mut self, event: SessionEvent) {
+        if let Some(host) = self.seats.get_mut(&HOST) {
+            host.lines.push_back(InputLine { re: None, command: Command::Report(Box::new(event)) });
+        }
+    }
+
+    fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
+        self.report(SessionEvent::Notice { re, notice: Notice::People(notice) });
+    }
+
+    fn admit_visitor(&mut self, now: Instant, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
+        let visitor = self.reception.find(typed)?.clone();
+        let members =
+            self.seats.get(&HOST).map(|host| host.snapshot.members(visitor.group)).unwrap_or_default();
+        self.reception.admit(&visitor, &members)?;
+        self.notify(re, PeopleNotice::Admitted(visitor.group, visitor.name));
+        self.let_in(now, visitor.name);
+        Ok(())
+    }
+
+    /// Turns the sockets that wait for a visitor's session into pages, if it runs.
+    pub(super) fn let_in(&mut self, now: Instant, name: UserName) {
+        if self.seats.contains_key(&Some(name)) {
+            for stream in
+                self.streams(|it| matches!(it, Connection::Caller { name: its, .. } if *its == Some(name)))
+            {
+                self.admit(now, stream, Some(name), false);
+            }
+        }
+    }
+
+    /// Ends a group's code, and refuses those who wait. With `is_final`, its visitors go too.
+    fn close_door(&mut self, group: GroupName, is_final: bool) {
+        self.reception.close(group);
+        self.dismiss(None, |it, until| it.group == group && (is_final || until.is_some()));
+        let is_outside = |it: &Connection| matches!(it, Connection::Caller { group: its, name: None, .. } if *its == group);
+        self.close_where(CloseCode::Policy, "the code has ended", is_outside);
+    }
+
+    /// Sends the matching visitors away, and refuses the matching knocks.
+    pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
+        for Visitor { name, group, .. } in self.reception.dismiss(matches) {
+            self.flush();
+            for stream in self.streams(|it| it.seat() == Some(Some(name))) {
+                self.say(stream, &json!({ "event": "denied" }));
+                self.close(stream, CloseCode::Policy, "denied");
+            }
+            self.seats.remove(&Some(name));
+            self.notify(re, PeopleNotice::Denied(group, name));
+        }
+    }
+
+    /// Sends visitors away if an event ends their stay.
+    pub(super) fn watch(&mut self, seat: SeatId, event: &SessionEvent, is_typed: bool) {
+        match (seat, event) {
+            (HOST, &SessionEvent::Left { group, .. }) if is_typed => self.close_door(group, true),
+            (Some(name), SessionEvent::Left { .. }) if is_typed => {
+                self.dismiss(None, |it, _| it.name == name)
+            }
+            (HOST, SessionEvent::Notice { notice: Notice::People(notice), .. }) => match notice {
+                &PeopleNotice::Expelled(group, _) => self.close_door(group, true),
+                PeopleNotice::Removed(group, user) => {
+                    self.dismiss(None, |it, _| (it.group, it.name) == (*group, *user))
+                }
+                PeopleNotice::Secured(group, invited) => {
+                    self.dismiss(None, |it, until| {
+                        it.group == *group && until.is_none() && !invited.contains(&it.name)
+                    });
+                }
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+
+    /// Handles the first message on a socket, if it is not the page's own secret.
+    pub(super) fn handle_secret(&mut self, now: Instant, stream: StreamId, secret: &str) {
+        let (group, name) = match self.reception.entry(secret) {
+            None => return self.close(stream, CloseCode::Policy, "wrong secret"),
+            Some(Entry::Link) => return self.admit(now, stream, HOST, true),
+            Some(Entry::Visitor(name)) if self.seats.contains_key(&Some(name)) => {
+                return self.admit(now, stream, Some(name), false);
+            }
+            Some(Entry::Visitor(_)) => return self.close(stream, CloseCode::Again, "the host is starting"),
+            Some(Entry::Door(group)) => (group, None),
+            Some(Entry::Knock(group, name)) => (group, Some(name)),
+        };
+        if let Some(Connection::Stranger { socket, .. }) = self.connections.remove(&stream) {
+            self.connections
+                .insert(stream, Connection::Caller { socket, until: now + ANSWER_WITHIN, group, name });
+        }
+        let host = self.seats.get(&HOST).map(|host| &host.snapshot);
+        let (title, host) = (host.and_then(|host| host.title(group)), host.and_then(|host| host.own_name()));
+        self.say(stream, &json!({ "event": "door", "group": group, "title": title, "host": host, "knocked": name.is_some() }));
+    }
+
+    /// Handles a message from a socket that has a group's code.
+    pub(super) fn handle_knock(&mut self, now: Instant, stream: StreamId, group: GroupName, message: &str) {
+        let Ok(Knock { knock }) = serde_json::from_str(message) else {
+            return self.close(stream, CloseCode::Policy, "expected a knock");
+        };
+        let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
+        match self.reception.knock(now, group, &knock, is_taken) {
+            Err((code, text)) => {
+                self.say(stream, &json!({ "event": "error", "code": code.as_str(), "text": text }))
+            }
+            Ok(Visitor { name, display_name, secret, .. }) => {
+                if let Some(Connection::Caller { name: its, until, .. }) = self.connections.get_mut(&stream) {
+                    (*its, *until) = (Some(name), now + ANSWER_WITHIN);
+                }
+                self.say(stream, &json!({ "event": "knocked", "secret": secret }));
+                self.notify(None, PeopleNotice::Knock(group, name, display_name));
+            }
+        }
+    }
+
+    /// Sends one line at once.
+    pub(super) fn say(&mut self, stream: StreamId, line: &Value) {
+        if let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
+            socket.send(String::from_utf8(page_json::line_of(line)).unwrap_or_default());
+            self.actions.extend(write(stream, socket.take_bytes()));
+        }
+    }
+
+    /// Returns what `ready` tells a page about the ways in.
+    pub(super) fn about(&self, seat: SeatId, stream: StreamId) -> Value {
+        let register = self.reception.register();
+        match self.seats.get(&seat).and_then(|seat| seat.group) {
+            Some(group) => {
+                let host = self.seats.get(&HOST).and_then(|host| host.snapshot.me());
+                json!({ "local": false, "visitor": { "group": group, "host": host } })
+            }
+            None => json!({
+                "local": self.is_local(stream),
+                "visitors": Vec::from_iter(register.visitors().iter().map(|it| json!({ "user": it.name, "group": it.group }))),
+                "doors": Vec::from_iter(register.doors()),
+                "linked": register.has_link(),
+            }),
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! The thread that serves the page to the host and all visitors.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use decury::io::Driver;
+use decury::machine::Wakeup;
+use decury_tracker::tcp::Streams;
+
+use super::connector::{EVENTS, News, Port};
+use super::guests::Guests;
+use super::listener::Listener;
+use super::server::{HOST, PageDirectories, PageServer, SeatId};
+use super::tls::Secured;
+use crate::model::{DoorRequest, ErrorCode, SessionEvent};
+use crate::user_files::download_dir;
+use crate::wake::LoopWaker;
+
+/// Time for the last events to leave, and for the visitors' sessions to end, when the node ends.
+const END_WITHIN: Duration = Duration::from_millis(300);
+
+pub(super) struct PageThread {
+    pub(super) driver: Driver,
+    pub(super) streams: Streams,
+    pub(super) listener: Listener,
+    pub(super) server: Secured<PageServer>,
+    pub(super) host: Port,
+    pub(super) guests: Guests,
+    /// The directory for the files of the host's pages.
+    pub(super) uploads: Box<Path>,
+    /// Sets this run's uploads apart from those of former ones, which may still be on offer.
+    pub(super) run: u64,
+    pub(super) waker: Arc<LoopWaker>,
+}
+
+impl PageThread {
+    pub(super) fn run(mut self) {
+        if let Err(error) = self.serve() {
+            log::error!("the page has ended: {error}");
+        }
+    }
+
+    fn serve(&mut self) -> io::Result<()> {
+        while !self.host.has_ended() {
+            self.turn()?;
+        }
+        self.guests.close();
+        while !self.host.news.is_empty() {
+            self.take_news(HOST);
+        }
+        self.server.inner.end();
+        let give_up =
+            Wakeup { at: self.driver.now() + END_WITHIN, reason: "web: end without the last events" };
+        self.streams.stop_listening();
+        loop {
+            self.guests.update(&self.waker);
+            self.streams.transmit(&mut self.driver, &mut self.server);
+            if (self.streams.is_idle() && self.guests.is_empty()) || self.driver.now() >= give_up.at {
+                return Ok(());
+            }
+            self.driver.wait(Some(give_up))?;
+            self.streams.receive(&mut self.driver, &mut self.server);
+        }
+    }
+
+    fn ports(&self) -> impl Iterator<Item = (SeatId, &Port)> {
+        self.guests.ports().map(|(name, port)| (Some(name), port)).chain([(HOST, &self.host)])
+    }
+
+    fn turn(&mut self) -> io::Result<()> {
+        self.waker.arm();
+        if self.ports().any(|(_, port)| !port.news.is_empty()) {
+            self.driver.stay_awake();
+        }
+        self.driver.wait(self.streams.poll_timeout(&self.server))?;
+        self.server.inner.set_time(self.driver.clock().unix_micros(self.driver.now()));
+        for seat in Vec::from_iter(self.ports().map(|(seat, _)| seat)) {
+            self.take_news(seat);
+        }
+        self.streams.receive(&mut self.driver, &mut self.server);
+        self.follow_register();
+        let server = &mut self.server.inner;
+        for (seat, port) in
+            self.guests.ports().map(|(name, port)| (Some(name), port)).chain([(HOST, &self.host)])
+        {
+            while !port.lines.is_full()
+                && let Some(line) = server.poll_line(seat)
+            {
+                _ = port.lines.try_send(line);
+                port.loop_waker.wake();
+            }
+        }
+        while let Some((stream, task)) = server.poll_file_task() {
+            server.handle_file_answer(stream, task.run());
+        }
+        server.flush();
+        self.streams.transmit(&mut self.driver, &mut self.server);
+        Ok(())
+    }
+
+    fn take_news(&mut self, seat: SeatId) {
+        let Some((_, port)) = self.ports().find(|(its, _)| *its == seat) else { return };
+        let (news, now) = (port.news.clone(), self.driver.now());
+        if port.flags.has_lost.swap(false, Ordering::AcqRel) {
+            log::debug!("pages start anew, because events came faster than they could be passed on");
+            self.server.inner.disconnect(seat);
+        }
+        for news in news.try_iter().take(EVENTS) {
+            match news {
+                News::Start(snapshot) => {
+                    let directory = seat.map_or(self.uploads.to_path_buf(), |name| {
+                        self.guests.home(name).join(super::UPLOADS)
+                    });
+                    let uploads = directory.join(format!("{:x}-", self.run));
+                    self.server.inner.seat(
+                        now,
+                        seat,
+                        *snapshot,
+                        PageDirectories { uploads, downloads: download_dir },
+                    );
+                }
+                News::Event(event) => self.server.inner.handle_event(seat, *event),
+                News::Request(re, request) => self.handle_request(re, request),
+                News::Invitation(group, invitation) => self.guests.invite(group, *invitation),
+                News::Closing => self.guests.close(),
+            }
+        }
+    }
+
+    fn handle_request(&mut self, re: Option<u64>, request: DoorRequest) {
+        if matches!(request, DoorRequest::Visitors(_, true) | DoorRequest::Link(true)) {
+            if let Err(error) = self.listener.set_open(&mut self.streams, true) {
+                let text = format!("cannot serve the page in the network: {error}");
+                return self.server.inner.report(SessionEvent::Error {
+                    re,
+                    code: ErrorCode::WebUnavailable,
+                    id: None,
+                    text,
+                });
+            }
+            self.server.inner.access.rebind(self.listener.bound, true);
+        }
+        self.server.inner.handle_request(self.driver.now(), re, request);
+    }
+
+    /// Brings the disk, the listener and the visitors' sessions in line with who may come in.
+    fn follow_register(&mut self) {
+        let (server, was_open) = (&mut self.server.inner, self.guests.register().is_open());
+        if let Err(error) = self.guests.save(server.register()) {
+            let text =
+                format!("cannot save the list of visitors, so a restart will not know this change: {error}");
+            server.report(SessionEvent::Error {
+                re: None,
+                code: ErrorCode::StoreUnavailable,
+                id: None,
+                text,
+            });
+        }
+        if (was_open || self.listener.is_listening_unasked()) && !server.register().is_open() {
+            if let Err(error) = self.listener.set_open(&mut self.streams, false) {
+                log::error!("cannot return to the page's first address: {error}");
+            }
+            server.access.rebind(self.listener.bound, false);
+        }
+        self.guests.update(&self.waker);
+    }
+}

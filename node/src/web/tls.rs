@@ -1,0 +1,166 @@
+//! HTTPS: puts TLS between the connections and the page's server, without I/O of its own.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{Read as _, Write as _};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury_cli::small_text;
+use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::{ServerConfig, ServerConnection};
+use thiserror::Error;
+
+/// The largest file with certificates or a key, in bytes.
+const FILE_MAX: u64 = 256 * 1024;
+/// The first byte of a TLS handshake.
+const HANDSHAKE: u8 = 22;
+const NOT_HTTPS: &[u8] =
+    b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nOpen this address with https:// in front.";
+
+/// The reason why the page cannot be served over HTTPS.
+#[derive(Debug, Error)]
+pub(crate) enum BadCertificate {
+    #[error("cannot read {}: {}", .0.display(), .1)]
+    Unreadable(PathBuf, small_text::TextError),
+    #[error("{} has no certificate in PEM format", .0.display())]
+    NoCertificate(PathBuf),
+    #[error("{} has no private key in PEM format without a pass phrase", .0.display())]
+    NoKey(PathBuf),
+    #[error("cannot use --web-cert with --web-key: {0}")]
+    Unusable(#[from] rustls::Error),
+}
+
+/// A chain of certificates with its key.
+#[derive(Clone, Debug)]
+pub(crate) struct Certificate(Arc<ServerConfig>);
+
+impl Certificate {
+    /// Reads two files in PEM format.
+    #[expect(deprecated, reason = "ring is a part of this program anyway")]
+    pub(crate) fn read(chain: &Path, key: &Path) -> Result<Certificate, BadCertificate> {
+        let read = |path: &Path| {
+            small_text::read(path, FILE_MAX).map_err(|error| BadCertificate::Unreadable(path.into(), error))
+        };
+        let certificates: Result<Vec<_>, _> =
+            CertificateDer::pem_slice_iter(read(chain)?.as_bytes()).collect();
+        let certificates = certificates
+            .ok()
+            .filter(|all| !all.is_empty())
+            .ok_or(BadCertificate::NoCertificate(chain.into()))?;
+        let key = PrivateKeyDer::from_pem_slice(read(key)?.as_bytes())
+            .map_err(|_| BadCertificate::NoKey(key.into()))?;
+        let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let builder = builder.with_safe_default_protocol_versions()?.with_no_client_auth();
+        Ok(Certificate(Arc::new(builder.with_single_cert(certificates, key)?)))
+    }
+}
+
+/// A machine whose connections are encrypted if there is a certificate.
+#[derive(Debug)]
+pub(super) struct Secured<M> {
+    pub(super) inner: M,
+    certificate: Option<Certificate>,
+    /// The connections that have sent something.
+    sessions: BTreeMap<StreamId, ServerConnection>,
+    actions: VecDeque<StreamAction>,
+}
+
+impl<M: StreamMachine> Secured<M> {
+    pub(super) fn new(inner: M, certificate: Option<Certificate>) -> Secured<M> {
+        Secured { inner, certificate, sessions: BTreeMap::new(), actions: VecDeque::new() }
+    }
+
+    fn flush(&mut self, stream: StreamId) {
+        let mut bytes = Vec::new();
+        if let Some(session) = self.sessions.get_mut(&stream) {
+            while session.wants_write() && session.write_tls(&mut bytes).is_ok() {}
+        }
+        self.actions.extend((!bytes.is_empty()).then_some(StreamAction::Write { stream, bytes }));
+    }
+
+    fn abort(&mut self, now: Instant, stream: StreamId) {
+        self.flush(stream);
+        self.actions.push_back(StreamAction::Close { stream });
+        self.handle_closed(now, stream);
+    }
+}
+
+/// Returns the content of the records in these bytes, or `None` if the connection is broken.
+fn decrypt(session: &mut ServerConnection, mut bytes: &[u8]) -> Option<Vec<u8>> {
+    let mut plain = Vec::new();
+    while !bytes.is_empty() {
+        session.read_tls(&mut bytes).ok().filter(|read| *read > 0)?;
+        let len = session.process_new_packets().ok()?.plaintext_bytes_to_read();
+        session.reader().take(len as u64).read_to_end(&mut plain).ok()?;
+    }
+    Some(plain)
+}
+
+impl<M: StreamMachine> StreamMachine for Secured<M> {
+    fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
+        self.inner.handle_opened(now, stream, peer);
+    }
+
+    fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
+        let Some(Certificate(config)) = &self.certificate else {
+            return self.inner.handle_bytes(now, stream, bytes);
+        };
+        if !self.sessions.contains_key(&stream) {
+            let session =
+                ServerConnection::new(config.clone()).ok().filter(|_| bytes.first() == Some(&HANDSHAKE));
+            let Some(mut session) = session else {
+                self.actions.push_back(StreamAction::Write { stream, bytes: NOT_HTTPS.to_vec() });
+                return self.abort(now, stream);
+            };
+            // The driver limits what waits for a connection.
+            session.set_buffer_limit(None);
+            self.sessions.insert(stream, session);
+        }
+        match self.sessions.get_mut(&stream).and_then(|session| decrypt(session, bytes)) {
+            Some(plain) => self.inner.handle_bytes(now, stream, &plain),
+            None => self.abort(now, stream),
+        }
+        self.flush(stream);
+    }
+
+    fn handle_closed(&mut self, now: Instant, stream: StreamId) {
+        self.sessions.remove(&stream);
+        self.inner.handle_closed(now, stream);
+    }
+
+    fn handle_stream_timeout(&mut self, now: Instant) {
+        self.inner.handle_stream_timeout(now);
+    }
+
+    fn poll_stream(&mut self, now: Instant) -> Option<StreamAction> {
+        while self.actions.is_empty() {
+            match self.inner.poll_stream(now)? {
+                action if self.certificate.is_none() => return Some(action),
+                StreamAction::Write { stream, bytes } => {
+                    // Writing into memory cannot fail.
+                    _ = self.sessions.get_mut(&stream).map(|session| session.writer().write_all(&bytes));
+                    self.flush(stream);
+                }
+                action @ (StreamAction::Close { stream } | StreamAction::Open { stream, .. }) => {
+                    self.sessions
+                        .get_mut(&stream)
+                        .into_iter()
+                        .for_each(|session| session.send_close_notify());
+                    self.flush(stream);
+                    self.sessions.remove(&stream);
+                    self.actions.push_back(action);
+                }
+            }
+        }
+        self.actions.pop_front()
+    }
+
+    fn poll_stream_timeout(&self) -> Option<Wakeup> {
+        self.inner.poll_stream_timeout()
+    }
+}

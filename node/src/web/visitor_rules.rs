@@ -1,0 +1,94 @@
+//! What a visitor may do and see. Both are lists of what is allowed, so whatever is added later stays closed.
+//!
+//! A visitor's session has a store of its own, and knows only the members of its group. So history, search, files and
+//! private messages need no rule here.
+
+use std::path::Path;
+
+use decury::base::id::GroupName;
+
+use crate::model::{AccountNotice, Command, ErrorCode, Management, Notice, PeopleCommand, SessionEvent};
+
+/// Returns the command if a visitor of this group may give it, and otherwise its refusal.
+pub(super) fn command(own: GroupName, command: Command) -> Command {
+    let is_allowed = match &command {
+        Command::Send { group, .. }
+        | Command::Reply { group, .. }
+        | Command::Members { group }
+        | Command::Why { group }
+        | Command::Leave { group }
+        | Command::People(PeopleCommand::Manage(group, Management::Title(_))) => *group == Some(own),
+        Command::Switch { group } => *group == own,
+        // `page_lines` has replaced the paths in these.
+        Command::SendFile { .. } | Command::AcceptFile { .. } | Command::Export { .. } => true,
+        Command::Private { .. }
+        | Command::TalkTo { .. }
+        | Command::Info { .. }
+        | Command::Progress { .. }
+        | Command::History { .. }
+        | Command::Find { .. }
+        | Command::Files
+        | Command::CancelFile { .. }
+        | Command::Help { .. }
+        | Command::Refuse { .. }
+        | Command::People(
+            PeopleCommand::Nick(_) | PeopleCommand::Block(..) | PeopleCommand::Respond { .. },
+        ) => true,
+        _ => false,
+    };
+    let text = format!("a visitor cannot do this; you can talk in #{own} and with its members");
+    if is_allowed { command } else { Command::Refuse { code: ErrorCode::NotAllowed, text } }
+}
+
+/// Returns an event as a visitor of this group may see it, if at all. `home` is the visitor's directory at the host.
+pub(super) fn event(own: GroupName, home: &Path, mut event: SessionEvent) -> Option<SessionEvent> {
+    let hide = |text: &mut String| *text = text.replace(&*home.to_string_lossy(), "...");
+    let hide_file = |file: &mut crate::model::FileReport| {
+        file.path = None;
+        file.why.iter_mut().for_each(hide);
+    };
+    match &mut event {
+        SessionEvent::File { file, .. } => hide_file(file),
+        SessionEvent::Files { files, .. } => files.iter_mut().for_each(hide_file),
+        SessionEvent::Error { text, .. } => hide(text),
+        SessionEvent::Members { members, .. } => members.iter_mut().for_each(|member| member.obstacle = None),
+        SessionEvent::Notice { notice, .. } if is_for_visitors(own, notice) => {}
+        SessionEvent::Ready { .. }
+        | SessionEvent::Joined { .. }
+        | SessionEvent::View { .. }
+        | SessionEvent::Left { .. }
+        | SessionEvent::Current { .. }
+        | SessionEvent::Talking { .. }
+        | SessionEvent::Sent { .. }
+        | SessionEvent::PrivateSent { .. }
+        | SessionEvent::Private { .. }
+        | SessionEvent::Receipt { .. }
+        | SessionEvent::Message { .. }
+        | SessionEvent::Amended { .. }
+        | SessionEvent::Named { .. }
+        | SessionEvent::Titled { .. }
+        | SessionEvent::Held { .. }
+        | SessionEvent::Info { .. }
+        | SessionEvent::Progress { .. }
+        | SessionEvent::History { .. }
+        | SessionEvent::Found { .. }
+        | SessionEvent::Help { .. } => {}
+        _ => return None,
+    }
+    Some(event)
+}
+
+fn is_for_visitors(own: GroupName, notice: &Notice) -> bool {
+    match notice {
+        Notice::PeerSuspected { group, .. }
+        | Notice::PeerBack { group, .. }
+        | Notice::HistoryGap { group } => *group == own,
+        Notice::People(_)
+        | Notice::Progress { .. }
+        | Notice::Exported { .. }
+        | Notice::StoreTrouble { .. }
+        | Notice::StoreBack { .. }
+        | Notice::Account(AccountNotice::MessageWaits { .. }) => true,
+        _ => false,
+    }
+}
