@@ -270,7 +270,9 @@ impl MergeCheck {
         }
         let former = seen.views[n - 1].view;
         let mut sides: BTreeMap<ViewId, Vec<&[MessageId]>> = BTreeMap::new();
-        for other in view.members.iter().filter_map(|other| self.members.get(other)) {
+        for other in &view.members {
+            // A member that crashed before it reported anything may have sent what its disk had, in that order.
+            let Some(other) = self.members.get(other) else { return Ok(()) };
             match other.came(view.view) {
                 Some((side, _)) if side == former => {}
                 Some((side, log)) => sides.entry(side).or_default().push(log),
