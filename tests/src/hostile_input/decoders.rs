@@ -120,3 +120,26 @@ fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
         assert_eq!(value.to_string().parse::<T>().ok().as_ref(), Some(&value));
     }
 }
+
+/// Decodes what nodes tell each other about people: amendments, cards, labels and notes.
+pub(super) fn people(bytes: &[u8]) {
+    use decury_node::model::payload::{extra::Extra, note::Note, stamp::Stamp};
+    if let Some(extra) = Extra::decode(&Bytes::copy_from_slice(bytes)) {
+        assert_eq!(Extra::decode(&extra.encode()), Some(extra));
+    }
+    if let Some(stamp) = Stamp::decode(bytes) {
+        assert!(stamp.encode().len() <= decury::base::limits::LABEL_MAX);
+        assert!(stamp.name.as_ref().is_none_or(|name| name.login().is_some()));
+        assert_eq!(Stamp::decode(&stamp.encode()), Some(stamp));
+    }
+    if let Some(note) = Note::decode(bytes) {
+        assert_eq!(Note::decode(&note.encode()).as_ref(), Some(&note));
+        if let Note::Facts(_, facts) = note
+            && let Some(theirs) = facts.charter
+        {
+            let mut charter = theirs.blank();
+            charter.merge(&theirs);
+            assert!(charter.key().is_none_or(|key| charter.fits(key)));
+        }
+    }
+}

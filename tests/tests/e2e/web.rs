@@ -12,7 +12,7 @@ use crate::harness::{RunningNode, TestWorld, messages};
 use crate::process::PATIENCE;
 
 /// A page in the place of a browser.
-struct SocketPage {
+pub(crate) struct SocketPage {
     socket: WebSocket<MaybeTlsStream<TcpStream>>,
     events: Vec<Value>,
 }
@@ -25,6 +25,10 @@ impl SocketPage {
             Some(line.split(' ').nth(1)?.to_owned())
         });
         let (origin, secret) = url.split_once("/#").unwrap();
+        SocketPage::at(origin, secret)
+    }
+
+    pub(crate) fn at(origin: &str, secret: &str) -> SocketPage {
         let mut request = format!("{}/socket", origin.replace("http:", "ws:")).into_client_request().unwrap();
         request.headers_mut().insert("Origin", origin.parse().unwrap());
         let (mut socket, _) = tungstenite::connect(request).unwrap();
@@ -35,12 +39,12 @@ impl SocketPage {
         SocketPage { socket, events: Vec::new() }
     }
 
-    fn types(&mut self, line: &str) {
+    pub(crate) fn types(&mut self, line: &str) {
         self.socket.send(Message::text(line)).unwrap();
     }
 
     /// Waits for an event for which `is_it` returns true. Panics if the node closes the socket before.
-    fn event(&mut self, is_it: impl Fn(&Value) -> bool) -> Value {
+    pub(crate) fn event(&mut self, is_it: impl Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + PATIENCE;
         let mut from = 0;
         loop {

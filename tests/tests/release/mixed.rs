@@ -297,3 +297,55 @@ fn a_cluster_is_updated_one_tracker_at_a_time() {
     gets_receipt(&nodes[0], &id, "stored");
     gets_private(&Released.node(&world, "ann", &old, "total"), "after the update");
 }
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn the_release_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_in_letters() {
+    let world = TestWorld::new();
+    let tracker = Released.tracker(&world, &[]);
+    let [mut ann, mut bob] = [(Current, "ann"), (Released, "bob")]
+        .map(|(build, name)| build.node(&world, name, &tracker, "causal"));
+    ann.sees("lobby", &["ann", "bob"]);
+    for line in ["!nick José", "live", "!react ann +1", "!topic Camp"] {
+        ann.types(line);
+    }
+    bob.hears("lobby", "ann", "live");
+    let cid = Released.node(&world, "cid", &tracker, "causal");
+    assert!(cid.hears("lobby", "ann", "live")["proven"].is_null());
+    assert_eq!(cid.messages("lobby", 3).len(), 3, "labels are no messages");
+    quit(cid);
+    bob.types("!keep lobby on");
+    ann.messages("lobby", 2);
+    quit(bob);
+    ann.types("mailed");
+    let id = whisper(&mut ann, "bob", "sealed");
+    gets_receipt(&ann, &id, "stored");
+    quit(ann);
+    let bob = Released.node(&world, "bob", &tracker, "causal");
+    gets_private(&bob, "sealed");
+    assert_eq!(bob.messages("lobby", 1)[0]["text"], "mailed");
+    bob.until("no complaint", |said| {
+        Some(assert!(said.lines.iter().all(|event| event["kind"] != "letter_missing")))
+    });
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn the_release_follows_a_removal_with_the_invitation_that_it_gets() {
+    let world = TestWorld::new();
+    let [mut ann, mut bob, mut eve] = [(Current, "ann"), (Released, "bob"), (Released, "eve")]
+        .map(|(build, name)| build.start(&world, name, &["--no-tracker"]));
+    ann.types("!j camp --secret");
+    let line = ann.types("!invite");
+    let accept = format!("!j {}", ann.answer(line)["text"].as_str().unwrap());
+    [&mut bob, &mut eve].into_iter().for_each(|node| _ = node.types(&accept));
+    ann.sees("camp", &["ann", "bob", "eve"]);
+    ann.types("!remove eve");
+    ann.types("after");
+    let advice = bob.event("the invitation", |event| event["event"] == "private")["text"].clone();
+    bob.types("!e camp");
+    bob.types(&format!("!j {}", advice.as_str().unwrap().rsplit(' ').next().unwrap()));
+    bob.hears("camp", "ann", "after");
+    eve.sees("camp", &["eve"]);
+    eve.until("nothing new", |said| Some(assert!(said.lines.iter().all(|event| event["text"] != "after"))));
+}

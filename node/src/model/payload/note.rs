@@ -46,3 +46,51 @@ impl Note {
         Note::decode(&letter.messages).filter(|_| letter.ticket == NO_GROUP)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use decury::base::limits::PAYLOAD_MAX;
+    use decury::base::rng::Rng;
+    use decury::identity::{UserKey, UserSecret};
+
+    use super::*;
+    use crate::model::charter::{Charter, Decision, ROSTER_MAX, Removal};
+    use crate::model::group_facts::EARLIER_MAX;
+    use crate::model::payload::stamp::Stamp;
+
+    /// Returns the largest facts with this many removals.
+    fn facts(removals: u8) -> Note {
+        let (founder, name) = (UserSecret::from_bytes(&[1; 32]), "x".repeat(50).parse().unwrap());
+        let keys = |count: usize| Vec::from_iter((0..count).map(|n| UserKey([n as u8; 32])));
+        let mut charter =
+            Charter::founded(founder.key(), Charter::first_key(founder.key(), [1; 16])).unwrap();
+        for n in 0..removals {
+            let (key, stay, gone) = (UserKey([n; 32]), keys(ROSTER_MAX), keys(n.into()));
+            let removal = Removal { key, name, left: GroupId(u64::MAX), secret: [n; 16], stay, gone };
+            charter.decide(&founder, Decision::Removal(removal));
+        }
+        let roster = keys(ROSTER_MAX).into_iter().map(|key| (key, name)).collect();
+        let earlier = (0..EARLIER_MAX as u64).map(|n| GroupId(u64::MAX - n)).collect();
+        let title = (u64::MAX, "🙂".repeat(100).parse().ok());
+        Note::Facts(GroupId(1), Box::new(GroupFacts { title, charter: Some(charter), roster, earlier }))
+    }
+
+    #[test]
+    fn the_largest_note_fits_a_message_and_a_larger_one_is_refused() {
+        assert!(facts(32).encode().len() <= PAYLOAD_MAX);
+        assert_eq!([32, 33].map(|removals| Note::decode(&facts(removals).encode())), [Some(facts(32)), None]);
+    }
+
+    #[test]
+    fn whatever_decodes_as_a_note_or_a_stamp_survives_another_round() {
+        let stamp = Stamp { micros: 7, name: "José".parse().ok() };
+        let (mut rng, all) = (Rng::from_seed(1), [facts(1).encode(), stamp.encode()]);
+        for round in 0..1_000 {
+            let mut bytes = all[round % 2].to_vec();
+            let at = rng.below(bytes.len() as u64) as usize;
+            bytes[at] = rng.bits() as u8;
+            assert!(Note::decode(&bytes).is_none_or(|note| Note::decode(&note.encode()) == Some(note)));
+            assert!(Stamp::decode(&bytes).is_none_or(|stamp| Stamp::decode(&stamp.encode()) == Some(stamp)));
+        }
+    }
+}

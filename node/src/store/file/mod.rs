@@ -1,6 +1,8 @@
 //! The store as the main loop uses it: a thread that writes to a file, or memory.
 
 mod amending;
+#[cfg(test)]
+mod amending_tests;
 mod batch;
 mod database;
 pub(super) mod format;

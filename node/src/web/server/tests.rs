@@ -3,6 +3,7 @@
 mod http;
 mod state;
 mod typed;
+mod visitors;
 
 use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};

@@ -1,0 +1,218 @@
+//! The door, and everything that a visitor must not reach.
+
+use serde_json::json;
+
+use super::*;
+use crate::model::{DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, Notice};
+use crate::user_files::ScratchDir;
+
+impl TestServer {
+    /// Executes a command of the host. Returns what the host's front ends get.
+    fn host_asks(&mut self, request: DoorRequest) -> Vec<SessionEvent> {
+        self.server.handle_request(self.now, Some(1), request);
+        self.reports()
+    }
+
+    fn reports(&mut self) -> Vec<SessionEvent> {
+        let event = |line: InputLine| {
+            if let Command::Report(event) = line.command { *event } else { panic!("{line:?}") }
+        };
+        std::iter::from_fn(|| self.server.poll_line(seat::HOST)).map(event).collect()
+    }
+
+    fn secret_for(&mut self, request: DoorRequest) -> String {
+        let [SessionEvent::Entrance { url: Some(url), .. }] = &self.host_asks(request)[..] else { panic!() };
+        url.split_once('#').unwrap().1.to_owned()
+    }
+
+    fn enter(&mut self, secret: &str) -> TestPage {
+        let mut page = self.socket();
+        self.types(&mut page, secret);
+        page
+    }
+
+    /// Knocks at `camp`. Returns the page and the answer.
+    fn knock(&mut self, person: &str) -> (TestPage, Value) {
+        self.reports();
+        let code = self.secret_for(DoorRequest::Visitors(name("camp"), true));
+        let mut page = self.enter(&code);
+        self.types(&mut page, &json!({ "knock": person }).to_string());
+        let answer = self.events(&mut page).pop().unwrap();
+        (page, answer)
+    }
+
+    fn visitor_gets(&mut self, event: SessionEvent) {
+        self.server.handle_event(Some(name("pia")), routing::split(7, event).1.unwrap());
+    }
+}
+
+/// Returns a host in two groups, and the page of its visitor Pia in `camp`.
+fn visited(home: &ScratchDir) -> (TestServer, TestPage) {
+    let mut test = TestServer::new();
+    for event in [ready(), joined(None, "camp"), joined(None, "private")] {
+        test.happens(event);
+    }
+    let (mut page, _) = test.knock("Pia");
+    test.host_asks(DoorRequest::Admit("PIA".to_owned()));
+    let directories = PageDirectories { uploads: home.join("1-"), downloads: || panic!("the host's folder") };
+    test.server.seat(test.now, Some(name("pia")), Snapshot::default(), directories);
+    test.visitor_gets(ready());
+    assert_eq!(test.events(&mut page)[0]["visitor"], json!({ "group": "camp", "host": "ann" }));
+    (test, page)
+}
+
+fn command_of(test: &mut TestServer, page: &mut TestPage, line: &str) -> Command {
+    test.types(page, &json!({ "typed": line, "in": "#camp" }).to_string());
+    assert_eq!(test.server.poll_line(seat::HOST), None, "{line}");
+    test.server.poll_line(Some(name("pia"))).unwrap().command
+}
+
+#[test]
+fn a_visitor_has_only_the_commands_on_the_list() {
+    let home = ScratchDir::new();
+    let (mut test, mut page) = visited(&home);
+    let groups = [
+        "!g",
+        "!u",
+        "!j private",
+        "!j new --secret",
+        "!w private",
+        "!lm private",
+        "!why private",
+        "!p #private x",
+        "!re #private ann x",
+        "!e private",
+    ];
+    let powers = [
+        "!invite",
+        "!remove ann",
+        "!admin ann",
+        "!secret",
+        "!visitors on",
+        "!admit x",
+        "!deny x",
+        "!link",
+        "!keep camp on",
+    ];
+    let host = [
+        "!peer 192.0.2.1:1",
+        "!fault cut",
+        "!fault",
+        "!s",
+        "!verify ann",
+        "!delete pia pia",
+        "!notify off",
+        "!q",
+    ];
+    let paths = ["!send camp /etc/passwd", "!send camp ../node.db", "!accept 1 /tmp/x", "!accept"];
+    for line in [&groups[..], &powers, &host, &paths].concat() {
+        assert!(matches!(command_of(&mut test, &mut page, line), Command::Refuse { .. }), "{line}");
+    }
+    for line in [
+        "hello",
+        "!p ann psst",
+        "!lm",
+        "!h",
+        "!find x",
+        "!nick P",
+        "!topic T",
+        "!react ann +1",
+        "!block ann",
+        "!e",
+    ] {
+        assert!(!matches!(command_of(&mut test, &mut page, line), Command::Refuse { .. }), "{line}");
+    }
+    for line in ["!export text /etc/passwd", "!accept 1"] {
+        let (Command::Export { path, .. } | Command::AcceptFile { path: Some(path), .. }) =
+            command_of(&mut test, &mut page, line)
+        else {
+            panic!()
+        };
+        assert!(path.starts_with(home.join("")), "{path:?}");
+    }
+}
+
+#[test]
+fn a_visitor_sees_nothing_of_the_host_its_network_or_its_disk() {
+    let home = ScratchDir::new();
+    let (mut test, mut page) = visited(&home);
+    test.happens(message("the plan"));
+    test.visitor_gets(SessionEvent::Nearby { users: vec![name("bob")], groups: Vec::new() });
+    test.visitor_gets(SessionEvent::Notice {
+        re: None,
+        notice: Notice::PeerMet { user: name("bob"), address: name("192.0.2.1:1") },
+    });
+    assert_eq!(test.events(&mut page), [Value::Null; 0]);
+    let offer = FileOffer { name: "big".to_owned(), bytes: 300 << 20, hash: FileHash([1; 32]) };
+    let mut file = FileReport::new(1, name("ann"), Chat::Group(name("camp")), offer);
+    (file.path, file.why) = (Some(home.join("big")), Some(format!("{} is full", home.join("big").display())));
+    test.visitor_gets(SessionEvent::File { re: None, file: Box::new(file) });
+    let shown = test.events(&mut page).remove(0);
+    assert!(shown["path"].is_null() && shown["why"].as_str().unwrap().starts_with("..."), "{shown}");
+    assert!(matches!(
+        command_of(&mut test, &mut page, "!accept 1"),
+        Command::Refuse { code: ErrorCode::TooLong, .. }
+    ));
+    for (at, is_refused) in [(0, false), (256 << 20, true)] {
+        page.socket.send_bytes(format!("{}\nx", json!({ "upload": { "name": "a", "at": at } })).into_bytes());
+        test.receives(&mut page);
+        assert_eq!(
+            matches!(test.server.poll_file_task().unwrap().1, PageFileTask::Refuse { .. }),
+            is_refused
+        );
+    }
+}
+
+#[test]
+fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
+    let home = ScratchDir::new();
+    let (mut test, mut pia) = visited(&home);
+    let code = test.secret_for(DoorRequest::Visitors(name("camp"), true));
+    let mut eager = test.enter(&code);
+    test.types(&mut eager, "!h camp");
+    assert!(test.closes(&eager).contains("expected a knock"));
+    let (mut waiting, _) = test.knock("Ann");
+    assert!(
+        matches!(&test.reports()[..], [SessionEvent::Notice { notice, .. }] if notice.user() == Some(name("ann2")))
+    );
+    test.happens(message("the plan"));
+    assert_eq!(test.events(&mut waiting), [Value::Null; 0]);
+    assert_eq!(test.knock("a: b").1["code"], "bad_name");
+    test.host_asks(DoorRequest::Visitors(name("camp"), false));
+    assert!(test.closes(&waiting).contains("denied"));
+    let late = test.enter(&code);
+    assert!(test.closes(&late).contains("wrong secret"));
+    assert!(matches!(command_of(&mut test, &mut pia, "still here"), Command::Send { .. }));
+    test.happens(SessionEvent::Left { re: Some(2), group: name("camp") });
+    assert!(test.closes(&pia).contains("denied") && !test.server.register().is_open());
+}
+
+#[test]
+fn knocks_visitors_and_their_pages_have_limits() {
+    let home = ScratchDir::new();
+    let (mut test, _) = visited(&home);
+    let knocks: Vec<Value> = (0..13).map(|n| test.knock(&format!("p{n}")).1).collect();
+    assert!(knocks[11]["event"] == "knocked" && knocks[12]["code"] == "busy");
+    let answers: Vec<_> =
+        (0..9).map(|n| test.host_asks(DoorRequest::Admit(format!("p{n}"))).pop().unwrap()).collect();
+    assert!(matches!(
+        &answers[7..],
+        [SessionEvent::Notice { .. }, SessionEvent::Error { code: ErrorCode::GroupFull, .. }]
+    ));
+    test.server.handle_stream_timeout(test.now + crate::web::reception::ANSWER_WITHIN);
+    assert_eq!(test.reports().len(), 4, "the others are refused");
+    let secret = test.server.register().visitors()[0].secret.clone();
+    let pages: Vec<TestPage> = (0..=VISITOR_PAGES_MAX).map(|_| test.enter(&secret)).collect();
+    assert!(test.closes(&pages[0]).contains("open elsewhere"));
+}
+
+#[test]
+fn the_end_of_the_link_closes_only_its_pages() {
+    let mut test = TestServer::new();
+    let link = test.secret_for(DoorRequest::Link(true));
+    let (own, linked) = (test.page(), test.enter(&link));
+    test.host_asks(DoorRequest::Link(false));
+    assert!(test.closes(&linked).contains("the link has ended") && !test.gets(own.stream).1);
+    let late = test.enter(&link);
+    assert!(test.closes(&late).contains("wrong secret"));
+}
