@@ -8,9 +8,9 @@ use decury::io::{Driver, random_bytes};
 use decury::machine::{Machine as _, Wakeup};
 use decury_cli::private_file;
 
+use super::config::session_config;
 use super::error::RunError;
 use super::exchange::{exchange_files, pass_records, tell_time};
-use super::start::session_config;
 use crate::cli::NodeArgs;
 use crate::model::{Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored};
 use crate::network::MachineNetwork;

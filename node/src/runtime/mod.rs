@@ -1,5 +1,6 @@
 //! The program around the session: sockets, signals, front end, and the main loop.
 
+mod config;
 mod data_location;
 mod error;
 mod exchange;

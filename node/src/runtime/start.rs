@@ -1,28 +1,26 @@
 //! Opens everything that a node needs, in the order in which a failure costs least.
 
 use std::collections::VecDeque;
-use std::io::{self, IsTerminal as _};
 use std::path::Path;
 use std::sync::Arc;
 
 use decury::base::id::UserName;
-use decury::endpoint::Protection;
-use decury::identity::NodeKeys;
-use decury::io::{Driver, random_bytes, random_u64};
+use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
 use decury_cli::platform::{open_in_browser, terminal};
 use decury_tracker::tcp::Streams;
 
+use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::{Runtime, guest};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::front_end::{self, FrontEndHandles};
-use crate::model::{Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored};
+use crate::model::{Command, InputLine, Invitation, PeopleCommand, Program, Restored};
 use crate::network::{MachineNetwork, print_status};
 use crate::own_tracker::OwnTracker;
 use crate::remembered::{self, Remembered};
-use crate::session::{Session, SessionConfig};
+use crate::session::Session;
 use crate::user_files::UserFiles;
 use crate::web::{Certificate, Guests, PagePlace, Pages, delete_unused_uploads};
 
@@ -119,35 +117,6 @@ fn start(
         stalled: false,
         stuck_since: None,
         waiting_since: None,
-    })
-}
-
-pub(super) fn session_config(
-    args: &NodeArgs,
-    name: UserName,
-    is_kept: bool,
-    restored: &Restored,
-    network: &MachineNetwork,
-    trackers: &[HostName],
-) -> Result<SessionConfig, RunError> {
-    Ok(SessionConfig {
-        name,
-        protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
-        is_guest: !is_kept,
-        tracker_key: args.only_tracker_key(&restored.trackers),
-        tracker_token: args.tracker_token,
-        addresses: network.addresses().clone(),
-        trackers: trackers.to_vec(),
-        tracker_choice: args.tracker_choice(),
-        port: network.port(),
-        peers: args.peer.clone(),
-        discover: network.is_discovering(),
-        lists_nearby: args.program == Program::Decury && args.discover,
-        suspect_after: args.suspect_after,
-        limits: args.limits.into(),
-        seed: random_u64()?,
-        faults: args.fault.clone(),
-        input_can_wait: !io::stdin().is_terminal(),
     })
 }
 

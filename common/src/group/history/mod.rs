@@ -6,7 +6,6 @@
 mod answers;
 pub(super) mod catch_up;
 pub(super) mod check;
-pub(super) mod labels;
 pub(super) mod merge;
 pub(super) mod proofs;
 pub(super) mod store;

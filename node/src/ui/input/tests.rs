@@ -432,7 +432,7 @@ fn a_command_with_stray_characters_is_neither_run_nor_sent() {
 #[test]
 fn a_refusal_says_whether_the_line_may_be_meant_to_change_the_group() {
     let changes =
-        ["!j", "!w", "!w @bob", " !j ops", "! j ops", "!jops", "!w#ops", "!k ops", "/jion ops", "!swich ops"];
+        ["!j", "!w", "!w @b/b", " !j ops", "! j ops", "!jops", "!w#ops", "!k ops", "/jion ops", "!swich ops"];
     for line in changes.into_iter().chain([" !jion ops", "!oin ops", "'!w ops'", "hi\r!j ops"]) {
         assert!(matches!(parsed(line), Command::RefuseJoin { .. }), "{line}");
     }

@@ -62,12 +62,8 @@ impl SessionHost {
                 context.record(HostEvent::PrivatePromised { id });
             }
             SessionEvent::Private { from, id, text, again, .. } => {
-                self.unshown.push(HostEvent::PrivateShown {
-                    from,
-                    id,
-                    payload: text.safe().into_owned().into(),
-                    again,
-                });
+                let payload = text.safe().into_owned().into();
+                self.unshown.push(HostEvent::PrivateShown { from, id, payload, again });
             }
             SessionEvent::Receipt { id, .. } => context.record(HostEvent::Receipt { id }),
             SessionEvent::Stored { id, .. } if self.known.keeps_tracker => {

@@ -10,6 +10,7 @@
 //! for all sides.
 
 mod batch;
+mod labels;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -17,7 +18,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::labels::Labels;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{
     HISTORY_MAX, MEMBERS_MAX, PAST_BYTES, PAST_MESSAGES_MAX, STORE_BYTES, STORE_MESSAGES,
@@ -29,6 +29,7 @@ use crate::identity::AuthorProof;
 use crate::membership::{Known, View, note, note_delivered, note_received};
 use crate::wire::membership::{HistoryChunk, HistoryMessage, HistoryRequest, HistoryScope};
 pub(in crate::group) use batch::StoredBatch;
+use labels::Labels;
 
 /// How long a [`Mark`] is kept after it was last used.
 const KEPT_FOR: Duration = Duration::from_secs(30);

@@ -78,12 +78,12 @@ fn a_page_learns_of_a_join_even_if_it_is_refused() {
 #[test]
 fn a_wrong_object_is_refused() {
     for message in [
-        json!({}),
+        json!({ "other": 1 }),
         json!({ "typed": " ", "in": "#lobby" }),
         json!({ "typed": "a", "in": "lobby" }),
         json!({ "typed": "a", "in": "#lobby", "reply_to": "b" }),
         json!({ "offer": "/etc/hosts", "in": "#lobby" }),
-        json!({ "typed": "!export shiviz a", "in": "#lobby" }),
+        json!({ "typed": "!export shiviz a" }),
     ] {
         assert!(matches!(meaning(message.clone()).0, Command::Refuse { .. }), "{message}");
     }

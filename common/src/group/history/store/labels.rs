@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
-use super::store::StoredMessage;
+use super::StoredMessage;
 use crate::base::id::MessageId;
 use crate::base::limits::{LABEL_MAX, STORE_MESSAGES};
 
