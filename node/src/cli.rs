@@ -215,6 +215,12 @@ pub enum NodeCommand {
         #[command(subcommand)]
         command: IdentityCommand,
     },
+    /// See in your browser how three nodes put messages in order
+    Lesson {
+        /// Only print the page's address, and open no browser
+        #[arg(long)]
+        stay: bool,
+    },
 }
 
 /// How to show things.

@@ -35,6 +35,14 @@ pub fn main(program: Program) -> ExitCode {
         print_status(&format!("{program}: {why}"));
         ExitCode::from(code)
     };
+    let identity_task = match args.command.clone() {
+        Some(NodeCommand::Lesson { stay }) => {
+            let done = runtime::lesson::run(stay || args.stay);
+            return done.map_or_else(|error| failed(&error.to_string(), 1), |()| ExitCode::SUCCESS);
+        }
+        Some(NodeCommand::Identity { command }) => Some(command),
+        None => None,
+    };
     args.name = name(&args);
     let Some(name) = args.name.as_ref().map(|name| name.login) else {
         return failed("no user name given; use --name USER", USAGE);
@@ -43,9 +51,9 @@ pub fn main(program: Program) -> ExitCode {
         print_status(&format!("{program}: {warning}"));
     }
     data_dir::repair(args.data.as_deref(), name);
-    let done = match &args.command {
+    let done = match &identity_task {
         None => runtime::run(args, name).map_err(|error| error.to_string()),
-        Some(NodeCommand::Identity { command }) => {
+        Some(command) => {
             identity::run(command, name, args.data.as_deref(), &pass_phrase::ask, &mut io::stdout())
                 .map_err(|error| error.to_string())
         }

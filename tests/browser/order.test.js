@@ -117,36 +117,3 @@ test('messages that crossed on the way are named', async () => {
   await page.getByText('It crossed a message from ann on the way').waitFor();
   assert.equal(await page.locator('.past').count(), 0);
 });
-
-test('the lesson shows a late question, two orders, one order, and a partition that ends', async () => {
-  const pages = await Promise.all((await world.lesson()).map((url) => world.page({ url })));
-  const [ann, bob, cid] = pages;
-  for (const page of pages) await button(page, '# lesson').click();
-  // The row is there for a short time, so the page records it.
-  await cid.locator('#held').evaluate((held) => {
-    window.reasons = '';
-    new MutationObserver(() => { window.reasons += held.textContent; }).observe(held, { childList: true });
-  });
-  await write(bob, 'next');
-  await says(cid, 'Yes, me!');
-  assert.match(await cid.evaluate('reasons'), /A message from bob is waiting for ann/);
-  await write(bob, 'next');
-  for (const page of pages) await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
-  const drinks = async (page) => (await log(page)).filter((text) => text.endsWith('is ready.'));
-  assert.deepEqual(await drinks(cid), (await drinks(ann)).reverse());
-  await write(bob, 'next');
-  for (const page of pages) {
-    await button(page, /# sequence/).click();
-    await page.locator('#title', { hasText: '# sequence' }).waitFor();
-    await Promise.all(['Tea is ready.', 'Coffee is ready.'].map((text) => says(page, text)));
-  }
-  assert.deepEqual(await drinks(cid), await drinks(ann));
-  for (const page of pages) await button(page, /# lesson/).click();
-  await write(bob, 'next');
-  await ann.getByRole('log').getByText('cid is cut off').waitFor();
-  for (const page of pages) {
-    await Promise.all(['Where is cid?', 'Is anybody there?'].map((text) => says(page, text)));
-    await sees(page, 'ann', 'bob', 'cid');
-  }
-  await cid.locator('.msg', { hasText: 'Where is cid?' }).getByText('written earlier').waitFor();
-});

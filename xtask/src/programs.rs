@@ -55,8 +55,9 @@ pub(crate) fn decury() -> DocumentedProgram {
             ("decury --web", "The same in the browser."),
             ("decury 'decury:...'", "Join the group of an invitation, which the command !invite shows."),
             ("decury tracker --listen 0.0.0.0:7400", "Help people in different networks to meet."),
+            ("decury lesson", "See in the browser how messages find their order."),
         ]),
-        see_also: "decury-identity(1), decury-tracker(1)",
+        see_also: "decury-identity(1), decury-lesson(1), decury-tracker(1)",
         command,
         ..node
     }

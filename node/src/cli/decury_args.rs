@@ -11,6 +11,7 @@ Examples:
   decury --web          the same in your browser
   decury 'decury:...'   join with an invitation, which !invite shows
   decury tracker        help people in different networks to meet
+  decury lesson         see how messages find their order
 
 While the program runs, type !help for its commands. It remembers your name, the tracker and the page's address.
 

@@ -4,6 +4,7 @@ mod data_location;
 mod error;
 mod exchange;
 mod guest;
+pub(crate) mod lesson;
 mod start;
 
 use std::collections::VecDeque;

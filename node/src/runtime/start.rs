@@ -54,7 +54,7 @@ fn visit(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), RunErr
     }
 }
 
-fn show(url: &str) {
+pub(super) fn show(url: &str) {
     // The user has the address too.
     _ = open_in_browser(url).inspect_err(|error| log::info!("cannot open the page: {error}"));
 }

@@ -5,11 +5,13 @@
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
+//! `lesson` serves another one, for `decury lesson`.
 
 mod access;
 mod connector;
 mod files;
 mod guests;
+pub(crate) mod lesson;
 mod listener;
 mod page_files;
 mod page_json;

@@ -8,7 +8,7 @@ use tungstenite::handshake::server::{Request, create_response, write_response};
 use tungstenite::http::Uri;
 
 use super::access::Access;
-use super::files;
+use super::files::PageFile;
 
 /// The longest request in bytes. A browser also sends the cookies of all other programs at the same host.
 pub(super) const REQUEST_MAX: usize = 64 * 1024;
@@ -30,6 +30,9 @@ const HEADERS: &str = "Content-Security-Policy: default-src 'none'; script-src '
     X-Content-Type-Options: nosniff\r\n\
     Cache-Control: no-store\r\n\
     Connection: close\r\n";
+
+/// Returns the file of a page at a path.
+type FindFile = fn(&str) -> Option<&'static PageFile>;
 
 /// The answer to a request.
 #[derive(Debug)]
@@ -54,11 +57,11 @@ struct HttpResponse {
 }
 
 /// Answers a request, as far as it has arrived. `unix_us` is the time in microseconds since 1970.
-pub(super) fn answer(access: &Access, unix_us: u64, bytes: &[u8]) -> HttpAnswer {
+pub(super) fn answer(access: &Access, find: FindFile, unix_us: u64, bytes: &[u8]) -> HttpAnswer {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
     let mut request = httparse::Request::new(&mut headers);
     let response = match request.parse(bytes) {
-        Ok(httparse::Status::Complete(request_len)) => match route(access, &request) {
+        Ok(httparse::Status::Complete(request_len)) => match route(access, find, &request) {
             Some(response) => response,
             None => match upgrade(bytes) {
                 Ok(response) => return HttpAnswer::Socket { response, request_len },
@@ -76,7 +79,7 @@ pub(super) fn answer(access: &Access, unix_us: u64, bytes: &[u8]) -> HttpAnswer 
 }
 
 /// Returns the answer to a complete request, or `None` if it may become a socket.
-fn route(access: &Access, request: &httparse::Request<'_, '_>) -> Option<HttpResponse> {
+fn route(access: &Access, find: FindFile, request: &httparse::Request<'_, '_>) -> Option<HttpResponse> {
     let values = |name: &str| -> Vec<&str> {
         let named = request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
         named.map(|header| str::from_utf8(header.value).unwrap_or_default().trim()).collect()
@@ -104,7 +107,7 @@ fn route(access: &Access, request: &httparse::Request<'_, '_>) -> Option<HttpRes
         });
     }
     let is_own = |origin: &str| host.is_some_and(|host| access.allows_origin(origin, host));
-    let exists = |path: &&str| matches!(*path, "" | SOCKET) || files::find(path).is_some();
+    let exists = |path: &&str| matches!(*path, "" | SOCKET) || find(path).is_some();
     Some(match access.paths(target.path()).find(exists) {
         Some(SOCKET) if matches!(values("origin")[..], [origin] if is_own(origin)) => return None,
         Some(SOCKET) => plain("403 Forbidden", "Only Decury's own page may connect here."),
@@ -113,7 +116,7 @@ fn route(access: &Access, request: &httparse::Request<'_, '_>) -> Option<HttpRes
             let headers = format!("Location: {}/\r\n", target.path());
             HttpResponse { headers, ..plain("307 Temporary Redirect", "") }
         }
-        path => match path.and_then(files::find) {
+        path => match path.and_then(find) {
             Some(file) => HttpResponse { kind: file.kind, ..plain("200 OK", file.text) },
             None => plain("404 Not Found", "There is nothing at this address."),
         },

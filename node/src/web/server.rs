@@ -21,6 +21,7 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::access::Access;
+use super::files;
 use super::page_files::{PageFileTask, PageUploads};
 use super::page_json;
 use super::page_lines::{self, PagePlaces};
@@ -268,7 +269,7 @@ impl PageServer {
 
     /// Answers a browser's request, as far as it has arrived. Returns whether the connection is a socket now.
     fn handle_http(&mut self, now: Instant, stream: StreamId, request: &[u8]) -> bool {
-        match request::answer(&self.access, self.unix_us, request) {
+        match request::answer(&self.access, files::find, self.unix_us, request) {
             HttpAnswer::Later => return false,
             HttpAnswer::Whole(response) => {
                 self.actions.extend(write(stream, response));

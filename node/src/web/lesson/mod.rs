@@ -1,0 +1,173 @@
+//! Serves the page of `decury lesson`, which is in `page/`.
+//!
+//! Hosts, origins and the secret are checked as for a user's page. After the secret, a page sends [`Request`]s, and gets
+//! the whole state of the lesson at once and after each change. So it remembers nothing, and a reload loses nothing.
+
+mod files;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
+use serde::Deserialize;
+use tungstenite::protocol::frame::coding::CloseCode;
+
+use super::access::Access;
+use super::page_socket::{Heard, PageSocket};
+use super::request::{self, HttpAnswer};
+
+/// Time for a request, and for the secret.
+const ADMIT_WITHIN: Duration = Duration::from_secs(5);
+/// The number of requests that may wait for the lesson.
+const REQUESTS_MAX: usize = 64;
+
+/// What the student asks for.
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Request {
+    /// Begins the step with this index anew.
+    Step(usize),
+    /// Opens the links that are held or cut.
+    Release,
+    /// Types a text at the node with this index.
+    Write { node: usize, text: String },
+}
+
+/// The server of the lesson's page, without I/O.
+#[derive(Debug)]
+pub(crate) struct LessonServer {
+    access: Access,
+    connections: BTreeMap<StreamId, Connection>,
+    actions: VecDeque<StreamAction>,
+    requests: VecDeque<Request>,
+    state: String,
+    /// The time in microseconds since 1970.
+    unix_us: u64,
+}
+
+#[derive(Debug)]
+struct Connection {
+    /// The start of the HTTP request, until there is a socket.
+    request: Vec<u8>,
+    socket: Option<PageSocket>,
+    /// The latest time for the secret, or `None` once it has come.
+    until: Option<Instant>,
+}
+
+impl LessonServer {
+    pub(crate) fn new(bound: SocketAddr, secret: &[u8; 32], state: String) -> LessonServer {
+        let (access, (connections, actions, requests)) =
+            (Access::new(bound, None, secret, false), Default::default());
+        LessonServer { access, connections, actions, requests, state, unix_us: 0 }
+    }
+
+    /// Returns the page's address with its secret.
+    pub(crate) fn url(&self) -> String {
+        self.access.url()
+    }
+
+    /// Sets the time that answers carry, in microseconds since 1970.
+    pub(crate) fn set_time(&mut self, unix_us: u64) {
+        self.unix_us = unix_us;
+    }
+
+    pub(crate) fn poll_request(&mut self) -> Option<Request> {
+        self.requests.pop_front()
+    }
+
+    /// Sends a new state to all pages, and keeps it for later ones.
+    pub(crate) fn show(&mut self, state: String) {
+        for (&stream, connection) in self.connections.iter_mut().filter(|(_, it)| it.until.is_none()) {
+            if let Some(socket) = &mut connection.socket {
+                socket.send(state.clone());
+                self.actions.push_back(StreamAction::Write { stream, bytes: socket.take_bytes() });
+            }
+        }
+        self.state = state;
+    }
+
+    /// Handles bytes, and adds the answer to `out`. Returns whether the connection stays open.
+    fn read(&mut self, connection: &mut Connection, bytes: &[u8], out: &mut Vec<u8>) -> bool {
+        let Some(socket) = &mut connection.socket else {
+            connection.request.extend(bytes);
+            return match request::answer(&self.access, files::find, self.unix_us, &connection.request) {
+                HttpAnswer::Later => true,
+                HttpAnswer::Whole(response) => {
+                    out.extend(response);
+                    false
+                }
+                HttpAnswer::Socket { response, request_len } => {
+                    out.extend(response);
+                    connection.socket = Some(PageSocket::new());
+                    let request = std::mem::take(&mut connection.request);
+                    self.read(connection, &request[request_len..], out)
+                }
+            };
+        };
+        socket.handle_bytes(bytes);
+        let refusal = loop {
+            match socket.poll() {
+                Heard::Nothing => break None,
+                Heard::Text(text) if connection.until.is_none() => match serde_json::from_str(&text) {
+                    Ok(request) if self.requests.len() < REQUESTS_MAX => self.requests.push_back(request),
+                    Ok(_) => break Some((CloseCode::Again, "too many requests at once")),
+                    Err(_) => break Some((CloseCode::Invalid, "expected a request")),
+                },
+                Heard::Text(text) if self.access.opens(&text) => {
+                    connection.until = None;
+                    socket.send(self.state.clone());
+                }
+                Heard::Text(_) => break Some((CloseCode::Policy, "wrong secret")),
+                Heard::Bytes(_) => break Some((CloseCode::Unsupported, "expected text")),
+                Heard::End => break Some((CloseCode::Normal, "")),
+            }
+        };
+        if let Some((code, reason)) = refusal {
+            socket.close(code, reason);
+        }
+        out.extend(socket.take_bytes());
+        refusal.is_none()
+    }
+}
+
+impl StreamMachine for LessonServer {
+    fn handle_opened(&mut self, now: Instant, stream: StreamId, _peer: SocketAddr) {
+        let connection = Connection { request: Vec::new(), socket: None, until: Some(now + ADMIT_WITHIN) };
+        self.connections.insert(stream, connection);
+    }
+
+    fn handle_bytes(&mut self, _now: Instant, stream: StreamId, bytes: &[u8]) {
+        let Some(mut connection) = self.connections.remove(&stream) else { return };
+        let mut out = Vec::new();
+        let stays = self.read(&mut connection, bytes, &mut out);
+        self.actions.extend((!out.is_empty()).then_some(StreamAction::Write { stream, bytes: out }));
+        match stays {
+            true => _ = self.connections.insert(stream, connection),
+            false => self.actions.push_back(StreamAction::Close { stream }),
+        }
+    }
+
+    fn handle_closed(&mut self, _now: Instant, stream: StreamId) {
+        self.connections.remove(&stream);
+    }
+
+    fn handle_stream_timeout(&mut self, now: Instant) {
+        self.connections.retain(|&stream, connection| {
+            let is_late = connection.until.is_some_and(|until| until <= now);
+            self.actions.extend(is_late.then_some(StreamAction::Close { stream }));
+            !is_late
+        });
+    }
+
+    fn poll_stream(&mut self, _now: Instant) -> Option<StreamAction> {
+        self.actions.pop_front()
+    }
+
+    fn poll_stream_timeout(&self) -> Option<Wakeup> {
+        let until = self.connections.values().filter_map(|connection| connection.until).min();
+        until.map(|at| Wakeup { at, reason: "lesson: a browser must say what it wants" })
+    }
+}
