@@ -4,8 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use decury_tests::sim::plan::{PinnedPlan, Plan};
-use decury_tests::sim::report;
-use decury_tests::sim::run;
+use decury_tests::sim::{people, report, run};
 
 /// Runs a plan, which these options of `swarm` select.
 fn must_hold(plan: &Plan, options: &str) {
@@ -26,6 +25,20 @@ fn plans_that_broke_a_promise_once_do_not_any_more() {
     for file in files {
         let pinned = PinnedPlan::parse(&fs::read_to_string(&file).unwrap()).unwrap();
         must_hold(&pinned.plan, &format!("--plan {}", file.display()));
+    }
+}
+
+#[test]
+fn people_amend_messages_and_remove_each_other_under_faults() {
+    let mut reached = people::Reached::new();
+    for seed in 1..=12 {
+        let (outcome, more) = people::run(seed, false);
+        let replay = report::replay(&format!("--people --seed {seed} --runs 1"));
+        assert!(outcome.violation.is_none(), "{outcome:?}\n{replay}");
+        reached.extend(more);
+    }
+    for situation in ["texts after a removal", "removals resisted", "amendments", "withdrawn texts"] {
+        assert!(reached.contains_key(situation), "no run has {situation}");
     }
 }
 

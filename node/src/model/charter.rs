@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{GroupId, UserName};
 use decury::identity::{GroupKey, Signature, UserKey, UserSecret};
+use decury::order::Order;
 use ring::digest;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +19,8 @@ pub const CHARTER_MAX: usize = 24;
 pub const ROSTER_MAX: usize = 32;
 /// The room for entries that were made at the same time as the last ones.
 const CONCURRENT_MAX: usize = 8;
+/// The number of combinations of removals whose keys are worked out.
+const STATES_MAX: usize = 128;
 const PURPOSE: &str = "charter";
 
 type Half = [u8; 16];
@@ -111,6 +114,35 @@ impl Charter {
         let secrets: BTreeSet<Half> = self.removals().map(|(_, removal)| removal.secret).collect();
         let secrets: Vec<u8> = secrets.into_iter().flatten().collect();
         (!secrets.is_empty()).then(|| self.key_with(hash(&[b"decury key", &secrets])))
+    }
+
+    /// Returns the ids that the group can have had at members who knew only some of the removals.
+    ///
+    /// Signatures and letters name these ids, and may arrive before anything that their authors tell.
+    pub fn ids(&self, order: Order) -> BTreeSet<GroupId> {
+        let removals = || self.entries.iter().filter(|entry| matches!(entry.decision, Decision::Removal(_)));
+        let id = |known: u64| {
+            let entries =
+                removals().zip(0..).filter(|(_, at)| known >> at & 1 == 1).map(|(it, _)| it.clone());
+            Charter { entries: entries.collect(), ..*self }.key().map(|key| key.group(order))
+        };
+        // Each state has a bit for each known removal. A removal comes with those that its author knew.
+        let (mut states, mut next) = (vec![(0, None)], 0);
+        while let Some(&(known, _)) = states.get(next).filter(|_| states.len() < STATES_MAX) {
+            // The first id does not follow from the charter, so each author's first removal may have left it.
+            let mut authors = BTreeSet::new();
+            for ((by, removal), at) in self.all_removals().zip(0..) {
+                let is_left = |&(part, id): &(u64, _)| part & !known == 0 && id == Some(removal.left);
+                let more = known | 1 << at;
+                if (authors.insert(by) || states.iter().any(is_left)) && states.iter().all(|it| it.0 != more)
+                {
+                    states.push((more, id(more)));
+                }
+            }
+            next += 1;
+        }
+        let left = self.all_removals().map(|(_, removal)| removal.left);
+        states.into_iter().filter_map(|(_, id)| id).chain(left).collect()
     }
 
     /// Returns the founder's key.
@@ -262,6 +294,8 @@ mod tests {
         let both = merged(&left, &right);
         assert_eq!(both.key(), merged(&right, &left).key());
         assert!(both.key() != left.key() && both.key() != right.key());
+        let ids = both.ids(Order::Fifo);
+        assert!([&left, &right].iter().all(|side| ids.contains(&side.key().unwrap().group(Order::Fifo))));
         assert_eq!(both.gone(), [3, 4].map(|n| user(n).key()).into());
         assert!(both.staying().is_disjoint(&both.gone()) && both.staying().len() == 4);
     }

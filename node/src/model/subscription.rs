@@ -58,4 +58,9 @@ impl Ticket {
         }
         self
     }
+
+    /// Whether [`Ticket::under`] has bound the ticket to this id, which the group has got since the ticket was issued.
+    pub(crate) fn is_under(&self, group: decury::base::id::GroupId) -> bool {
+        self.0.ends_with(&group.0.to_le_bytes())
+    }
 }

@@ -9,11 +9,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use decury_tests::sim::panics;
+use decury_tests::sim::people::{self, Reached};
 use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{replica, report};
+use decury_tests::sim::{panics, replica, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -45,6 +45,9 @@ struct SwarmArgs {
     /// Simulate replicated state machines, and check that their use is linearizable.
     #[arg(long, conflicts_with_all = ["shrink", "plan", "pin"])]
     replicas: bool,
+    /// Simulate users of a secret group who amend messages and remove each other.
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas"])]
+    people: bool,
     /// Run the plan in this file once, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
@@ -67,6 +70,7 @@ struct Swarm {
     delivered: AtomicU64,
     virtual_seconds: AtomicU64,
     failed: Mutex<Vec<(u64, String)>>,
+    reached: Mutex<Reached>,
 }
 
 fn main() -> ExitCode {
@@ -92,6 +96,7 @@ fn main() -> ExitCode {
         delivered: AtomicU64::new(0),
         virtual_seconds: AtomicU64::new(0),
         failed: Mutex::new(Vec::new()),
+        reached: Mutex::default(),
         args,
         pinned,
     };
@@ -108,6 +113,9 @@ fn main() -> ExitCode {
         }
     });
     println!("{}", swarm.figures());
+    for (situation, count) in swarm.reached.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner()) {
+        println!("{count:>9} {situation}");
+    }
     let failed = swarm.failed.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
     if failed.is_empty() {
         return ExitCode::SUCCESS;
@@ -128,12 +136,13 @@ impl Swarm {
     fn work(&self) {
         while let Some(seed) = self.next_seed() {
             let pinned = self.pinned.as_deref().and_then(|text| PinnedPlan::parse(text).ok());
-            let drawn = || (!self.args.replicas).then(|| Plan::from_seed(seed));
+            let drawn = || (!self.args.replicas && !self.args.people).then(|| Plan::from_seed(seed));
             let plan = pinned.map(|pinned| pinned.plan).or_else(drawn);
             let print = self.args.trace && !self.args.shrink;
             let outcome = match &plan {
                 Some(plan) if print => run::run_printed(plan),
                 Some(plan) => run::run(plan),
+                None if self.args.people => self.run_people(seed, print),
                 None => replica::run(seed, print),
             };
             self.done.fetch_add(1, Ordering::Relaxed);
@@ -143,6 +152,13 @@ impl Swarm {
             self.virtual_seconds.fetch_add(outcome.ended.as_micros() / 1_000_000, Ordering::Relaxed);
             self.judge(seed, plan.as_ref(), &outcome);
         }
+    }
+
+    fn run_people(&self, seed: u64, print: bool) -> RunOutcome {
+        let (outcome, reached) = people::run(seed, print);
+        let mut all = self.reached.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+        reached.into_iter().for_each(|(situation, count)| *all.entry(situation).or_default() += count);
+        outcome
     }
 
     fn next_seed(&self) -> Option<u64> {
@@ -158,9 +174,10 @@ impl Swarm {
         if !self.args.keep_going {
             self.stop.store(true, Ordering::Relaxed);
         }
+        let kind = if self.args.people { "people" } else { "replicas" };
         match plan {
             Some(plan) => self.print_outcome(plan, outcome, failed.is_empty()),
-            None => println!("{}\n", report::replay(&format!("--replicas --seed {seed} --runs 1"))),
+            None => println!("{}\n", report::replay(&format!("--{kind} --seed {seed} --runs 1"))),
         }
         failed.push((plan.map_or(seed, |plan| plan.seed), violation.to_string()));
     }

@@ -14,7 +14,7 @@
 //! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
-//! - [`replica`]: runs of their own for replicated state machines.
+//! - [`replica`], [`people`]: runs of their own for replicated state machines, and for amendments and removals.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
 //! - [`scripted_world`]: a world for scripted scenarios that read like prose.
 //!
@@ -39,6 +39,7 @@ pub mod members;
 pub mod network;
 pub mod panics;
 pub mod payload;
+pub mod people;
 pub mod plan;
 pub mod program;
 mod queue;

@@ -157,6 +157,9 @@ impl Core {
     /// Takes in new cards and new users. Returns whether there were any.
     pub(crate) fn refresh_people(&mut self, now: Instant) -> bool {
         while let Some(node) = self.endpoint.poll_card() {
+            // A user's former node stays a peer for a while, and its card must not count again.
+            let user = |node| self.endpoint.certificate(node).map(|its| its.user);
+            self.people.nodes.retain(|other| user(*other) != user(node));
             self.people.nodes.insert(node);
             self.people.is_stale = true;
         }

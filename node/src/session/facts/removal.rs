@@ -260,12 +260,19 @@ impl Facts {
         charter: Charter,
     ) {
         let known: &mut KnownGroup = self.groups.entry(group).or_default();
-        let before = known.stored.facts.charter.replace(charter.clone()).unwrap_or_else(|| charter.blank());
-        let key = charter.key().filter(|key| core.secrets.key(group) != Some(*key));
-        let moved = key.zip(core.secrets.order(group));
-        if let Some((_, order)) = moved {
-            known.leave_id(core.secrets.id(group, order));
+        let before = known.stored.facts.charter.replace(charter.clone());
+        let mut moved = None;
+        if let Some((key, order)) = charter.key().zip(core.secrets.order(group)) {
+            let (present, id, ids) = (core.secrets.id(group, order), key.group(order), charter.ids(order));
+            if present != id {
+                known.leave_id(present);
+            }
+            known.succeed(ids.iter().copied().filter(|earlier| *earlier != id));
+            // A void removal keeps the key, but some may have signed under its key. Only a new stay accepts that.
+            let has_new_ids = before.as_ref().is_some_and(|before| before.ids(order) != ids);
+            moved = (present != id || has_new_ids).then_some((key, order));
         }
+        let before = before.unwrap_or_else(|| charter.blank());
         known.told.clear();
         known.save(core, group);
         core.push(Effect::ShareFacts);
@@ -277,9 +284,8 @@ impl Facts {
         let Some((key, order)) = moved else { return };
         groups.follow(core, now, group, key, order);
         core.push(Effect::Rekeyed(group));
-        for (_, removal) in
-            charter.removals().filter(|(_, new)| before.removals().all(|(_, old)| old != *new))
-        {
+        let mut gone = before.gone();
+        for (_, removal) in charter.removals().filter(|(_, removal)| gone.insert(removal.key)) {
             report(core, re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
         }
     }

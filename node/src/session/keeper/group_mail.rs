@@ -150,5 +150,5 @@ impl GroupMail {
 fn is_of_known_key(core: &Core, group: GroupName, ticket: Ticket) -> bool {
     let mut ids =
         core.secrets.present_id(group).into_iter().chain(core.secrets.earlier(group).iter().copied());
-    core.letters.group_of(ticket).is_some() || ids.any(|id| ticket.under(id) == ticket)
+    core.letters.group_of(ticket).is_some() || ids.any(|id| ticket.is_under(id))
 }

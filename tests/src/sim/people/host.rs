@@ -1,0 +1,346 @@
+//! A host that runs a session with a slow disk, for a user who types lines and does not accept a removal.
+
+use std::cell::RefCell;
+use std::collections::{BTreeSet, VecDeque};
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use decury::base::id::GroupName;
+use decury::base::rng::Rng;
+use decury::base::time::Instant;
+use decury::base::version::Capabilities;
+use decury::endpoint::{Endpoint, StoredMessage};
+use decury::identity::UserSecret;
+use decury::machine::{Machine, Wakeup};
+use decury_node::model::{
+    Chat, HostName, InputLine, JournalRecord, Notice, Original, PeopleNotice, SessionEvent, StoreReply,
+    StoreTask,
+};
+use decury_node::session::{Session, SessionConfig};
+use decury_node::store::memory::Memory;
+use decury_node::ui::input::parse;
+use decury_node::ui::line_reader::InputText;
+use decury_tracker::stream_machine::StreamMachine;
+
+use super::journal::{Journal, Removal, Revision, StoredCopy, serial};
+use super::{FOUNDER, Setup, host_of, name};
+use crate::sim::HostId;
+use crate::sim::checks::Violation;
+use crate::sim::limits::COMMIT_WITHIN;
+use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
+
+#[derive(Clone)]
+pub(super) struct PersonHost {
+    setup: Rc<Setup>,
+    journal: Rc<RefCell<Journal>>,
+    host: HostId,
+    rng: Rng,
+    session: Session,
+    disk: Memory,
+    /// The records that are not committed yet, and when they will be.
+    writing: Vec<JournalRecord>,
+    commit_at: Option<Instant>,
+    stalls_until: Instant,
+    committed: u64,
+    /// The tasks that the store has not looked at.
+    tasks: VecDeque<StoreTask>,
+    typed: VecDeque<Bytes>,
+    lines: u64,
+    reported: u64,
+    /// The users whom this node has had in a view.
+    known: BTreeSet<HostId>,
+    /// Whether the node wants to leave the group. Its user kills it before it can say or store that.
+    is_stopped: bool,
+}
+
+fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
+    let peers = setup.users().filter(|peer| *peer != boot.host && setup.tracker.is_none());
+    SessionConfig {
+        name: boot.name,
+        protection: boot.protection.clone(),
+        is_guest: false,
+        tracker_key: None,
+        tracker_token: None,
+        tracker_choice: Default::default(),
+        addresses: std::iter::once(boot.host.address()).collect(),
+        trackers: setup.tracker.map(HostId::address).map(HostName::from).into_iter().collect(),
+        port: boot.host.address().port(),
+        peers: peers.map(HostId::address).map(HostName::from).collect(),
+        lists_nearby: false,
+        discover: false,
+        suspect_after: setup.suspect_after,
+        limits: decury::PeerLimits::default(),
+        seed: boot.seed,
+        faults: Vec::new(),
+        input_can_wait: true,
+    }
+}
+
+impl PersonHost {
+    pub(super) fn new(boot: Boot, setup: Rc<Setup>, shared: Rc<RefCell<Journal>>) -> PersonHost {
+        let (host, mut rng) = (boot.host, Rng::from_seed(boot.seed));
+        let disk = match &boot.disk {
+            Some(Disk::Node(disk)) => Memory::clone(disk),
+            _ => Memory::new(boot.name, UserSecret::from_bytes(&[host.0 as u8; 32])),
+        };
+        let (mut restored, mut journal) = (disk.restored(), shared.borrow_mut());
+        if std::mem::take(&mut journal.user(host).has_resisted) {
+            // Without a charter, the node does not believe the letter about its removal.
+            restored.facts.values_mut().for_each(|stored| stored.facts.charter = None);
+        }
+        if journal.users[&FOUNDER].removed.contains(&host) && rng.chance(1, 2) {
+            journal.count("old invitations tried");
+            restored.groups.clear();
+            // What the user writes from now on is meant for whoever has the first key.
+            journal.user(host).removed.clear();
+        }
+        let user = journal.user(host);
+        let invitation = user.invitation.as_ref().filter(|_| restored.groups.is_empty());
+        let typed = invitation.map(|invitation| format!("!j {invitation}").into()).into_iter().collect();
+        user.shown.clear();
+        for chat in setup.users().map(|other| Chat::User(name(other))).chain([Chat::Group(setup.group)]) {
+            let lines = disk.messages(chat, &[]).0.into_iter();
+            user.shown.extend(lines.map(|line| ((chat, line.id), Revision::of(&line.text))));
+        }
+        (user.view, user.offers, user.title, user.disk) = (None, None, None, Some(disk.clone()));
+        drop(journal);
+        let mut session = Session::new(config(&boot, &setup), restored, boot.now);
+        session.set_epoch(boot.now, Setup::epoch(host));
+        PersonHost {
+            setup,
+            journal: shared,
+            host,
+            rng,
+            session,
+            disk,
+            writing: Vec::new(),
+            commit_at: None,
+            stalls_until: Instant::ZERO,
+            committed: 0,
+            tasks: VecDeque::new(),
+            typed,
+            lines: 0,
+            reported: 0,
+            known: BTreeSet::new(),
+            is_stopped: false,
+        }
+    }
+
+    /// Returns the session, unless it has begun to obey a removal.
+    fn running(&mut self) -> Option<&mut Session> {
+        while let Some(task) = self.session.poll_task() {
+            if matches!(task, StoreTask::Append(JournalRecord::Left { .. })) {
+                let mut journal = self.journal.borrow_mut();
+                (self.is_stopped, journal.user(self.host).has_resisted) = (true, true);
+                journal.count("removals resisted");
+            }
+            self.tasks.push_back(task);
+        }
+        (!self.is_stopped).then_some(&mut self.session)
+    }
+
+    /// Does the store's tasks. Returns whether it has answered.
+    fn store(&mut self, context: &mut HostContext<'_>) -> bool {
+        let mut has_answered = false;
+        while self.running().is_some()
+            && let Some(task) = self.tasks.pop_front()
+        {
+            match task {
+                StoreTask::Append(record) => self.writing.push(record),
+                StoreTask::Lookup(lookup) => {
+                    self.commit(context);
+                    let from = (self.host == self.setup.forger).then(|| name(self.host));
+                    let claim = |it: Original| Original { from: from.unwrap_or(it.from), ..it };
+                    let found = self.disk.look_up(lookup).map(|(it, version)| (claim(it), version));
+                    self.session.handle_store_reply(context.now, StoreReply::LookedUp(Ok(found)));
+                    has_answered = true;
+                }
+                StoreTask::Query(_) | StoreTask::Search(_) | StoreTask::Export(_) => {}
+            }
+        }
+        if self.writing.is_empty() || self.is_stopped {
+            return has_answered;
+        }
+        let delay = || context.now + self.rng.between(Duration::ZERO, COMMIT_WITHIN);
+        let at = self.stalls_until.max(*self.commit_at.get_or_insert_with(delay));
+        (at <= context.now && self.commit(context)) || has_answered
+    }
+
+    fn commit(&mut self, context: &mut HostContext<'_>) -> bool {
+        self.commit_at = None;
+        if self.writing.is_empty() {
+            return false;
+        }
+        for record in std::mem::take(&mut self.writing) {
+            self.committed += 1;
+            if self.disk.append(context.now.as_micros(), record.clone()) {
+                self.note_record(record, context);
+            }
+        }
+        self.journal.borrow_mut().user(self.host).disk = Some(self.disk.clone());
+        self.disk.take_reviews().for_each(|review| self.session.handle_store_reply(context.now, review));
+        self.session.handle_store_reply(context.now, StoreReply::Stored(self.committed));
+        true
+    }
+
+    fn note_record(&mut self, record: JournalRecord, context: &mut HostContext<'_>) {
+        let private =
+            |user, id, from, text| (Chat::User(user), StoredMessage::direct(id, from, text), None, false);
+        let (chat, message, written_at, is_caught_up) = match record {
+            JournalRecord::Delivered { group, message, written_at, caught_up } => {
+                (Chat::Group(group), *message, written_at, caught_up)
+            }
+            JournalRecord::PrivateSent { to, id, text } => private(to, id, name(self.host), text),
+            JournalRecord::PrivateReceived { from, id, text } => private(from, id, from, text),
+            _ => return,
+        };
+        let (mut journal, copy) =
+            (self.journal.borrow_mut(), StoredCopy { message, written_at, is_caught_up });
+        if let Some(trace) = &mut context.history.trace {
+            trace.line(context.world_now, format_args!("{} STORES {copy:?}", self.host));
+        }
+        if let Err((promise, what)) = journal.check_time(&self.setup, context.world_now, &copy) {
+            let what = format!("at {}, {what}", self.host);
+            context.history.violate(Violation { at: context.world_now, promise, what });
+        }
+        let user = journal.user(self.host);
+        user.texts.extend(serial(&copy.message.payload));
+        if is_caught_up {
+            let is_alone = user.view.as_ref().is_some_and(|(_, members)| members.len() == 1);
+            journal.count(if is_alone {
+                "messages caught up alone, from the mailbox"
+            } else {
+                "messages caught up"
+            });
+        }
+        journal.note_stored(self.host, chat, copy);
+    }
+
+    fn on_event(&mut self, event: SessionEvent) {
+        let mut journal = self.journal.borrow_mut();
+        let user = journal.user(self.host);
+        match event {
+            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+                self.known.extend(view.names().map(host_of));
+                user.view = Some((view.id, view.names().map(host_of).collect()));
+                user.offers = self.session.invitation(self.setup.group);
+            }
+            SessionEvent::Message { message, text, .. } => {
+                user.texts.extend(serial(&message.payload));
+                user.shown.entry((Chat::Group(message.group), message.id)).or_insert(Revision::of(&text));
+            }
+            SessionEvent::Amended { chat, id, from, change } => {
+                user.shown.entry((chat, id)).or_default().apply(from, &change);
+            }
+            SessionEvent::Titled { title, .. } => {
+                user.title = title.map(|title| title.as_str().to_owned());
+                user.texts.extend(user.title.as_ref().and_then(|title| serial(title.as_bytes())));
+            }
+            SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => user.has_gap = true,
+            SessionEvent::Notice { re, notice: Notice::People(PeopleNotice::Removed(_, removed)) } => {
+                user.removed.insert(host_of(removed));
+                if re.is_some() {
+                    let is_away = user.view.as_ref().is_some_and(|(_, members)| *members != self.known);
+                    journal.count(if is_away {
+                        "removals while users are away"
+                    } else {
+                        "removals with all here"
+                    });
+                    journal.removals.push(Removal {
+                        by: self.host,
+                        user: host_of(removed),
+                        known: self.known.clone(),
+                    });
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl HostProgram for PersonHost {
+    fn machine(&mut self) -> Option<&mut dyn Machine> {
+        self.running().map(|session| session as _)
+    }
+
+    fn streams(&mut self) -> Option<&mut dyn StreamMachine> {
+        self.running().map(|session| session as _)
+    }
+
+    fn endpoint(&self) -> Option<&Endpoint> {
+        Some(self.session.endpoint())
+    }
+
+    fn tracker_capabilities(&self) -> Option<Capabilities> {
+        self.session.tracker_capabilities()
+    }
+
+    fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
+        match command {
+            UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
+            UserCommand::Quit => self.session.quit(context.now),
+            _ => {}
+        }
+    }
+
+    fn attend(&mut self, context: &mut HostContext<'_>) -> bool {
+        let before = (self.reported, self.lines);
+        while let Some(event) = self.running().and_then(|session| session.poll_event(context.now)) {
+            if let Some(trace) = &mut context.history.trace {
+                trace.line(context.world_now, format_args!("{} REPORTS {event:?}", self.host));
+            }
+            self.reported += 1;
+            self.on_event(event);
+        }
+        self.session.handle_shown(self.reported);
+        while self.running().is_some_and(|session| session.wants_input())
+            && let Some(line) = self.typed.pop_front()
+            && let Some(command) = parse(InputText::Whole(&line))
+        {
+            if let Some(trace) = &mut context.history.trace {
+                trace.line(context.world_now, format_args!("{} TYPES {line:?}", self.host));
+            }
+            self.lines += 1;
+            self.journal.borrow_mut().note_typed(self.host, context.world_now, &line);
+            self.session.submit(context.now, InputLine { re: Some(self.lines), command });
+        }
+        self.store(context) || before != (self.reported, self.lines)
+    }
+
+    fn has_ended(&self) -> bool {
+        let is_done = !self.session.has_events() && self.writing.is_empty();
+        self.is_stopped || (self.session.ended().is_some() && is_done)
+    }
+
+    fn stall_disk(&mut self, until: Instant) {
+        self.stalls_until = until;
+    }
+
+    /// The world asks for the disk when the program has ended.
+    fn disk(&self) -> Option<Disk> {
+        let mut journal = self.journal.borrow_mut();
+        journal.crashed.extend(self.session.ended().is_none().then(|| self.session.endpoint().incarnation()));
+        (journal.user(self.host).view, journal.user(self.host).offers) = (None, None);
+        Some(Disk::Node(Box::new(self.disk.clone())))
+    }
+
+    fn wakeup(&self) -> Option<Wakeup> {
+        Some(Wakeup { at: self.commit_at?.max(self.stalls_until), reason: "the disk commits" })
+    }
+
+    fn wants(&self, group: GroupName) -> bool {
+        group == self.setup.group
+    }
+
+    fn status(&self) -> String {
+        let journal = self.journal.borrow();
+        let user = &journal.users[&self.host];
+        let id = user.offers.as_ref().and_then(|it| Some(it.key?.group(it.order)));
+        format!("{id:?} {:?}, told of the removal of {:?}, typed {:?}", user.view, user.removed, self.typed)
+    }
+
+    fn boxed_clone(&self) -> Box<dyn HostProgram> {
+        Box::new(self.clone())
+    }
+}
