@@ -66,7 +66,8 @@ impl Core {
         }
     }
 
-    fn show_card(&mut self, now: Instant) {
+    /// Sends the card to the members of all groups, ahead of this node's next messages.
+    pub(crate) fn show_card(&mut self, now: Instant) {
         if let Some(micros) = self.people.epoch {
             self.endpoint.set_card(now, Stamp { micros, name: self.own_name().cloned() }.encode());
         }

@@ -150,6 +150,7 @@ impl Session {
     /// Notes who is here now. The users in `left` had all messages when they left.
     fn note_view(&mut self, now: Instant, group: GroupName, view: &ViewInfo, left: &[UserName]) {
         self.core.note_view(view);
+        self.core.show_card(now);
         self.nearby.update(&self.core, now);
         self.groups.note_members(&mut self.core, group, view);
         self.private.look_again(&mut self.core, now, |to, _| view.names().any(|name| name == to));

@@ -27,7 +27,7 @@ pub(super) fn one_view(journal: &Journal, members: &[HostId]) -> Result<(), Brok
 }
 
 /// Returns the users who must be in the group. A newcomer whom no remover knew may be left behind.
-fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
+pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
     let (gone, newcomer) = (journal.gone(setup), setup.newcomer());
     let [invited, present] = [&journal.users[&newcomer].invitation, &journal.users[&FOUNDER].offers];
     let has_key = invited.as_ref().zip(present.as_ref()).is_some_and(|(one, other)| one.key == other.key);
@@ -201,6 +201,10 @@ impl<'a> End<'a> {
                 continue;
             };
             require(kept.contains(&id), "history stays", || format!("{host} no longer passes on {id}"))?;
+            if copy.written_at.is_none() && self.journal.before_card.contains(&id) {
+                self.reached.push("excused: no time, because the sender's card was lost");
+                continue;
+            }
             require(copy.written_at.is_some(), "time of writing", || {
                 format!("{host} has none for {copy:?}")
             })?;

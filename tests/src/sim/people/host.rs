@@ -135,6 +135,11 @@ impl PersonHost {
                 (self.is_stopped, journal.user(self.host).has_resisted) = (true, true);
                 journal.count("removals resisted");
             }
+            if let StoreTask::Append(JournalRecord::Delivered { message, caught_up: false, .. }) = &task
+                && self.session.endpoint().card(message.id.sender.incarnation).is_none()
+            {
+                self.journal.borrow_mut().before_card.insert(message.id);
+            }
             self.tasks.push_back(task);
         }
         (!self.is_stopped).then_some(&mut self.session)

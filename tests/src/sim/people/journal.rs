@@ -116,6 +116,8 @@ pub(super) struct Journal {
     pub(super) removals: Vec<Removal>,
     /// The nodes that have ended without leaving.
     pub(super) crashed: BTreeSet<Incarnation>,
+    /// The messages that have reached a node before any card with their sender's time of day.
+    pub(super) before_card: BTreeSet<MessageId>,
     /// The time of writing of each message, as the first node had it.
     times: BTreeMap<MessageId, u64>,
     /// The texts that all members had erased before the newcomer came.

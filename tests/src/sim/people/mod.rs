@@ -199,11 +199,36 @@ impl PeopleRun<'_> {
         Ok(())
     }
 
+    /// Checks that a member who has missed a removal gets the new key from another one, while the remover is away.
+    fn follow_without_the_remover(&mut self) -> Result<(), Broken> {
+        let members = checks::members(&self.setup, &self.journal.borrow());
+        let [_, follower, away, user, ..] = members[..] else { return Ok(()) };
+        self.world.run_for(Duration::from_secs(1));
+        self.world.kill(away);
+        self.type_lines(FOUNDER, [format!("!remove {user}")]);
+        self.world.run_for(Duration::from_secs(1));
+        self.world.kill(FOUNDER);
+        self.world.start(away);
+        let has_followed = self.world.run_until(CONVERGES_WITHIN, |_| {
+            let users = &self.journal.borrow().users;
+            let is_together = users[&follower].view.as_ref().is_some_and(|(_, all)| all.contains(&away));
+            is_together && users[&away].removed.contains(&user)
+        });
+        if !has_followed {
+            return Err(("members follow", format!("{follower} does not bring {away} to the new key")));
+        }
+        self.journal.borrow_mut().count("keys passed on without the remover");
+        self.wait(CONVERGES_WITHIN, checks::all_follow)
+    }
+
     fn converge(&mut self) -> Result<(), Broken> {
         self.world.heal();
         self.start_all();
         self.world.run_for(Duration::from_secs(2));
         self.wait(CONVERGES_WITHIN, checks::all_follow)?;
+        if self.rng.chance(1, 2) {
+            self.follow_without_the_remover()?;
+        }
         // The removed users try once more, while the others write.
         let gone = self.journal.borrow().gone(&self.setup);
         for host in gone {

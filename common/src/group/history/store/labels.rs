@@ -4,12 +4,17 @@
 //! duplicate, so it needs no capability. The author's signature does not cover a label.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::StoredMessage;
-use crate::base::id::MessageId;
+use crate::base::id::{MessageId, ViewId};
 use crate::base::limits::{LABEL_MAX, STORE_MESSAGES};
+use crate::base::time::Instant;
+
+/// How long the answers about a view wait for an application that does not read.
+const AWAITED_FOR: Duration = Duration::from_millis(50);
 
 impl StoredMessage {
     /// Returns the label of this message in the form that follows it in a list.
@@ -32,11 +37,19 @@ impl StoredMessage {
 pub(in crate::group) struct Labels {
     labels: BTreeMap<MessageId, Bytes>,
     by_age: VecDeque<MessageId>,
+    /// The last view whose history was requested while messages were unread, and when.
+    awaited: Option<(ViewId, Instant)>,
 }
 
 impl Labels {
     pub(in crate::group) fn get(&self, id: MessageId) -> Option<&Bytes> {
         self.labels.get(&id)
+    }
+
+    /// Whether to leave a request unanswered until its repetition, because an application labels what it reads.
+    pub(in crate::group) fn are_awaited(&mut self, now: Instant, view: ViewId) -> bool {
+        self.awaited.take_if(|(earlier, _)| *earlier < view);
+        !self.labels.is_empty() && now < self.awaited.get_or_insert((view, now)).1 + AWAITED_FOR
     }
 
     /// Keeps a label, unless it is too long or the message has one.
