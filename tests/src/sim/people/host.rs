@@ -252,7 +252,7 @@ impl PersonHost {
                     } else {
                         "removals with all here"
                     });
-                    journal.removals.push(Removal {
+                    journal.note_removal(Removal {
                         by: self.host,
                         user: host_of(removed),
                         known: self.known.clone(),

@@ -11,7 +11,7 @@ use decury_node::model::payload::extra::Extra;
 use decury_node::model::{Change, Chat, Invitation, Text};
 use decury_node::store::memory::Memory;
 
-use super::{Broken, FOUNDER, Reached, Setup, checks, host_of, name};
+use super::{ADMIN, Broken, FOUNDER, Reached, Setup, checks, host_of, name};
 use crate::sim::HostId;
 
 /// The microseconds for which a burst of messages shares the sending time of its first one.
@@ -145,6 +145,17 @@ impl Journal {
         let is_gone =
             |user: &User| user.disk.as_ref().is_some_and(|it| gone.contains(&it.restored().user.key()));
         self.users.iter().filter(|(_, user)| is_gone(user)).map(|(host, _)| *host).collect()
+    }
+
+    /// Notes a removal. If it follows a void one of the same user, only this one hides texts from that user.
+    pub(super) fn note_removal(&mut self, removal: Removal) {
+        let has = |by, user| self.removals.iter().any(|it| (it.by, it.user) == (by, user));
+        if removal.by == FOUNDER && has(FOUNDER, ADMIN) && has(ADMIN, removal.user) {
+            self.typed.values_mut().for_each(|typed| _ = typed.hidden_from.remove(&removal.user));
+            let others = self.users.iter_mut().filter(|(host, _)| **host != FOUNDER);
+            others.for_each(|(_, user)| _ = user.removed.remove(&removal.user));
+        }
+        self.removals.push(removal);
     }
 
     /// Notes the texts that no member may pass on any more.
