@@ -94,6 +94,13 @@ impl Groups {
         matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
     }
 
+    /// Whether this node is leaving one of its secret groups in order to continue it under a new key.
+    pub(crate) fn is_following(&self, core: &Core, group: GroupName) -> bool {
+        matches!(self.get(group), Some(GroupState::Leaving(Leave::Retry(_))))
+            && core.secrets.contains(group)
+            && core.journal.returns_to(group)
+    }
+
     /// Whether this node is still joining a group.
     pub(crate) fn is_joining(&self) -> bool {
         self.states.values().any(GroupState::is_joining)

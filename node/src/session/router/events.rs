@@ -45,6 +45,10 @@ impl Session {
     pub(super) fn handle_endpoint(&mut self, now: Instant, event: Event) {
         let core = &mut self.core;
         match event {
+            // The next stay continues this one's history, so it would not bring the message again.
+            Event::Message(message) if self.groups.is_following(core, message.group) => {
+                self.deliver(now, message)
+            }
             Event::Message(Message { group, .. })
             | Event::View { group, .. }
             | Event::HistoryGap { group }
