@@ -20,6 +20,7 @@ type PageFields = Map<String, Value>;
 /// Returns the line `ready` for a page, with the fields of `about`.
 pub(super) fn ready(snapshot: &Snapshot, at: u64, event: &SessionEvent, mut about: Value) -> Vec<u8> {
     (about["users"], about["blocked"]) = (json!(snapshot.users()), json!(snapshot.blocked()));
+    about["unconfirmed"] = snapshot.unconfirmed().map(MessageId::to_string).collect();
     with_fields(plain(at, event), about.as_object().cloned().unwrap_or_default())
 }
 

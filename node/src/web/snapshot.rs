@@ -26,6 +26,8 @@ pub(crate) struct Snapshot {
     users: BTreeSet<UserName>,
     /// The latest news about each of the last private messages from this node.
     receipts: VecDeque<(MessageId, u64, SessionEvent)>,
+    /// The last private messages from this node that have no receipt yet.
+    unconfirmed: VecDeque<MessageId>,
     /// The last messages that were the first ones of their views.
     first_of_view: VecDeque<MessageId>,
     notices: StandingNotices,
@@ -56,6 +58,7 @@ impl Snapshot {
         let users = senders.chain(receivers).chain(known).take(USERS_MAX).collect();
         let mut snapshot = Snapshot { users, ..Snapshot::default() };
         restored.files.iter().for_each(|file| snapshot.note_file(0, file));
+        restored.outbox.iter().for_each(|message| push_bounded(&mut snapshot.unconfirmed, message.id));
         snapshot
     }
 
@@ -79,6 +82,9 @@ impl Snapshot {
     /// Notes an event that happened at this time. Returns the numbers of the standing notices that it ends.
     pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
         self.note_people(event);
+        if let SessionEvent::PrivateSent { id, .. } = event {
+            push_bounded(&mut self.unconfirmed, *id);
+        }
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
             &SessionEvent::Joined { group, ref view, is_open, .. } => {
@@ -105,6 +111,7 @@ impl Snapshot {
             SessionEvent::Stored { id, .. }
             | SessionEvent::Receipt { id, .. }
             | SessionEvent::Error { id: Some(id), .. } => {
+                self.unconfirmed.retain(|other| other != id);
                 self.receipts.retain(|(other, ..)| other != id);
                 push_bounded(&mut self.receipts, (*id, at, event.clone()));
             }
@@ -137,6 +144,10 @@ impl Snapshot {
     /// Whether this user or another one is known by this login name.
     pub(super) fn knows(&self, user: UserName) -> bool {
         self.me() == Some(user) || self.users.contains(&user) || self.seen.contains(&user)
+    }
+
+    pub(super) fn unconfirmed(&self) -> impl Iterator<Item = &MessageId> {
+        self.unconfirmed.iter()
     }
 
     pub(super) fn blocked(&self) -> &BTreeSet<UserName> {
