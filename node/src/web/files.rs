@@ -10,32 +10,56 @@ pub(super) struct PageFile {
 }
 
 macro_rules! file {
-    ($path:literal, $kind:literal, $name:literal) => {
+    ($path:expr, $kind:literal, $name:literal) => {
         PageFile { path: $path, kind: $kind, text: include_str!(concat!("page/", $name)) }
     };
 }
 
-static FILES: [PageFile; 20] = [
+macro_rules! script {
+    ($name:literal) => {
+        file!(concat!("/", $name), "text/javascript; charset=utf-8", $name)
+    };
+}
+
+static FILES: &[PageFile] = &[
     file!("/", "text/html; charset=utf-8", "index.html"),
     file!("/style.css", "text/css; charset=utf-8", "style.css"),
+    file!("/messages.css", "text/css; charset=utf-8", "messages.css"),
+    file!("/dialogs.css", "text/css; charset=utf-8", "dialogs.css"),
     file!("/icon.svg", "image/svg+xml", "icon.svg"),
-    file!("/main.js", "text/javascript; charset=utf-8", "main.js"),
-    file!("/keys.js", "text/javascript; charset=utf-8", "keys.js"),
-    file!("/dom.js", "text/javascript; charset=utf-8", "dom.js"),
-    file!("/markup.js", "text/javascript; charset=utf-8", "markup.js"),
-    file!("/notices.js", "text/javascript; charset=utf-8", "notices.js"),
-    file!("/link.js", "text/javascript; charset=utf-8", "link.js"),
-    file!("/model.js", "text/javascript; charset=utf-8", "model.js"),
-    file!("/log.js", "text/javascript; charset=utf-8", "log.js"),
-    file!("/order.js", "text/javascript; charset=utf-8", "order.js"),
-    file!("/sidebar.js", "text/javascript; charset=utf-8", "sidebar.js"),
-    file!("/dialogs.js", "text/javascript; charset=utf-8", "dialogs.js"),
-    file!("/files.js", "text/javascript; charset=utf-8", "files.js"),
-    file!("/memory.js", "text/javascript; charset=utf-8", "memory.js"),
-    file!("/reading.js", "text/javascript; charset=utf-8", "reading.js"),
-    file!("/attention.js", "text/javascript; charset=utf-8", "attention.js"),
-    file!("/writing.js", "text/javascript; charset=utf-8", "writing.js"),
-    file!("/words.js", "text/javascript; charset=utf-8", "words.js"),
+    script!("answers.js"),
+    script!("attention.js"),
+    script!("clipboard.js"),
+    script!("delivery.js"),
+    script!("details.js"),
+    script!("dialogs.js"),
+    script!("dom.js"),
+    script!("door.js"),
+    script!("download.js"),
+    script!("files.js"),
+    script!("icons.js"),
+    script!("invite.js"),
+    script!("keys.js"),
+    script!("link.js"),
+    script!("log.js"),
+    script!("main.js"),
+    script!("markup.js"),
+    script!("memory.js"),
+    script!("mentions.js"),
+    script!("model.js"),
+    script!("names.js"),
+    script!("notices.js"),
+    script!("order.js"),
+    script!("preview.js"),
+    script!("privacy.js"),
+    script!("reading.js"),
+    script!("responses.js"),
+    script!("secrets.js"),
+    script!("settings.js"),
+    script!("sheet.js"),
+    script!("sidebar.js"),
+    script!("words.js"),
+    script!("writing.js"),
 ];
 
 /// Returns the file at this path.
@@ -52,7 +76,7 @@ mod tests {
         // The split words keep this test from finding itself.
         let risky = ["inner", "outer"].map(|start| start.to_owned() + "HTML");
         let others = ["insertAdjacent", "document.write", "eval(", "new Function", "style=", "onclick="];
-        for file in &FILES {
+        for file in FILES {
             for word in risky.iter().map(String::as_str).chain(others) {
                 assert!(!file.text.contains(word), "{}: {word}", file.path);
             }
@@ -61,7 +85,7 @@ mod tests {
 
     #[test]
     fn the_page_requests_nothing_from_anywhere_else() {
-        for file in &FILES {
+        for file in FILES {
             let addresses = file.text.split("://").skip(1).map(|rest| rest.split('"').next().unwrap_or(rest));
             for address in addresses {
                 assert!(

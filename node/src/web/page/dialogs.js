@@ -1,14 +1,15 @@
-// The dialogs: join or start a group, invite people, search.
+// The dialogs: join or start a group, and search.
 
-import { $, make, shape } from './dom.js';
+import { $, make } from './dom.js';
 import { ask, query } from './link.js';
 import { plain } from './markup.js';
+import { named } from './names.js';
 import { direction, excerpt } from './words.js';
 
 /** The node finds this many messages at most. */
 const FOUND_MAX = 50;
 
-const [joining, inviting, searching] = ['join', 'invite', 'search'].map((name) => $(`#${name}-dialog`));
+const [joining, searching] = ['join', 'search'].map((name) => $(`#${name}-dialog`));
 
 document.querySelectorAll('dialog .cancel').forEach((button) => { button.onclick = () => button.closest('dialog').close(); });
 
@@ -48,27 +49,6 @@ export async function askToJoin(model, open) {
   }));
 }
 
-/** Shows the answer to `!invite`. */
-export function invite({ text, qr }) {
-  $('#invitation').textContent = text;
-  // In the rows of the QR code, `#` is a dark square.
-  const squares = qr.flatMap((row, y) => [...row].map((square, x) => (square === '#' ? `M${x + 4} ${y + 4}h1v1h-1z` : '')));
-  $('#code').setAttribute('viewBox', `0 0 ${qr.length + 8} ${qr.length + 8}`);
-  $('#code').replaceChildren(shape('path', { d: squares.join('') }));
-  const copy = inviting.querySelector('.main');
-  copy.textContent = 'Copy';
-  inviting.querySelector('.wrong').textContent = '';
-  copy.onclick = async () => {
-    getSelection().selectAllChildren($('#invitation'));
-    // The clipboard exists only in a secure context, and may be forbidden there.
-    const isCopied = await navigator.clipboard?.writeText(text).then(() => true, () => false) || document.execCommand?.('copy');
-    copy.textContent = isCopied ? 'Copied' : 'Copy';
-    inviting.querySelector('.wrong').textContent = isCopied ? '' : 'The browser does not let this page copy. The invitation is selected: copy it yourself.';
-  };
-  inviting.showModal();
-  copy.focus();
-}
-
 /** Searches all messages. `show` is called with the conversation's key and the message that the user chooses. */
 export function search(show) {
   const list = searching.querySelector('ul');
@@ -77,7 +57,7 @@ export function search(show) {
     const { messages = [], text: why } = await ask(`!find ${event.target.elements.words.value}`).catch((error) => error);
     list.replaceChildren(...messages.reverse().map(({ group, with: user, ...message }) => {
       const key = group ? `#${group}` : `@${user}`;
-      const about = `${message.from} · ${key} · ${new Date(message.at / 1000).toLocaleDateString()}`;
+      const about = `${named(message.from)} · ${key} · ${new Date((message.written_at ?? message.at) / 1000).toLocaleDateString()}`;
       const onclick = () => {
         searching.close();
         show(key, message);

@@ -1,11 +1,16 @@
 // Files in the conversation: offers and how far they have come, images, and what the user sends.
 
 import { make, update } from './dom.js';
-import { ask, exchange } from './link.js';
+import { download, readAll } from './download.js';
+import { ask, exchange, isConnected } from './link.js';
+import { named } from './names.js';
 import { notice } from './notices.js';
 
 /** Images up to this size are shown. */
 const IMAGE_MAX = 20e6;
+/** Images up to this size are fetched without a click. */
+const SMALL_MAX = 8e6;
+/** Only these are shown. SVG can contain scripts. */
 const IMAGE = /\.(png|jpe?g|gif|webp|avif)$/i;
 /** Bytes to send at a time. */
 const PART = 262144;
@@ -15,12 +20,32 @@ const STOPPED_MS = 5000;
 /** The addresses of the images on the screen. */
 const images = new Map();
 
+/** Files that were fetched without a click, and those that the user wants as a download once the node has them. */
+const [fetched, wanted] = [new Set(), new Set()];
+
+/** Returns the media type of a file that may be shown as an image. */
+export const imageType = (name) => name.match(IMAGE)?.[1].toLowerCase().replace('jpg', 'jpeg').replace(/^/, 'image/');
+
+const isSmallImage = ({ name, bytes }) => IMAGE.test(name) && bytes <= SMALL_MAX;
+
 /** Brings the files on the screen up to date. Each has an element of the class `file`. */
-export function showFiles({ files, me }) {
+export function showFiles(model) {
+  const { files, me } = model;
   const boxes = [...document.querySelectorAll('.file')];
   for (const box of boxes) {
     const key = box.dataset.file;
-    update(box, files.has(key) ? describe(key, files.get(key), me) : [text('Not available on this computer')]);
+    const file = files.get(key);
+    update(box, file ? describe(key, file, model) : [text('Not available here')]);
+    if (file && file.from !== me && isSmallImage(file) && (file.state === 'offered' || file.isGone) && !fetched.has(key) && isConnected()) {
+      fetched.add(key);
+      // Another tab may have been faster.
+      fetchForPage(file).catch(() => {});
+    }
+  }
+  for (const key of wanted) {
+    const file = files.get(key);
+    if (file?.state !== 'running') wanted.delete(key);
+    if (file?.state === 'complete') save(file).catch(notice);
   }
   for (const [key, address] of images) {
     if (!boxes.some(({ dataset }) => dataset.file === key)) {
@@ -44,21 +69,42 @@ export async function checkFiles({ files }) {
 
 const text = (words) => [words, () => make('span', { class: 'soft' }, words)];
 
+/** Lets the node get a file into a place of its own, from which the page reads it. */
+async function fetchForPage({ number, state }) {
+  if (state === 'complete') await ask(`!cancel ${number}`);
+  await ask(JSON.stringify({ fetch: number }));
+}
+
+const save = async ({ number, name }) => download(await readAll((at) => ({ read: { file: number, at } })), name);
+
+/** Makes a file a download of the browser. */
+async function saveHere(key, { files }) {
+  const file = files.get(key);
+  if (file.state === 'complete' && !file.isGone) return save(file);
+  await fetchForPage(file);
+  wanted.add(key);
+  // A small file may have arrived together with the answer.
+  if (files.get(key)?.state === 'complete' && wanted.delete(key)) await save(file);
+}
+
 /** Returns what there is to see and to do below the file's name. */
-function describe(key, file, me) {
+function describe(key, file, model) {
   const { number, name, from, bytes, done, state, path, why, copies, isGone } = file;
-  const run = async (commands) => { for (const command of commands) await ask(`${command} ${number}`); };
-  const button = (words, ...commands) => [`${words} ${number}`, () => make('button', { onclick: () => run(commands).catch(notice) }, words)];
+  const choice = (words, act) => [`${words} ${number}`, () => make('button', { onclick: () => act().catch(notice) }, words)];
+  const button = (words, ...commands) => choice(words, async () => { for (const command of commands) await ask(`${command} ${number}`); });
   const image = IMAGE.test(name) && bytes <= IMAGE_MAX ? [[key, () => picture(key, file)]] : [];
-  if (from === me) {
+  if (from === model.me) {
     const own = { cancelled: [text('No longer offered')], failed: [text(`No longer offered: ${why ?? 'send it again'}`)] }[state] ?? image;
-    return [...own, ...Object.values(copies).map((copy) => text(copy.state === 'complete' ? `${copy.by} has it` : `${copy.by}: ${progress(copy)}`))];
+    return [...own, ...Object.values(copies).map((copy) => text(copy.state === 'complete' ? `${named(copy.by)} has it` : `${named(copy.by)}: ${progress(copy)}`))];
   }
-  const get = button('Get this file', '!accept');
+  // On the node's computer, the node saves a file itself, which works for any size.
+  const isForBrowser = !model.isLocal || isSmallImage(file);
+  const get = isForBrowser ? choice('Download', () => saveHere(key, model)) : button('Get this file', '!accept');
+  const saved = isGone ? [text(`No longer at ${path}`), button('Get this file again', '!cancel', '!accept')] : [...image, text(`Saved as ${path}`)];
   return {
     offered: [get],
     running: [[done, () => make('progress', { value: done, max: bytes, 'aria-label': name })], text(progress(file)), button('Cancel', '!cancel')],
-    complete: isGone ? [text(`No longer at ${path}`), button('Get this file again', '!cancel', '!accept')] : [...image, text(`Saved as ${path}`)],
+    complete: isForBrowser ? [...(isGone ? [] : image), get] : saved,
     cancelled: [text('Cancelled'), get],
     failed: [text(why ? `Failed: ${why}` : 'Failed'), get],
   }[state];
@@ -76,20 +122,14 @@ function progress({ done, bytes, bytes_per_s: speed, heard }) {
 /** Shows an image. A click enlarges it. */
 function picture(key, { number, name }) {
   const image = make('img', { alt: name, onerror: () => { image.hidden = true; } });
-  if (!images.has(key)) images.set(key, read(number));
-  images.get(key).then((address) => { image.src = address; }, () => images.delete(key));
+  if (!images.has(key)) images.set(key, readAll((at) => ({ read: { file: number, at } }), imageType(name)).then(URL.createObjectURL));
+  images.get(key).then((address) => { image.src = address; }, () => {
+    images.delete(key);
+    // Without its key, the next drawing replaces it, and so tries again after a lost connection.
+    if (!isConnected()) image.parentNode.key = null;
+  });
   const enlarge = () => image.classList.toggle('large');
   return make('button', { onclick: () => (document.fullscreenEnabled ? image.requestFullscreen().catch(enlarge) : enlarge()) }, image);
-}
-
-async function read(file) {
-  const parts = [];
-  let [at, part] = [0];
-  do {
-    ({ at, part } = await exchange({ read: { file, at } }));
-    parts.push(part);
-  } while (part.length);
-  return URL.createObjectURL(new Blob(parts));
 }
 
 /** Offers a file in a conversation. `report` gets how much of it the node has. */

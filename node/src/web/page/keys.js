@@ -15,7 +15,7 @@ export function listen(model, { open, pick, reply, setDraft }) {
   function action({ key, altKey, shiftKey, target }) {
     const [chat, step] = [model.current, STEPS[key]];
     if (key === '/' && !(target === line && line.value)) return () => $('#search').click();
-    if (key === 'Escape') return () => (chat?.answers ? reply(null) : chat?.picked ? pick(null) : close(({ kind }) => kind !== 'link'));
+    if (key === 'Escape') return () => (chat?.answers || chat?.edits ? $('#drop-context').click() : chat?.picked ? pick(null) : close(({ kind }) => !/^(link|knock)$/.test(kind)));
     if (target === line && key === 'Enter' && !shiftKey) return () => $('#write').requestSubmit();
     if (step && altKey) {
       const all = [...model.sorted('#'), ...model.sorted('@')];
@@ -25,7 +25,7 @@ export function listen(model, { open, pick, reply, setDraft }) {
     if (target === line && step < 0 && !line.value) {
       // The text of a message is no escape for a command.
       return () => {
-        setDraft(chat, chat.messages.findLast(({ from, file }) => from === model.me && !file)?.text ?? '');
+        setDraft(chat, chat.messages.findLast(({ from, file, unsent }) => from === model.me && !file && !unsent)?.text ?? '');
         chat.isPasted = true;
       };
     }
@@ -36,7 +36,7 @@ export function listen(model, { open, pick, reply, setDraft }) {
         log.focus();
         return () => pick(next.id);
       }
-      if (key === 'Enter' && target === log && picked && chat.isGroup) return () => reply(picked);
+      if (key === 'Enter' && target === log && picked && !picked.unsent) return () => reply(picked);
     }
     // Typing anywhere writes a message.
     if (([...key].length === 1 || key === 'Dead') && !altKey && key !== ' ') line.focus();
@@ -44,7 +44,7 @@ export function listen(model, { open, pick, reply, setDraft }) {
   }
 
   document.onkeydown = (event) => {
-    if ($('dialog[open]') || event.ctrlKey || event.metaKey || isComposing(event)) return;
+    if ($('dialog[open], .outside') || event.ctrlKey || event.metaKey || isComposing(event)) return;
     const act = action(event);
     if (!act) return;
     event.preventDefault();

@@ -1,6 +1,12 @@
 // The socket to the node: typed lines go out, events come in. It connects again by itself.
 
+import { forgetSecret, keepSecret, nextSecret, secretFor } from './secrets.js';
+
 const RETRY_MS = 500;
+/** Silence after which the page tests its connection, and the time for the answer. */
+const [SILENCE_MS, ANSWER_MS] = [5000, 10_000];
+/** The time for the answer when the browser says that the network may have changed. */
+const DOUBTED_MS = 4000;
 const LOST = { text: 'The connection was lost. Perhaps this was sent.' };
 /** The node closes the socket for a longer message, or for many more lines in a second. */
 const [MESSAGE_MAX, LINES_PER_SECOND] = [262144, 400];
@@ -13,36 +19,102 @@ let [turn, transfer] = [Promise.resolve(), null];
 /** When the present second began, and the number of lines in it. */
 let [second, lines] = [0, 0];
 
+/** When the node was last heard, and when it must be heard again, if it was asked. */
+let [heard, deadline] = [0, Infinity];
+let [handlers, retry] = [null, 0];
+
 export const isConnected = () => isIn;
 
-/** Connects with the page's secret. `handlers`: `event(event)`, `open()` and `closed(isRefused, reason)`. */
-export function connect(secret, handlers) {
+/**
+ * Connects with the best secret that the browser has. `given` has `event(event)`, `outside(event)` for events before
+ * `ready`, `open()`, and `closed(end, reason)`. `end` is `refused`, `denied` or `elsewhere` if no attempt follows.
+ */
+export function connect(given = handlers) {
+  handlers = given;
+  clearTimeout(retry);
+  retry = 0;
+  if (socket) return;
+  let secret = nextSecret();
+  if (!secret) return handlers.closed('refused');
+  let [isAccepted, group] = [false, ''];
   socket = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
   socket.binaryType = 'arraybuffer';
+  deadline = performance.now() + ANSWER_MS;
   socket.onopen = () => socket.send(secret);
   socket.onmessage = ({ data }) => {
+    [heard, deadline, isAccepted] = [performance.now(), Infinity, true];
     if (typeof data !== 'string') return transfer.resolve(new Uint8Array(data));
-    // The first event proves that the node has accepted the secret.
-    if (!isIn) {
-      [isIn, typed] = [true, 0];
-      handlers.open();
+    for (const event of data.trimEnd().split('\n').map((line) => JSON.parse(line))) {
+      if (event.event === 'denied') {
+        forgetSecret(secret);
+        return drop('denied');
+      }
+      if (event.event === 'door') {
+        group = event.group;
+        // The code is new, but this browser has been here.
+        if (!event.knocked && secretFor(group)) {
+          keepSecret(group, secretFor(group));
+          return drop();
+        }
+      }
+      if (event.event === 'knocked') keepSecret(group, secret = event.secret);
+      if (event.event === 'ready' && !isIn) {
+        [isIn, typed] = [true, 0];
+        handlers.open();
+      }
+      if (event.event !== 'pong') isIn ? receive(event, handlers) : handlers.outside(event);
     }
-    data.trimEnd().split('\n').forEach((line) => receive(JSON.parse(line), handlers));
     send();
   };
   socket.onclose = ({ code, reason }) => {
-    [transfer, ...asked.values()].forEach((question) => question?.reject(LOST));
-    asked.clear();
-    const isRefused = code === 1008 && !isIn;
-    isIn = false;
-    handlers.closed(isRefused, reason);
-    if (!isRefused) setTimeout(connect, RETRY_MS, secret, handlers);
+    if (code === 1008 && !isAccepted) forgetSecret(secret);
+    drop(!nextSecret() ? 'refused' : code === 1000 && /elsewhere/.test(reason) ? 'elsewhere' : undefined, reason);
   };
+}
+
+/** Gives the socket up. A dead one would take minutes to report its end. */
+function drop(end, reason = '') {
+  socket.onopen = socket.onmessage = socket.onclose = null;
+  socket.close();
+  [socket, isIn, deadline] = [null, false, Infinity];
+  [transfer, ...asked.values()].forEach((question) => question?.reject(LOST));
+  asked.clear();
+  handlers.closed(end, reason);
+  if (!end) retry = setTimeout(connect, RETRY_MS);
+}
+
+function ping(patience) {
+  if (socket.readyState === WebSocket.OPEN) socket.send('{}');
+  deadline = Math.min(deadline, performance.now() + patience);
+}
+
+let watched = 0;
+setInterval(() => {
+  const now = performance.now();
+  // If the page itself has not run, the answer may be here and unread.
+  const hasRun = now - watched < 2000 || document.hidden;
+  watched = now;
+  if (socket && now > deadline && hasRun) drop();
+  else if (socket && deadline === Infinity && now - heard > SILENCE_MS) ping(ANSWER_MS);
+}, 1000);
+
+function doubt() {
+  if (retry) connect();
+  else if (socket && !document.hidden) ping(DOUBTED_MS);
+}
+['online', 'offline'].forEach((name) => window.addEventListener(name, doubt));
+document.addEventListener('visibilitychange', doubt);
+
+/** Asks the host to let a visitor in. Returns whether there is a connection for that. */
+export function knock(name) {
+  const isOpen = socket?.readyState === WebSocket.OPEN && !isIn;
+  if (isOpen) socket.send(JSON.stringify({ knock: name }));
+  return isOpen;
 }
 
 function receive(event, handlers) {
   const answer = asked.get(event.re);
-  if (event.event === 'understood') return answer?.understood(event);
+  if (event.event === 'understood') return answer?.understood?.(event);
   asked.delete(event.re);
   handlers.event(event);
   if (event.event === 'error') answer?.reject(event);

@@ -1,15 +1,18 @@
 // The conversation: messages, days, and what happened in between.
 
+import { markOf, spreadOf } from './delivery.js';
 import { $, hue, make, update } from './dom.js';
 import { showFiles } from './files.js';
+import { icon } from './icons.js';
 import { markup, plain } from './markup.js';
-import { fileKey } from './model.js';
+import { fileKey, isKeep } from './model.js';
+import { avatar, nameOf, named } from './names.js';
 import { relate } from './order.js';
+import { choicesFor, reactionsTo } from './responses.js';
 import { direction, excerpt, isolated } from './words.js';
 
 /** A message that follows within this time belongs to the same block. */
 const BLOCK_US = 5 * 60 * 1e6;
-const STATES = { delivered: 'has it', held: 'has received it, and it waits there', stored: 'is away, and it is stored', sent: 'does not have it yet' };
 const RULES = {
   fifo: 'each person’s messages appear in the sequence in which they were written',
   causal: 'a message appears only after everything that its author had read. So no answer comes before its question',
@@ -19,6 +22,8 @@ const RULES = {
 
 const DAY = { weekday: 'long', day: 'numeric', month: 'long' };
 const time = (at) => new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
+/** The author's clock labels a message, and never orders it. */
+const written = ({ written_at, at }) => (Number.isNaN(new Date(written_at / 1000).getTime()) ? at : written_at);
 const box = $('#log');
 
 /** How far the user could scroll down. */
@@ -32,7 +37,7 @@ export function showLog(model, act, empty) {
   const content = chat ? items(chat, model, act) : [];
   update(box, chat?.messages.length || chat?.pending.some(({ isHidden }) => !isHidden) || chat?.isWhole.before === false ? content : [...content, empty]);
   showFiles(model);
-  box.querySelectorAll('.spread').forEach(showMarks);
+  box.querySelectorAll('.mark, .spread').forEach((place) => showDelivery(model, place));
   // Rows that came in above must not move what the user reads.
   const [row, y] = before.find(([row]) => row.isConnected) ?? [];
   box.scrollTop = row ? top + row.offsetTop - y : box.scrollHeight;
@@ -45,87 +50,107 @@ export function showHeld(chat) {
   update($('#held'), (chat?.held ?? []).map(({ id, from, for: what }) => [id + what, () => {
     // `ann-7` stands for ann's message 7.
     const awaited = what.replace(/^(\S+)-(\d+)$/, '$1’s message $2').replace("'", '’');
-    const sentence = make('span', {}, 'A message from ', make('b', {}, from), ` is waiting for ${awaited}.`);
+    const sentence = make('span', {}, 'A message from ', make('b', {}, named(from)), ` is waiting for ${awaited}.`);
     return make('details', {}, make('summary', {}, sentence, make('u', {}, 'Why?')), `In this group, ${RULES[chat.order]}.`);
   }]));
 }
 
-function items(chat, { me, receipts }, act) {
+function items(chat, { me, blocked }, act) {
   const found = [];
   const picked = chat.find(chat.picked);
-  const past = new Set(picked?.clock && relate(chat, picked).past);
+  const past = new Set(picked?.clock && document.body.matches('.order') ? relate(chat, picked).past : []);
   let [day, previous] = ['', null];
   const line = (key, text, name = 'soft') => {
-    found.push([key, () => make('p', { class: name }, text)]);
+    found.push([`${key} ${text}`, () => make('p', { class: name }, text)]);
     previous = null;
   };
   // Clocks get corrected, so a note keeps its place by the message before it.
-  const showNotes = (id) => chat.notes.filter(({ after }) => after === id).forEach(({ key, text }) => line(`note ${key}`, text));
+  const showNotes = (id) => chat.notes.filter(({ after }) => after === id).forEach(({ key, text }) => line(`note ${key}`, text()));
   if (chat.isWhole.before) showNotes('');
   for (const message of [...chat.messages, ...(chat.isWhole.after ? chat.pending.filter(({ isHidden }) => !isHidden) : [])]) {
-    const { id, from, at, marks, isPending } = message;
-    const mark = isPending ? message.progress ?? 'sending' : receipts.get(id);
+    const { id, from, text, isPending } = message;
+    if (blocked.has(from)) {
+      showNotes(id);
+      continue;
+    }
+    const at = written(message);
     const date = new Date(at / 1000);
     if (!isPending && date.toDateString() !== day) {
       day = date.toDateString();
-      line(`day ${id} ${dayName(at)}`, dayName(at));
+      line(`day ${id}`, dayName(at));
     }
     if (id === chat.firstNew) {
-      const count = chat.messages.slice(chat.messages.indexOf(message)).filter((other) => other.from !== me).length;
-      line(`new ${id} ${count}`, `${count} new`, 'new soft');
+      const count = chat.messages.slice(chat.messages.indexOf(message)).filter((other) => other.from !== me && !isKeep(other)).length;
+      line(`new ${id}`, `${count} new`, 'new soft');
     }
-    const isFirst = previous?.from !== from || Math.abs(at - previous.at) > BLOCK_US || !previous.caught_up !== !message.caught_up || doubts(previous) !== doubts(message);
-    const states = { first: isFirst, picked: message === picked, past: past.has(message), sending: isPending, mention: message.mention };
-    const state = Object.keys(states).filter((name) => states[name]).join(' ');
-    // The row also changes with the time zone, and when the message that it answers has been read from the history.
-    const news = `${date.getTimezoneOffset()} ${Boolean(message.reply_to && chat.find(message.reply_to))} ${isPending && message.text.length}`;
-    found.push([`${id} ${state} ${mark} ${states.picked && inWords(marks)} ${news}`, () => row(chat, message, { state, mark, me }, act)]);
-    previous = message;
+    if (chat.isGroup && isKeep(message)) line(`keep ${id}`, `${named(from)} ${text.slice(1, -1)}`);
+    else {
+      const isFirst = previous?.from !== from || Math.abs(at - written(previous)) > BLOCK_US || !previous.caught_up !== !message.caught_up;
+      const states = { first: isFirst, own: from === me, picked: message === picked, past: past.has(message), sending: isPending, mention: message.mention, unsent: message.unsent };
+      const state = Object.keys(states).filter((name) => states[name]).join(' ');
+      // The row also changes with the time zone, and when the message that it answers has been read from the history.
+      const news = [date.getTimezoneOffset(), message.reply_to && quote(chat, message.reply_to, blocked), isPending && text.length, message.progress, message.revision];
+      const names = [from, ...(message.reactions ?? []).map((reaction) => reaction.from)].map(nameOf);
+      found.push([`${id} ${state} ${news} ${names}`, () => row(chat, message, { state, me, blocked }, act)]);
+      previous = message;
+    }
     showNotes(id);
   }
   return found;
 }
 
+/** Returns a message in one line. */
+export const summary = (message) => (message.unsent ? 'Withdrawn' : message.file ? message.file_name : excerpt(plain(message), 80));
+
+function quote(chat, id, blocked) {
+  const answered = chat.find(id);
+  return answered && !blocked.has(answered.from) ? `${named(answered.from)}: ${isolated(summary(answered))}` : 'an earlier message';
+}
+
 /** Says what is uncertain about a message. */
 const doubts = ({ uniform, proven }) => `${uniform === false ? ' · others may lack this' : ''}${proven === false ? ' · unproven' : ''}`;
 
-function row(chat, message, { state, mark, me }, { writeTo, pick, reply }) {
-  const { id, from, text, at, reply_to, file, file_name, marks, isPending } = message;
-  // A message that was caught up does not say when it was written.
-  const when = isPending ? '' : message.caught_up ? 'written earlier' : time(at);
-  const spread = inWords(marks);
-  const answered = chat.find(reply_to);
-  const quote = answered ? `${answered.from}: ${isolated(excerpt(plain(answered), 80))}` : 'an earlier message';
-  const to = chat.isGroup ? chat.key : from === me ? chat.name : me;
-  const content = file ? [make('bdi', {}, file_name), text.slice(text.lastIndexOf(' ('))] : markup(message);
+function row(chat, message, { state, me, blocked }, act) {
+  const { id, from, text, reply_to, file, file_name, isPending, unsent, caught_up } = message;
+  const [isOwn, when] = [from === me, isPending ? message.progress : time(written(message))];
+  // Without a time of writing, a message that was caught up has only its time of arrival.
+  const label = [message.edited && 'edited', caught_up && !message.written_at ? `arrived ${when}` : when].filter(Boolean).join(' · ');
+  const to = chat.isGroup ? chat.key : isOwn ? chat.name : me;
+  const content = unsent ? ['This message was withdrawn.'] : file ? [make('bdi', {}, file_name), text.slice(text.lastIndexOf(' ('))] : markup(message);
+  const isIntroduced = chat.isGroup && !isOwn && state.startsWith('first');
+  const live = (name) => Object.assign(make('span', { class: name, 'aria-live': 'off' }), { chat, message });
   // Selecting text is no choice of a message.
-  const onclick = ({ target }) => { if (!isPending && !target.closest('a, button') && getSelection().isCollapsed) pick(id); };
+  const onclick = (event) => {
+    if (!isPending && !event.composedPath().some((element) => element.matches?.('a, button')) && getSelection().isCollapsed) act.pick(id);
+  };
+  const reactors = message.reactions?.map(({ from, emoji }) => `${isolated(emoji)} ${named(from)}`).join(' · ');
   return make(
     'div',
     { class: `msg ${state}`, onclick },
-    state.startsWith('first') && make('div', { class: 'name person', style: hue(from) }, make('button', { onclick: () => writeTo(from) }, from), make('small', {}, ` ${when}${doubts(message)}`)),
-    make('div', { class: 'text', dir: file ? 'ltr' : direction(text) }, reply_to && make('q', { dir: 'ltr' }, quote), ...content),
-    mark ? make('span', { class: 'mark soft' }, mark) : Object.assign(make('span', { class: 'mark spread', 'aria-live': 'off' }), { message }),
-    file && make('div', { class: 'file', 'data-file': fileKey({ from, to, hash: file, name: file_name }) }),
-    state.includes('picked') && make(
+    isIntroduced && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(from)}`, onclick: () => act.writeTo(from) }, avatar(from)),
+    make(
       'div',
-      { class: 'about soft' },
-      `${message.caught_up ? 'arrived ' : ''}${time(at)} · ${spread || (chat.isGroup ? 'everyone here has it' : 'private')} `,
-      chat.isGroup && make('button', { onclick: () => reply(message) }, 'Reply'),
+      { class: 'bubble' },
+      isIntroduced ? make('div', { class: 'name person', style: hue(from) }, make('bdi', {}, nameOf(from)), caught_up && make('small', {}, ' written earlier'))
+        : state.startsWith('first') && make('span', { class: 'unseen' }, `${isOwn ? 'You' : nameOf(from)}:`),
+      reply_to && make('q', { dir: 'ltr' }, quote(chat, reply_to, blocked)),
+      make('div', { class: 'text', dir: file ? 'ltr' : direction(text) }, ...content),
+      file && make('div', { class: 'file', 'data-file': fileKey({ from, to, hash: file, name: file_name }) }),
+      make('small', { class: 'meta' }, `${label}${doubts(message)}`, isOwn && !unsent && live('mark')),
     ),
+    reactionsTo(chat, message, me),
+    state.includes('picked') && make('div', { class: 'about' }, ...choicesFor(chat, message, me, act), make('p', { class: 'soft' }, live('spread')), reactors && make('p', { class: 'soft' }, reactors)),
   );
 }
 
-/** Shows one dot for each other member. The row stays, so that a screen reader does not read it again. */
-function showMarks(place) {
-  const { marks } = place.message;
-  const title = inWords(marks);
-  const dots = () => Object.values(marks).map((state) => make('i', { class: state }));
-  if (title) update(place, [[title, () => make('span', { class: 'marks', role: 'img', title, 'aria-label': title }, ...dots())]]);
+/** Shows how far a message has come. The row stays, so that a screen reader does not read it again. */
+function showDelivery(model, place) {
+  const { chat, message } = place;
+  const [name, title] = markOf(model, chat, message);
+  const words = chat.isGroup ? spreadOf(message) || 'everyone here has it' : message.from === model.me ? title : 'private';
+  const mark = () => make('span', { class: name, role: 'img', title, 'aria-label': title }, icon(name));
+  update(place, [place.matches('.mark') ? [title, mark] : [words, () => make('span', {}, words)]]);
 }
-
-/** Says who has a message. */
-const inWords = (marks = {}) => Object.entries(marks).map(([name, state]) => `${name} ${STATES[state]}`).join(' · ');
 
 function dayName(at) {
   const days = Math.round((new Date().setHours(12, 0, 0, 0) - new Date(at / 1000).setHours(12, 0, 0, 0)) / 864e5);

@@ -1,19 +1,29 @@
 // The page: connects model and screen, and handles what the user does.
 
-import { isAttended, notifications, notify, switchNotifications, watch } from './attention.js';
-import { askToJoin, invite, search } from './dialogs.js';
-import { $, make } from './dom.js';
+import { isAttended, notify, watch } from './attention.js';
+import { askSpread, checkDelivery } from './delivery.js';
+import { showDetails } from './details.js';
+import { askToJoin, search } from './dialogs.js';
+import { $, make, update } from './dom.js';
+import { complain, hideDoor, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
 import { checkFiles } from './files.js';
+import { drawIcons } from './icons.js';
+import { showInvitation } from './invite.js';
 import { listen } from './keys.js';
 import { ask, connect, isConnected, query } from './link.js';
-import { below, scrollToPicked, showHeld, showLog } from './log.js';
+import { below, scrollToPicked, showHeld, showLog, summary } from './log.js';
 import { plain } from './markup.js';
 import { recall, remember, rememberFor } from './memory.js';
+import { completeMentions, endCompletion } from './mentions.js';
 import { Model, PART, counted } from './model.js';
+import { nameOf, named } from './names.js';
 import { close, notice } from './notices.js';
 import { showOrder } from './order.js';
 import { Reader, history } from './reading.js';
-import { showSidebar } from './sidebar.js';
+import { applyTheme, showSettings } from './settings.js';
+import { command, drawSheet } from './sheet.js';
+import { badge, faceOf, showSidebar } from './sidebar.js';
+import { isolated } from './words.js';
 import { Writer } from './writing.js';
 
 /** Pixels above and below the visible messages at which the page reads on. */
@@ -24,17 +34,18 @@ const NEAR_END = 40;
 const model = new Model();
 const [line, log] = [$('#line'), $('#log')];
 const narrow = matchMedia('(max-width: 680px)');
-const wide = matchMedia('(min-width: 1101px)');
 const CHOOSE = 'Choose a conversation, or join a group.';
 let [drawing, pause] = [0, 0];
 
-const isSeen = (chat) => chat === model.current && isAttended() && chat.isFollowed && !(narrow.matches && document.body.matches('.list'));
+const isSeen = (chat) => chat === model.current && isAttended() && chat.isFollowed && !document.body.matches('.outside') && !(narrow.matches && document.body.matches('.list'));
 const reader = new Reader(model, { changed, isSeen });
 const writer = new Writer(model, { changed, toEnd, open, shut });
 
 // --- events ---
 
 function handle(event) {
+  // A visitor who comes again is another user, with other messages.
+  if (event.event === 'ready' && model.me && model.me !== event.user) return location.reload();
   const chat = model.apply(event);
   if (chat) arrived(chat, event);
   REACTIONS[event.event]?.(event);
@@ -45,6 +56,8 @@ const REACTIONS = {
   /** Reads what happened before the page connected. The node also names its groups, in the same message. */
   ready({ user, users = [] }) {
     rememberFor(user, { changed: changedElsewhere, refused: forgets });
+    applyTheme();
+    hideDoor();
     // The node repeats those that still hold.
     close(({ standing }) => standing);
     if (model.shut?.hasEnded) Object.assign(model.shut, { title: 'Welcome back', text: CHOOSE });
@@ -53,7 +66,7 @@ const REACTIONS = {
     query('!progress on');
   },
   joined({ group }) {
-    reader.load(`#${group}`);
+    reader.load(`#${group}`).then(checkMarks);
     query(`!lm #${group}`);
     if (model.shut?.hasEnded && model.shut.key === `#${group}`) open(`#${group}`);
     setTimeout(start);
@@ -62,13 +75,14 @@ const REACTIONS = {
     close(({ kind, user }) => /^(cut_off|waiting_for)$/.test(kind) && (joined.includes(user) || left.includes(user)));
     // A node that is left alone has one notice for that.
     for (const user of cause === 'suspected' && members.length > 1 ? left : []) {
-      notice({ kind: 'cut_off', user, title: `${user} is cut off.`, text: 'Messages follow when the connection is back.' });
+      notice({ kind: 'cut_off', user, title: `${named(user)} is cut off.`, text: 'Messages follow when the connection is back.' });
     }
     query(`!lm #${group}`);
   },
   left({ group }) {
     // The user may be typing, and another conversation would get the rest.
-    if (model.current?.key === `#${group}`) shut(`You have left #${group}`, CHOOSE, `#${group}`);
+    // A visitor's session also leaves when the host ends, and comes back by itself.
+    if (model.current?.key === `#${group}` && !model.visitor) shut(`You have left #${group}`, CHOOSE, `#${group}`);
   },
   bye() {
     // A node leaves its groups when it ends, but not for good.
@@ -81,11 +95,22 @@ const REACTIONS = {
     // A private message is not delivered here.
     if (to) reader.load(`@${to}`);
   },
-  notice,
+  notice(event) {
+    const { kind, user, group, display_name } = event;
+    if (kind === 'knock') {
+      const choices = [['Admit', () => command(`!admit ${user}`)], ['Deny', () => command(`!deny ${user}`)]];
+      const title = `${isolated(display_name)} wants to join`;
+      explain(notify({ title, body: `#${group}`, key: `knock ${user}`, onclick: () => window.focus() }));
+      return notice({ ...event, title, text: `#${group} as @${user}.`, choices });
+    }
+    if (!/^(un)?blocked$/.test(kind)) return notice(event);
+    // The node leaves a blocked user out of the history.
+    model.chats.forEach(({ key }) => reader.load(key));
+    notice({ kind: 'block', user, title: named(user), text: kind === 'blocked' ? 'is blocked.' : 'is no longer blocked.' });
+  },
   over(event) {
     close(({ standing }) => standing === event.standing);
   },
-  help: notice,
   error(event) {
     if (!event.id && !event.re) notice(event);
   },
@@ -94,27 +119,33 @@ const REACTIONS = {
 function start() {
   const last = recall('last');
   // On a phone, the list is a better start than any conversation.
-  const first = narrow.matches ? null : model.sorted('#')[0]?.key;
+  const first = model.visitor ? `#${model.visitor.group}` : narrow.matches ? null : model.sorted('#')[0]?.key;
   const isThere = last?.startsWith('@') || model.chats.get(last)?.members.length;
   if (!model.current && !model.shut) open(isThere ? last : first);
 }
 
-function closed(isRefused, reason) {
+const OUTSIDE = { door: showDoor, knocked: showKnocked, error: complain };
+
+function closed(end, reason) {
   // Without the node, the page knows nothing about the others.
   model.people.clear();
   model.nearby = { users: [], groups: [] };
   model.chats.forEach((chat) => { chat.held = []; });
   changed();
-  const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : 'Is it running?';
-  if (!isRefused) return notice({ kind: 'link', text: `Connecting to Decury … ${advice}` });
-  // Nothing is drawn without a name.
-  model.me = '';
-  $('main').replaceChildren($('h1'), empty('Open this page at its new address', 'Decury prints it in the terminal when it starts. Unsent text waits there.')[1]());
+  if (!end) {
+    const isRemote = !model.isLocal || !model.me;
+    const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : isRemote ? 'Is its computer on, and in your network?' : 'Is it running?';
+    return notice({ kind: 'link', text: `Connecting to Decury … ${advice}` });
+  }
+  close(() => true);
+  if (end === 'denied') showDenied(Boolean(model.me));
+  else if (end === 'elsewhere') showElsewhere(() => connect());
+  else showRefused();
 }
 
 function arrived(chat, message) {
   if (!reader.arrived(chat, message) || (chat.isGroup && !message.mention)) return;
-  const title = chat.isGroup ? `${message.from} in ${chat.key}` : message.from;
+  const title = chat.isGroup ? `${named(message.from)} in ${chat.topic || chat.key}` : nameOf(message.from);
   const onclick = () => {
     window.focus();
     open(chat.key);
@@ -124,11 +155,12 @@ function arrived(chat, message) {
 
 // --- what the browser remembers, and what it cannot do ---
 
-const showsOrder = () => recall('showsOrder') ?? wide.matches;
+const showsOrder = () => recall('showsOrder') ?? false;
 
 function changedElsewhere(name) {
   const [what, key] = name.split(' ');
   const chat = model.chats.get(key);
+  if (what === 'theme') applyTheme();
   if (chat && what === 'seen') reader.seenElsewhere(chat);
   if (chat && what === 'draft') writer.typedElsewhere(chat);
   changed();
@@ -153,38 +185,57 @@ function draw() {
   const began = performance.now();
   clearTimeout(drawing);
   drawing = 0;
-  if (!model.me) return;
+  if (!model.me || document.body.matches('.outside')) return;
   const chat = model.current;
   if (chat && isSeen(chat)) reader.noteSeen(chat);
   watch(chat && isSeen(chat) ? chat.key : undefined);
   const unread = [...model.sorted('#'), ...model.sorted('@')].reduce((sum, { unread }) => sum + unread, 0);
-  document.title = `${unread ? `(${counted(unread)}) ` : ''}${chat?.key ?? 'Decury'}`;
+  document.title = `${unread ? `(${counted(unread)}) ` : ''}${chat?.topic || chat?.key || 'Decury'}`;
   // A newcomer has nothing to choose from.
   if (!chat && !model.shut) document.body.classList.toggle('list', model.chats.size + model.nearby.groups.length > 0);
-  showSidebar(model, open, enter);
-  $('#notify').textContent = `Notifications: ${notifications()}`;
-  $('header').hidden = $('#write').hidden = !chat && !model.shut;
-  $('#title').textContent = chat?.title ?? 'Decury';
-  $('header > span').textContent = chat ? about(chat) : '';
-  $('#invite').hidden = $('#leave').hidden = $('#order').hidden = !chat?.isGroup;
-  line.placeholder = !chat ? 'A command, such as !j lobby' : chat.answers ? `Reply to ${chat.answers.from}` : `Message ${chat.isGroup ? chat.key : chat.name}`;
   const isOrderShown = Boolean(chat?.isGroup && showsOrder());
   document.body.classList.toggle('order', isOrderShown);
+  showSidebar(model, open, enter);
+  drawSheet();
+  $('header').hidden = false;
+  $('#write').hidden = !chat && !model.shut;
+  $('#chat').classList.toggle('group', Boolean(chat?.isGroup));
+  const elsewhere = unread - (chat?.unread ?? 0);
+  update($('#elsewhere'), elsewhere > 0 ? [[elsewhere, () => badge(elsewhere)]] : []);
+  update($('#face'), chat ? [[chat.key + chat.title, () => faceOf(chat)]] : []);
+  $('#title').textContent = chat?.title ?? 'Decury';
+  $('#subtitle').textContent = chat ? about(chat) : '';
+  $('#details').hidden = !chat;
+  $('#order').hidden = !chat?.isGroup;
+  $('#invite').hidden = !chat?.isGroup || Boolean(model.visitor);
+  line.placeholder = chat ? 'Message' : 'A command, such as !j lobby';
+  line.setAttribute('aria-label', chat ? `Message ${chat.isGroup ? chat.key : chat.title}` : 'Command');
+  showContext(chat);
   $('#order').setAttribute('aria-pressed', isOrderShown);
   if (isOrderShown) showOrder(chat, pick);
   $('#latest').hidden = !chat || chat.isFollowed;
   showHeld(chat);
   // The log comes last, because it gets the room that is left.
-  showLog(model, { writeTo, pick, reply }, welcome(chat));
+  showLog(model, { writeTo, pick, reply, edit }, welcome(chat));
   pause = 3 * (performance.now() - began);
 }
 
+/** Shows the message that the line answers or changes. */
+function showContext(chat) {
+  const message = chat?.edits ?? chat?.answers;
+  $('#context').hidden = !message;
+  if (!message) return;
+  $('#context q').replaceChildren(make('b', {}, chat.edits ? 'Edit message' : `Reply to ${named(message.from)}`), make('bdi', {}, summary(message)));
+  $('#drop-context').setAttribute('aria-label', chat.edits ? 'Cancel the edit' : 'Cancel the reply');
+}
+
 /** Says who reads along. */
-function about({ isGroup, isOpen, isPending, name, members, order }) {
+function about({ isGroup, isOpen, isPending, name, members }) {
   if (!isConnected()) return 'not connected';
+  if (!isGroup && model.blocked.has(name)) return 'private · blocked';
   if (!isGroup) return name.includes('~') ? `private · has another key than the ${name.split('~')[0]} you know` : 'private';
-  if (!members.length) return 'you are not in this group';
-  return `${isPending ? 'invitation pending' : [...members].sort().join(', ')} · ${isOpen ? 'open to all' : 'by invitation'} · ${order} order`;
+  if (!members.length) return model.visitor ? 'joining …' : 'you are not in this group';
+  return `${isPending ? 'invitation pending' : [...members].sort().map(named).join(', ')} · ${isOpen ? 'open to all' : 'by invitation'}`;
 }
 
 const empty = (title, text, button, onclick) => [
@@ -193,12 +244,15 @@ const empty = (title, text, button, onclick) => [
 ];
 
 function welcome(chat) {
+  if (model.visitor && (!chat || (chat.isGroup && chat.members.length < 2))) {
+    return model.shut ? empty(model.shut.title, 'Choose a conversation.') : empty('Joining the group …', 'The conversation appears here by itself.');
+  }
   if (model.shut) return empty(model.shut.title, model.shut.text, 'Join or start a group', join);
   if (!chat) {
     const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or paste an invitation.';
-    return empty(`Welcome, ${model.me}`, text, 'Join or start a group', join);
+    return empty(`Welcome, ${named(model.me)}`, text, 'Join or start a group', join);
   }
-  if (!chat.isGroup) return empty(`You and ${chat.name}`, 'This conversation is private.');
+  if (!chat.isGroup) return empty(`You and ${named(chat.name)}`, model.visitor ? `Other members cannot read this, but the computer of ${named(model.visitor.host)} can.` : 'This conversation is private.');
   if (!chat.members.length) return empty(`You are not in ${chat.key}`, 'Join it to read and write here.', 'Join or start a group', join);
   if (chat.isPending) return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
   const access = `${chat.isOpen ? 'Anyone who reaches a member can join' : 'Only people with an invitation can join'}, and new members see recent messages.`;
@@ -221,8 +275,10 @@ function open(key) {
     remember('last', key);
     toEnd();
   }
+  endCompletion();
   writer.showDraft();
   draw();
+  checkMarks();
   if (!narrow.matches) line.focus();
 }
 
@@ -257,8 +313,14 @@ async function show(key, message) {
 }
 
 function reply(message) {
+  writer.edit(model.current, null);
   model.current.answers = message;
   changed();
+  line.focus();
+}
+
+function edit(message) {
+  writer.edit(model.current, message);
   line.focus();
 }
 
@@ -268,10 +330,17 @@ async function pick(id) {
   draw();
   scrollToPicked('nearest');
   chat.isFollowed &&= below() < NEAR_END;
-  if (!chat.picked || !chat.isGroup) return;
   // The node reports by itself only on the latest messages.
-  const { members = [] } = await query(`!info ${id}`);
-  members.forEach(({ name, state }) => handle({ event: 'progress', group: chat.name, id, by: name, state }));
+  if (chat.isGroup && chat.find(chat.picked)) askSpread(chat, chat.find(id)).then(changed);
+}
+
+let isChecking = false;
+async function checkMarks() {
+  if (isChecking || !isConnected() || !model.current?.members.length) return;
+  isChecking = true;
+  await checkDelivery(model.current, model.me);
+  isChecking = false;
+  changed();
 }
 
 // Dragged text is left to the browser, which puts it into the line.
@@ -283,6 +352,9 @@ document.ondrop = (event) => {
   writer.sendTransferred(event.dataTransfer);
 };
 listen(model, { open, pick, reply, setDraft: (chat, text) => writer.setDraft(chat, text) });
+completeMentions(() => model.current?.members.filter((name) => name !== model.me) ?? []);
+// A press on Send must leave a phone's keyboard open.
+$('#send').onmousedown = () => false;
 document.onvisibilitychange = window.onblur = draw;
 window.onfocus = () => {
   changed();
@@ -308,17 +380,20 @@ const actions = {
   back: () => document.body.classList.add('list'),
   join,
   search: () => search(show),
-  invite: () => ask(`!invite ${model.current.key}`).then(invite).catch(notice),
-  leave() {
+  invite() {
     const { key } = model.current;
-    if (confirm(`Leave ${key}? The messages that you have stay on this computer.`)) ask(`!e ${key}`).catch(notice);
+    return ask(`!invite ${key}`).then((invitation) => showInvitation(invitation, key), notice);
   },
+  settings: () => showSettings(model),
+  details: () => model.current && showDetails(model, model.current, { open, search: actions.search, invite: actions.invite, order: () => $('#order').click() }),
+  heading: () => actions.details(),
+  'drop-context': () => reply(null),
+  'hide-order': () => remember('showsOrder', false),
   attach() {
     chooser = make('input', { type: 'file', multiple: '', onchange: () => writer.sendFiles(chooser.files) });
     chooser.click();
   },
   order: () => remember('showsOrder', !showsOrder()),
-  notify: async () => explain(await switchNotifications()),
 };
 for (const [id, act] of Object.entries(actions)) {
   $(`#${id}`).onclick = async () => {
@@ -336,6 +411,7 @@ setInterval(async () => {
   if (++turn % 4 === 0) changed();
   if (!isConnected()) return;
   if (turn % 4 === 1) checkFiles(model).then(changed);
+  if (turn % 4 === 2) checkMarks();
   if (turn % 10 === 1) model.sorted('#').forEach(({ name }) => query(`!lm #${name}`));
   const chat = model.current;
   if (!chat?.members.length) return;
@@ -348,5 +424,14 @@ setInterval(async () => {
 
 // A new address differs only behind the `#`.
 window.onhashchange = () => location.reload();
-if (location.hash) connect(location.hash.slice(1), { event: handle, open: () => close(({ kind }) => kind === 'link'), closed });
-else closed(true);
+drawIcons();
+const connected = () => close(({ kind }) => kind === 'link');
+connect({
+  event: handle,
+  outside(event) {
+    connected();
+    OUTSIDE[event.event]?.(event);
+  },
+  open: connected,
+  closed,
+});

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{
- *   watched: { tab: number, key: string }, notifies: boolean, showsOrder: boolean, last: string,
+ *   watched: { tab: number, key: string }, notifies: boolean, showsOrder: boolean, theme: string, last: string,
  *   [seen: `seen ${string}`]: string, [draft: `draft ${string}`]: string,
  * }} Facts
  */

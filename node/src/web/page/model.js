@@ -1,5 +1,15 @@
 // The state of the page. Events change it, and nothing here touches the screen.
 
+import { displayNames, nameOf, named } from './names.js';
+import { isolated } from './words.js';
+
+/**
+ * @typedef {{
+ *   id: string, from: string, text: string, file?: string, isPending?: boolean, unsent?: boolean,
+ *   marks?: Record<string, string>, reactions?: { from: string, emoji: string }[],
+ * }} Message
+ */
+
 /** Messages to read from the history at once. */
 export const PART = 100;
 /** Messages of one conversation to keep. The others are in the node's history. */
@@ -7,22 +17,31 @@ const KEPT = 6 * PART;
 /** Unread messages to count. */
 export const UNREAD_MAX = 999;
 
+let notes = 0;
+
 /** Formats a number of unread messages. */
 export const counted = (unread) => (unread > UNREAD_MAX ? `${UNREAD_MAX}+` : `${unread}`);
+
+/** Whether a message only announces `!keep`. The node has no other sign of that than these words. */
+export const isKeep = ({ text }) => /^\((also|no longer) gets these messages while away\)$/.test(text);
 
 /** A group (`#lobby`) or a private conversation (`@bob`). */
 export class Chat {
   order = '';
+  topic = '';
+  /** @type {string[]} */
   members = [];
+  /** @type {Set<string>} Members that are cut off. */
+  absent = new Set();
   /** Whether anyone can join, and whether no member has answered the user's invitation yet. */
   isOpen = true;
   isPending = false;
   /** A part of the history without gaps, and whether it has the first message (`before`) and the last one (`after`). */
-  messages = [];
+  messages = /** @type {Message[]} */ ([]);
   isWhole = { before: false, after: true };
   /** Whether the screen follows what comes. */
   isFollowed = true;
-  /** Lines about members that come and go: `text`, and the id of the message that they come `after`. */
+  /** Lines about members that come and go: `text()`, and the id of the message that they come `after`. */
   notes = [];
   /** The user's own lines that are not delivered here yet. */
   pending = [];
@@ -35,8 +54,18 @@ export class Chat {
   arrivals = 0;
 
   constructor(key) {
-    [this.key, this.name, this.isGroup] = [key, key.slice(1), key[0] === '#'];
-    this.title = this.isGroup ? `# ${this.name}` : this.name;
+    this.key = key;
+    this.name = key.slice(1);
+    this.isGroup = key[0] === '#';
+  }
+
+  get title() {
+    return this.isGroup ? this.topic || `# ${this.name}` : nameOf(this.name);
+  }
+
+  /** Adds a line after the latest message. Its words are made late, because a name may follow its user. */
+  note(text) {
+    this.notes = [...this.notes, { key: ++notes, after: this.latest, text }].slice(-PART);
   }
 
   find(wanted) {
@@ -97,7 +126,16 @@ export class Model {
   people = new Map();
   /** The `users` in reach and their open `groups`, if the node lists them. */
   nearby = { users: [], groups: [] };
+  /** @type {Chat | null} */
   current = null;
+  /** @type {{ group: string, host: string } | null} Set if the user is a visitor. */
+  visitor = null;
+  /** @type {Map<string, string>} The user's own visitors, with their groups. */
+  visitors = new Map();
+  /** @type {Set<string>} */
+  blocked = new Set();
+  /** Messages that were just read from the history, and may not be in their conversations yet. */
+  fresh = [];
   /** Why no conversation is open, if that has a reason: `title` and `text`. */
   shut = null;
   /** Whether the connection to the node begins on the node's computer. */
@@ -123,22 +161,72 @@ export class Model {
   }
 }
 
-let notes = 0;
+/** Changes the message that an event names. */
+function amend(model, { group, with: user, id }, change) {
+  const chat = model.chats.get(group ? `#${group}` : `@${user}`);
+  const copies = [chat?.find(id), chat?.answers, chat?.edits, ...model.fresh];
+  for (const message of new Set(copies.filter((copy) => copy?.id === id))) revise(message, change(message));
+}
+
+function revise(message, fields) {
+  if (Object.keys(fields).every((name) => JSON.stringify(fields[name]) === JSON.stringify(message[name]))) return;
+  Object.assign(message, fields, { revision: (message.revision ?? 0) + 1 });
+}
 
 const CHANGES = {
-  ready(model, { user, local = model.isLocal }) {
-    [model.me, model.isLocal] = [user, local];
+  ready(model, { user, local = model.isLocal, visitor = null, visitors = [], blocked = [], unconfirmed = [] }) {
+    Object.assign(model, { me: user, isLocal: local, visitor, blocked: new Set(blocked), visitors: new Map(visitors.map((one) => [one.user, one.group])) });
     model.files.clear();
-    // The node names the groups that it is in, in the same message.
-    model.sorted('#').forEach((chat) => Object.assign(chat, { members: [], isPending: false }));
+    model.receipts.forEach((state, id) => { if (state === 'waiting') model.receipts.delete(id); });
+    unconfirmed.forEach((id) => model.receipts.set(id, 'waiting'));
+    // The node repeats names and titles, and names the groups that it is in, in the same message.
+    displayNames.clear();
+    model.sorted('#').forEach((chat) => Object.assign(chat, { members: [], isPending: false, topic: '' }));
   },
   joined(model, { group, order, members, open }) {
     Object.assign(model.chat(`#${group}`), { order, members, isOpen: open });
   },
+  name(_, { user, display_name }) {
+    display_name ? displayNames.set(user, display_name) : displayNames.delete(user);
+  },
+  topic(model, { group, text, from }) {
+    const chat = model.chat(`#${group}`);
+    if (from && chat.topic !== (text ?? '')) chat.note(() => `${named(from)} ${text ? `named the group “${isolated(text)}”` : 'removed the title'}`);
+    chat.topic = text ?? '';
+  },
+  history(model, { group, with: user, messages }) {
+    if (!model.fresh.length) setTimeout(() => { model.fresh = []; });
+    model.fresh.push(...messages);
+    // The page may have missed changes while it was not connected.
+    const chat = model.chats.get(group ? `#${group}` : `@${user}`);
+    for (const { id, text, parts, edited, unsent, reactions, file, reply_to } of messages) {
+      const known = chat?.find(id);
+      if (known) revise(known, { text, parts, edited, unsent, reactions, file, reply_to });
+    }
+  },
+  reaction(model, event) {
+    const { from, emoji } = event;
+    amend(model, event, ({ reactions = [] }) => ({ reactions: [...reactions.filter((other) => other.from !== from), ...(emoji ? [{ from, emoji }] : [])] }));
+  },
+  edited(model, event) {
+    amend(model, event, () => ({ text: event.text, parts: event.parts, mention: event.mention, edited: true }));
+  },
+  unsent(model, event) {
+    const gone = Object.fromEntries(['parts', 'edited', 'reactions', 'file', 'reply_to', 'mention'].map((name) => [name, undefined]));
+    amend(model, event, () => ({ ...gone, text: '(withdrawn)', unsent: true }));
+  },
+  sent(model, { to, id }) {
+    if (to && !model.receipts.has(id)) model.receipts.set(id, 'waiting');
+  },
   nearby(model, { users, groups }) {
     model.nearby = { users, groups };
   },
-  notice(model, { kind, group }) {
+  notice(model, { kind, group, user }) {
+    if (kind === 'blocked') model.blocked.add(user);
+    if (kind === 'unblocked') model.blocked.delete(user);
+    if (kind === 'admitted') model.visitors.set(user, group);
+    if (kind === 'denied') model.visitors.delete(user);
+    if (kind === 'removed') model.chats.get(`#${group}`)?.absent.delete(user);
     if (kind === 'invitation_pending') model.chat(`#${group}`).isPending = true;
   },
   view(model, { group, members, joined, left, cause }) {
@@ -148,8 +236,10 @@ const CHANGES = {
     // The members of the new view have all earlier messages.
     for (const { marks = {} } of chat.messages) members.filter((name) => Object.hasOwn(marks, name)).forEach((name) => { marks[name] = 'delivered'; });
     const isLost = cause === 'suspected';
-    const parts = [...joined.map((name) => `${name} joined`), ...left.map((name) => `${name} ${isLost ? 'is cut off, and gets all messages when back' : 'left'}`)];
-    if (parts.length) chat.notes = [...chat.notes, { key: ++notes, after: chat.latest, text: parts.join(' · ') }].slice(-PART);
+    const parts = () => [...joined.map((name) => `${named(name)} joined`), ...left.map((name) => `${named(name)} ${isLost ? 'is cut off, and gets all messages when back' : 'left'}`)];
+    if (parts().length) chat.note(() => parts().join(' · '));
+    joined.forEach((name) => chat.absent.delete(name));
+    if (isLost) left.forEach((name) => chat.absent.add(name));
     // People who only lost their connection stay in the list.
     for (const name of left) isLost ? model.people.set(name, { reached: 'no' }) : model.people.delete(name);
   },
@@ -176,7 +266,7 @@ const CHANGES = {
     model.receipts.set(id, state);
   },
   error(model, { id, code }) {
-    if (id) model.receipts.set(id, code === 'abandoned' ? 'not confirmed' : 'waits until they are back');
+    if (id) model.receipts.set(id, code === 'abandoned' ? 'abandoned' : 'waiting');
   },
   members(model, { group, members }) {
     if (!model.chats.get(`#${group}`)?.members.length) return;

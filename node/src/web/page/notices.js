@@ -2,28 +2,43 @@
 
 import { isAttended } from './attention.js';
 import { $, make } from './dom.js';
+import { icon } from './icons.js';
 
 const SHOWN_S = 12;
 /** Kinds that stay until the user closes them, beside those that the node calls `standing`. */
-const STAYING = /^(help|link|question|unsent|browser|verify_code)$/;
+const STAYING = /^(link|question|unsent|browser|verify_code)$/;
 /** Kinds that only say that all is well. */
-const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited)$/;
+const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits)$/;
 
 /**
  * Shows a notice. A newer one of the same kind about the same user replaces it. A `standing` one stays until the node says
  * that it is over. `choices` are pairs of a button's text and its action.
+ * @param {{ event?: string, kind?: string, user?: string, group?: string, standing?: number, title?: string, text: string, choices?: any[] }} notice
  */
 export function notice({ event = 'error', kind = event, user, group, standing, title, text, choices = [] }) {
   close((other) => other.standing === standing && other.user === user && other.kind === kind);
   if (QUIET.test(kind)) return;
   const end = () => element.remove();
   // Names keep their small letters.
-  const sentence = user && text.startsWith(user) ? text : text[0].toUpperCase() + text.slice(1);
-  const buttons = choices.filter(Boolean).map(([words, act]) => make('button', { class: 'choice', onclick: () => { end(); act(); } }, words));
-  const element = make('div', {}, make('p', {}, title && make('b', {}, `${title} `), sentence, ...buttons), make('button', { onclick: end, 'aria-label': 'Close' }, '✕'));
+  const sentence = title || (user && text.startsWith(user)) ? text : text[0].toUpperCase() + text.slice(1);
+  // A standing notice outlasts a choice that the node refuses.
+  const buttons = choices.filter(Boolean).map(([words, act]) => make('button', { class: 'choice', onclick: () => { if (!standing) end(); act(); } }, words));
+  const element = make(
+    'div',
+    {},
+    make('p', {}, title && make('b', {}, `${title} `), sentence, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
+    kind !== 'knock' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
+  );
   $('#notices').append(Object.assign(element, { kind, user, group, standing }));
   if (!standing && !STAYING.test(kind)) element.secondsLeft = SHOWN_S;
 }
+
+// Nothing outside of an open dialog can be pressed, and a visitor knocks just while the host shows the code.
+const following = new MutationObserver(() => {
+  const place = $('dialog[open]') ?? $('aside');
+  if ($('#notices').parentNode !== place) place.prepend($('#notices'));
+});
+document.querySelectorAll('dialog').forEach((dialog) => following.observe(dialog, { attributeFilter: ['open'] }));
 
 // Only the time counts in which the user could read a notice.
 setInterval(() => { if (isAttended()) close((element) => --element.secondsLeft <= 0); }, 1000);

@@ -2,10 +2,10 @@
 
 import { ask } from './link.js';
 import { recall, remember } from './memory.js';
-import { PART, UNREAD_MAX } from './model.js';
+import { PART, UNREAD_MAX, isKeep } from './model.js';
 import { notice } from './notices.js';
 
-/** @typedef {{ id: string, from: string, arrival?: number }} Message */
+/** @typedef {{ id: string, from: string, text: string, arrival?: number }} Message */
 /** @typedef {{ code?: string, text: string }} Failure What `ask` throws. */
 
 /**
@@ -26,7 +26,7 @@ import { notice } from './notices.js';
 /**
  * The part of the model that is used, with conversations of the type `C`.
  * @template C
- * @typedef {{ me: string, current: C | null, chats: Map<string, C>, chat: (key: string) => C }} Model
+ * @typedef {{ me: string, visitor: object | null, current: C | null, chats: Map<string, C>, chat: (key: string) => C }} Model
  */
 
 /**
@@ -104,7 +104,7 @@ export class Reader {
     }
     if (seen !== recall(`seen ${chat.key}`)) return;
     const known = [...all, ...chat.messages.filter(({ id, arrival = 0 }) => arrival > since && !past.some((other) => other.id === id))];
-    const unseen = known.slice(known.findLastIndex(isRead) + 1).filter(({ from }) => from !== me);
+    const unseen = known.slice(known.findLastIndex(isRead) + 1).filter((message) => message.from !== me && !isKeep(message));
     const hasFirst = known.some(isRead) || (part && part.length < PART);
     chat.unread = unseen.length;
     // The line above new messages stays while the user reads them.
@@ -134,8 +134,8 @@ export class Reader {
    * @param {Chat} chat
    * @param {Message} message
    */
-  arrived(chat, { id, from }) {
-    if (from === this.#model.me || this.#isSeen(chat)) return false;
+  arrived(chat, { id, from, text }) {
+    if (from === this.#model.me || isKeep({ text }) || this.#isSeen(chat)) return false;
     // Another tab may have been faster.
     if (recall(`seen ${chat.key}`) === id) chat.unread = 0;
     else if (chat.unread++ === 0) chat.firstNew = id;

@@ -1,12 +1,16 @@
 // What the user types and sends. The node's parser decides what a line means; the page only follows its answers.
 
-import { invite } from './dialogs.js';
+import { showAnswer } from './answers.js';
 import { $ } from './dom.js';
+import { downloadExport } from './download.js';
 import { offer } from './files.js';
+import { showInvitation } from './invite.js';
 import { ask, isConnected } from './link.js';
 import { recall, remember } from './memory.js';
 import { Chat as BareChat } from './model.js';
-import { close, notice as showNotice } from './notices.js';
+import { close, notice } from './notices.js';
+import { preview } from './preview.js';
+import { command } from './sheet.js';
 import { direction } from './words.js';
 
 /** @import { Chat as ReadChat, Failure, Message, Model } from './reading.js' */
@@ -32,6 +36,8 @@ import { direction } from './words.js';
  * @property {string} [returned] The start of the draft that has come back unsent.
  * @property {boolean} [isPasted]
  * @property {Message | null} [answers] The message that the draft replies to.
+ * @property {Message | null} [edits] The message whose new text is in the line.
+ * @property {string} [aside] The draft from before the edit.
  * @property {Promise<Chat> | null} [turn] Where the next line goes, once that is known.
  */
 
@@ -39,8 +45,6 @@ import { direction } from './words.js';
 /** @typedef {[words: string, act: () => void]} Choice */
 /** @typedef {{ kind?: string, user?: string, title?: string, text: string, choices?: (Choice | '')[] }} Notice */
 
-/** The inferred type would demand every field. */
-const notice = /** @type {(notice: Notice) => void} */ (showNotice);
 /** @type {HTMLTextAreaElement} */
 const line = $('#line');
 /** @param {(string | undefined)[]} texts */
@@ -63,6 +67,7 @@ export class Writer {
     $('#write').onsubmit = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       const [chat, text] = [this.#here, line.value];
+      if (chat.edits) return this.#saveEdit(chat, chat.edits, text);
       const how = { pasted: chat.isPasted, reply_to: chat.answers?.id };
       if (text.trim()) {
         [chat.firstNew, chat.answers] = [null, null];
@@ -79,7 +84,34 @@ export class Writer {
     });
     line.oninput = () => this.setDraft(this.#here, line.value);
     // A copied table is a text and an image.
-    line.onpaste = ({ clipboardData: copied }) => { if (copied && !copied.getData('text')) this.sendTransferred(copied); };
+    line.onpaste = ({ clipboardData: copied }) => { if (copied && !copied.getData('text')) this.sendTransferred(copied, true); };
+  }
+
+  /**
+   * Puts one of the user's messages into the line, or with `null` brings the draft back.
+   * @param {Chat} chat
+   * @param {Message | null} message
+   */
+  edit(chat, message) {
+    if (!chat.edits && !message) return;
+    if (!chat.edits) chat.aside = chat.draft;
+    [chat.edits, chat.answers] = [message, null];
+    this.setDraft(chat, message?.text ?? chat.aside ?? '');
+    this.#screen.changed();
+  }
+
+  /**
+   * @param {Chat} chat
+   * @param {Message} message
+   * @param {string} text
+   */
+  async #saveEdit(chat, message, text) {
+    if (!text.trim()) return;
+    this.edit(chat, null);
+    line.focus();
+    if (text === message.text || await command(`!edit ${message.id} ${text}`, chat.key)) return;
+    this.edit(chat, message);
+    this.setDraft(chat, text);
   }
 
   get #here() {
@@ -110,7 +142,7 @@ export class Writer {
     chat.draft = text;
     if (!text) chat.isPasted = false;
     if (chat === this.#here) this.#fill(text);
-    if (chat.key) remember(`draft ${chat.key}`, inLines(...chat.pending.map(({ draft }) => draft), text));
+    if (chat.key && !chat.edits) remember(`draft ${chat.key}`, inLines(...chat.pending.map(({ draft }) => draft), text));
   }
 
   /**
@@ -118,7 +150,7 @@ export class Writer {
    * @param {Chat} chat
    */
   typedElsewhere(chat) {
-    if (chat.pending.some(({ draft }) => draft)) return;
+    if (chat.edits || chat.pending.some(({ draft }) => draft)) return;
     chat.draft = undefined;
     if (chat === this.#here) this.showDraft();
   }
@@ -186,7 +218,7 @@ export class Writer {
       const answer = await ask(JSON.stringify({ typed, in: chat.key || undefined, ...how }), understood);
       this.#end(typedIn, pending, pending.isHidden ? undefined : answer.id);
       if (meaning === 'change') next(this.#arrive(answer));
-      else if (meaning === 'command') this.#show(answer);
+      else if (meaning === 'command') this.#show(answer, typed, chat);
     } catch (error) {
       this.#end(typedIn, pending);
       const isShut = !this.#model.current;
@@ -213,12 +245,12 @@ export class Writer {
 
   /**
    * Opens the group that a join or a switch has led to.
-   * @param {{ group?: string }} answer
+   * @param {{ group?: string, with?: string }} answer
    * @returns {Chat}
    */
-  #arrive({ group }) {
-    if (!group) return this.#nowhere;
-    const [chat, rest] = [this.#model.chat(`#${group}`), this.#nowhere.draft];
+  #arrive({ group, with: user }) {
+    if (!group && !user) return this.#nowhere;
+    const [chat, rest] = [this.#model.chat(group ? `#${group}` : `@${user}`), this.#nowhere.draft];
     // The user may have chosen another conversation meanwhile, and be typing there.
     if (this.#model.current && this.#model.current !== chat) return chat;
     this.#screen.open(chat.key);
@@ -226,14 +258,21 @@ export class Writer {
     return chat;
   }
 
-  /** @param {{ event: string, to?: string, group?: string, text?: string, qr?: string[] }} answer The answer to a command. */
-  #show(answer) {
-    const { event, to, group, text, qr } = answer;
-    if (event === 'invite') invite({ text, qr });
-    else if (event === 'sent' && to) this.#screen.open(`@${to}`);
+  /**
+   * @param {{ event: string, kind?: string, to?: string, with?: string, group?: string, text: string }} answer
+   * @param {string} typed The command.
+   * @param {Chat} chat Where it was typed.
+   */
+  #show(answer, typed, chat) {
+    const { event, kind, group } = answer;
+    const user = event === 'current' ? answer.with : event === 'sent' && answer.to;
+    const [, first, rest = ''] = typed.trim().match(/^\S+\s*(\S*)\s*(.*)/s) ?? [];
+    if (event === 'invite') showInvitation(answer, first ? `#${first.replace(/^#/, '')}` : chat.key);
+    else if (kind === 'exported') downloadExport(rest.replace(/^(["'])(.*)\1$/, '$2'));
+    else if (user && `@${user}` !== chat.key) this.#screen.open(`@${user}`);
     // Opening the group would send it the next line, which may be meant for one person.
-    else if (event === 'sent') notice({ text: `Sent to #${group}.` });
-    else if (!/help|notice|left|file$/.test(event)) notice({ text: 'Type this in the terminal to see the answer.' });
+    else if (event === 'sent' && group && `#${group}` !== chat.key) notice({ text: `Sent to #${group}.` });
+    else showAnswer(answer, Boolean(this.#model.visitor));
   }
 
   /**
@@ -264,7 +303,7 @@ export class Writer {
     const send = chat.key && [`Send to ${chat.isGroup ? chat.key : chat.name} as text`, instead(typed, { ...how, as_text: true })];
     if (error.code === 'looks_like_invitation') {
       const text = 'This looks like an invitation, and was not sent. Everyone who reads it can join its group.';
-      notice({ kind: 'question', text, choices: [['Join', instead(`!j ${typed}`, {})], send] });
+      notice({ kind: 'question', text, choices: [!this.#model.visitor && ['Join', instead(`!j ${typed}`, {})], send] });
     } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
       notice({ kind: 'question', text: error.text, choices: [send] });
     } else notice(error);
@@ -273,19 +312,21 @@ export class Writer {
   /**
    * Sends the files of a drop or a paste. Browsers list a folder like a file, and fail only when it is read.
    * @param {DataTransfer} transfer
+   * @param {boolean} [isPasted]
    */
-  sendTransferred({ items }) {
+  sendTransferred({ items }, isPasted) {
     const files = [...items].filter(({ kind }) => kind === 'file')
       .map((item) => /** @type {[File, boolean | undefined]} */ ([item.getAsFile(), item.webkitGetAsEntry?.()?.isDirectory]));
     for (const [{ name }] of files.filter(([, isFolder]) => isFolder)) {
       notice({ kind: 'file', user: name, text: `${name} is a folder, and was not sent. Pack it into one file first, such as a zip file.` });
     }
-    return this.sendFiles(files.filter(([file, isFolder]) => file && !isFolder).map(([file]) => file));
+    const [all, chat] = [files.filter(([file, isFolder]) => file && !isFolder).map(([file]) => file), this.#model.current];
+    return isPasted && chat && all.length ? preview(all, chat.title, () => this.sendFiles(all, chat)) : this.sendFiles(all);
   }
 
   /** @param {Iterable<File>} files */
-  async sendFiles(files) {
-    const [chat, all] = [this.#model.current, [...files]];
+  async sendFiles(files, chat = this.#model.current) {
+    const all = [...files];
     if (!chat) return all.length && notice({ text: 'Choose a conversation first. Nothing was sent.' });
     // One after the other, so that they arrive in this order.
     for (const file of all) {

@@ -1,0 +1,97 @@
+// The screens outside of the messenger: a visitor's first one, the wait for the host, and the ends of a stay.
+
+import { $, make, update } from './dom.js';
+import { knock } from './link.js';
+import { avatar } from './names.js';
+import { readersOfVisitor } from './privacy.js';
+import { isScanned } from './secrets.js';
+import { isolated } from './words.js';
+
+/** @typedef {{ group: string, title?: string | null, host?: string | null, knocked: boolean }} Door */
+
+/** @type {Door | undefined} */
+let door;
+
+/**
+ * @param {string} key The screen stays as it is while this does, so a new connection keeps what is typed.
+ * @param {() => (Node | undefined)[]} content
+ */
+function show(key, content) {
+  document.querySelectorAll('dialog').forEach((dialog) => dialog.close());
+  document.body.classList.add('outside');
+  $('#door').hidden = false;
+  update($('#door'), [[key, () => make('div', { class: 'empty' }, ...content())]]);
+  $('#door input')?.focus();
+}
+
+export function hideDoor() {
+  document.body.classList.remove('outside');
+  $('#door').hidden = true;
+  $('#door').replaceChildren();
+}
+
+/**
+ * Asks for the visitor's name, or says that the host has not answered yet.
+ * @param {Door} event
+ */
+export function showDoor(event) {
+  door = event;
+  const [title, host] = [event.title ?? `#${event.group}`, isolated(event.host ?? 'the host')];
+  document.title = title;
+  show(`${event.group} ${event.knocked}`, () => [
+    avatar(`#${event.group}`, title),
+    make('h2', {}, event.knocked ? `Waiting for ${host} to let you in` : `Join ${isolated(title)}`),
+    event.knocked ? make('p', {}, 'The conversation opens here by itself.') : nameForm(),
+    make('p', { class: 'soft' }, readersOfVisitor(host)),
+  ]);
+}
+
+function nameForm() {
+  const name = make('input', { dir: 'auto', required: '', autocomplete: 'given-name', enterkeyhint: 'go' });
+  /** @param {SubmitEvent} event */
+  const onsubmit = (event) => {
+    event.preventDefault();
+    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : 'there is no connection; try again in a moment' });
+  };
+  return make('form', { onsubmit }, make('label', {}, 'Your name', name), make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, 'Ask to join'));
+}
+
+export function showKnocked() {
+  if (door) showDoor({ ...door, knocked: true });
+}
+
+/**
+ * Says why a knock was not passed on.
+ * @param {{ text: string }} error
+ */
+export function complain({ text }) {
+  $('#door .wrong')?.replaceChildren(text.charAt(0).toUpperCase() + text.slice(1));
+}
+
+/**
+ * @param {string} title
+ * @param {string} text
+ * @param {[words: string, onclick: () => void]} [choice]
+ */
+function showEnd(title, text, choice) {
+  document.title = 'Decury';
+  show(title, () => [make('h2', {}, title), make('p', {}, text), choice && make('button', { class: 'main', onclick: choice[1] }, choice[0])]);
+}
+
+/** @param {boolean} wasInside */
+export function showDenied(wasInside) {
+  const [title, text] = wasInside
+    ? ['Your visit has ended', 'You have left the group, or the host has ended your visit.']
+    : ['You were not let in', 'The host has declined, or has not answered within ten minutes.'];
+  showEnd(title, text, ['Ask again', () => location.reload()]);
+}
+
+export function showRefused() {
+  if (isScanned) showEnd('This code no longer works', 'Scan a new one at the computer that showed it.');
+  else showEnd('Open this page at its new address', 'Decury prints it when it starts. Unsent text waits there. As a visitor, scan the host’s code.');
+}
+
+/** @param {() => void} resume */
+export function showElsewhere(resume) {
+  showEnd('This page is open elsewhere', 'It can be open three times at once.', ['Use it here', resume]);
+}

@@ -1,0 +1,56 @@
+// Reads files and exports from the node, and hands them to the browser.
+
+import { make } from './dom.js';
+import { exchange } from './link.js';
+import { notice } from './notices.js';
+import { command } from './sheet.js';
+
+/** Time for the browser to begin a download, which on a phone includes a question. */
+const BEGIN_MS = 60_000;
+
+/**
+ * Reads something whole. It always gets a type, so that no browser takes it for HTML or SVG.
+ * @param {(at: number) => object} request
+ * @param {string} type
+ */
+export async function readAll(request, type = 'application/octet-stream') {
+  const parts = [];
+  for (let at = 0; ;) {
+    const answer = await exchange(request(at));
+    if (!answer.part.length) return new Blob(parts, { type });
+    parts.push(answer.part);
+    at = answer.at;
+  }
+}
+
+/**
+ * @param {Blob} blob
+ * @param {string} name
+ */
+export function download(blob, name) {
+  const href = URL.createObjectURL(blob);
+  make('a', { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), BEGIN_MS);
+}
+
+/**
+ * Downloads an export that the node has written, and deletes it there.
+ * @param {string} name
+ */
+export async function downloadExport(name) {
+  try {
+    download(await readAll((at) => ({ export: { name, at } })), name);
+    await exchange({ discard: { name } });
+  } catch (error) {
+    notice({ text: `The export failed: ${/** @type {{ text: string }} */ (error).text}` });
+  }
+}
+
+/**
+ * @param {string} key The conversation.
+ * @param {'text' | 'json'} format
+ */
+export async function exportChat(key, format) {
+  const name = `decury-${key.slice(1).replace(/[^\w-]/g, '-')}.${format === 'text' ? 'txt' : 'json'}`;
+  if (await command(`!export ${format} ${name}`, key)) await downloadExport(name);
+}

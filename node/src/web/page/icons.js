@@ -1,0 +1,33 @@
+// The page's icons, as strokes on a grid of 24 units.
+
+import { shape } from './dom.js';
+
+const RING = 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18';
+
+/** @type {Record<string, string>} */
+const PATHS = {
+  back: 'M15 5l-7 7l7 7',
+  close: 'M6 6l12 12M18 6L6 18',
+  search: 'M11 4a7 7 0 1 0 0 14a7 7 0 1 0 0-14M16 16l5 5',
+  order: 'M5 3v18M19 3v18M5 6l14 10M19 8L5 18',
+  invite: 'M9 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8M2 21c0-7 14-7 14 0M19 8v6M16 11h6',
+  more: 'M12 4a1 1 0 1 0 .01 0M12 11a1 1 0 1 0 .01 0M12 18a1 1 0 1 0 .01 0',
+  settings: 'M3 7h9M18 7h3M15 4a3 3 0 1 0 .01 0M3 17h3M12 17h9M9 14a3 3 0 1 0 .01 0',
+  attach: 'M12 5v14M5 12h14',
+  send: 'M12 19V5M6 11l6-6l6 6',
+  waiting: `${RING}M12 7v5l3 2`,
+  sent: 'M5 13l4 4L19 7',
+  delivered: 'M1 13l4 4L15 7M12 16l1 1L23 7',
+  failed: `${RING}M12 7v6M12 16.5v.5`,
+};
+
+/**
+ * @param {string} name
+ * @returns {SVGElement}
+ */
+export const icon = (name) => shape('svg', { viewBox: '0 0 24 24', class: 'glyph', 'aria-hidden': 'true' }, shape('path', { d: PATHS[name] }));
+
+/** Draws the icon of each element that names one in `data-icon`. */
+export function drawIcons() {
+  document.querySelectorAll('[data-icon]').forEach((element) => element.prepend(icon(element.getAttribute('data-icon') ?? '')));
+}

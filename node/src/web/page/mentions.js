@@ -1,0 +1,66 @@
+// Completes `@` and the start of a name in the line.
+
+import { $, make } from './dom.js';
+import { avatar, nameOf } from './names.js';
+
+/** @type {HTMLTextAreaElement} */
+const line = $('#line');
+/** @type {HTMLElement} */
+const list = $('#mentions');
+/** @type {string[]} */
+let offered = [];
+let chosen = 0;
+
+/** @param {string} text */
+const folded = (text) => text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
+const typed = () => line.value.slice(Math.max(0, line.selectionStart - 80), line.selectionStart).match(/(?:^|\s)@([^\s@]*)$/)?.[1];
+
+/** @param {string[]} users */
+function offer(users, index = 0) {
+  [offered, chosen, list.hidden] = [users, index, !users.length];
+  list.replaceChildren(...users.map((user, place) => make(
+    'div',
+    // A press must leave the focus, and a phone's keyboard, in the line.
+    { id: `mention-${place}`, class: 'entry', role: 'option', 'aria-selected': place === index, onmousedown: () => false, onclick: () => complete(user) },
+    avatar(user),
+    make('bdi', {}, nameOf(user)),
+    make('small', {}, `@${user}`),
+  )));
+  for (const [name, id] of [['aria-controls', 'mentions'], ['aria-activedescendant', `mention-${index}`]]) {
+    if (users.length) line.setAttribute(name, id);
+    else line.removeAttribute(name);
+  }
+  list.children[index]?.scrollIntoView({ block: 'nearest' });
+}
+
+/** @param {string} user */
+function complete(user) {
+  line.setRangeText(`${user} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
+  line.dispatchEvent(new Event('input'));
+}
+
+export const endCompletion = () => offer([]);
+
+/** @param {() => string[]} members Returns the others in the open conversation. */
+export function completeMentions(members) {
+  line.addEventListener('input', () => {
+    const start = typed();
+    /** @param {string} user */
+    const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => folded(word).startsWith(folded(start ?? '')));
+    // After a whole name, Enter sends.
+    offer(start === undefined || members().includes(start) ? [] : members().filter(fits).sort());
+  });
+  line.addEventListener('blur', endCompletion);
+  line.form?.addEventListener('submit', endCompletion);
+  line.addEventListener('keydown', (event) => {
+    if (!offered.length || event.isComposing || event.shiftKey || event.altKey) return;
+    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (typed() === undefined) return endCompletion();
+    if (step) offer(offered, (chosen + step + offered.length) % offered.length);
+    else if (event.key === 'Enter' || event.key === 'Tab') complete(offered[chosen]);
+    else if (event.key === 'Escape') endCompletion();
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  });
+}

@@ -1,0 +1,65 @@
+// The secrets with which this browser may come in: the one in the address, and those that it got as a visitor.
+
+/** @typedef {{ code: string, group: string, secret: string }} Visit */
+
+const ITEM = `decury/visits ${location.pathname}`;
+const VISITS_MAX = 20;
+/** The length of a code for phones. The secret of one's own page is longer. */
+const SCANNED_LENGTH = 22;
+
+const code = location.hash.slice(1);
+/** @type {Set<string>} */
+const refused = new Set();
+/**
+ * Stands in for a storage that the browser refuses.
+ * @type {Visit[] | undefined}
+ */
+let unsaved;
+
+export const isScanned = code.length === SCANNED_LENGTH;
+
+/** @returns {Visit[]} The latest one first. */
+function visits() {
+  try {
+    return unsaved ?? [...JSON.parse(localStorage.getItem(ITEM) ?? '[]')];
+  } catch {
+    return [];
+  }
+}
+
+/** @param {Visit[]} all */
+function save(all) {
+  try {
+    localStorage.setItem(ITEM, JSON.stringify(all.slice(0, VISITS_MAX)));
+    unsaved = undefined;
+  } catch {
+    unsaved = all;
+  }
+}
+
+/**
+ * Returns the secret to try next, if any is left. An unknown code comes before the secrets of other codes, because it may
+ * lead to another group. If it does not, `secretFor` finds the visitor's own.
+ */
+export function nextSecret() {
+  const all = visits();
+  return [all.find((visit) => visit.code === code)?.secret, code, ...all.map(({ secret }) => secret)].find((secret) => secret && !refused.has(secret));
+}
+
+/** @param {string} secret */
+export function forgetSecret(secret) {
+  refused.add(secret);
+  if (visits().some((visit) => visit.secret === secret)) save(visits().filter((visit) => visit.secret !== secret));
+}
+
+/**
+ * Saves a visitor's secret under the code in the address.
+ * @param {string} group
+ * @param {string} secret
+ */
+export function keepSecret(group, secret) {
+  save([{ code, group, secret }, ...visits().filter((visit) => visit.group !== group)]);
+}
+
+/** @param {string} group */
+export const secretFor = (group) => visits().find((visit) => visit.group === group)?.secret;
