@@ -31,6 +31,8 @@ const isSmallImage = ({ name, bytes }) => IMAGE.test(name) && bytes <= SMALL_MAX
 /** Brings the files on the screen up to date. Each has an element of the class `file`. */
 export function showFiles(model) {
   const { files, me } = model;
+  // A request may be lost with the connection, and a new start of the node deletes what it has fetched.
+  if (!isConnected()) fetched.clear();
   const boxes = [...document.querySelectorAll('.file')];
   for (const box of boxes) {
     const key = box.dataset.file;

@@ -103,6 +103,8 @@ const REACTIONS = {
       explain(notify({ title, body: `#${group}`, key: `knock ${user}`, onclick: () => window.focus() }));
       return notice({ ...event, title, text: `#${group} as @${user}.`, choices });
     }
+    // A visitor's session sets the name from the door by itself.
+    if (kind === 'nick' && !event.re) return;
     if (!/^(un)?blocked$/.test(kind)) return notice(event);
     // The node leaves a blocked user out of the history.
     model.chats.forEach(({ key }) => reader.load(key));

@@ -12,5 +12,5 @@ export function readersOfVisitor(host) {
 /** @param {boolean} isLocal Whether the connection to the node begins on the node's computer. */
 export function readersOfOwner(isLocal) {
   if (isReadable(location)) return 'Not encrypted: others in the network can read this page.';
-  return isLocal ? 'Encrypted from end to end.' : `Encrypted as far as ${location.hostname}, and between the members’ computers.`;
+  return isLocal ? 'Encrypted between the members’ computers.' : `Encrypted as far as ${location.hostname}, and between the members’ computers.`;
 }
