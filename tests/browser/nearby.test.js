@@ -80,6 +80,7 @@ test('the order claims nothing about earlier messages of different views', async
   bob.types('!e\n!j camp');
   await talk(bob, ann, 'back again');
   const cid = await world.page(await world.node('cid', '--join', 'camp'));
+  await button(cid, 'Order').click();
   await cid.locator('#diagram [role=button]', { hasText: 'back again' }).click();
   await cid.locator('#picked').getByText('is not known here').waitFor();
 });

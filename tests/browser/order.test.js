@@ -32,6 +32,7 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
   nodes[4].types('!fault clear');
   await Promise.all([says(ann, 'Is anybody there?'), says(eve, 'Where is eve?')]);
   await sees(ann, ...names);
+  await button(ann, 'Order').click();
   await button(ann, /^eve [\d.]+ ms/).waitFor();
   await isAccessible(ann);
 });
@@ -77,6 +78,8 @@ test('a chosen message shows what its author had read', async () => {
   await bob.says(/"message".*"question"/);
   bob.types('answer');
   await says(page, 'answer');
+  assert.ok(await page.locator('#diagram').isHidden());
+  await button(page, 'Order').click();
   await page.locator('.text').getByText('answer').click();
   await page.getByText('bob had read everything above when writing this.').waitFor();
   await page.locator('.past').getByText('question').waitFor();
@@ -95,6 +98,7 @@ test('the page and the log for ShiViz know what was read, also after a change of
   bob.types('question');
   await says(page, 'question');
   ann.types('answer');
+  await button(page, 'Order').click();
   await page.locator('.text').getByText('answer').click();
   await page.getByText('ann had read everything above when writing this.').waitFor();
   ann.types(`!export shiviz ${world.path('log')}`);
@@ -113,6 +117,7 @@ test('messages that crossed on the way are named', async () => {
   ann.types('tea?');
   bob.types('coffee?');
   await says(page, 'coffee?');
+  await button(page, 'Order').click();
   await button(page.locator('#diagram'), 'bob: coffee?').press('Enter');
   await page.getByText('It crossed a message from ann on the way').waitFor();
   assert.equal(await page.locator('.past').count(), 0);

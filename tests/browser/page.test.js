@@ -9,7 +9,7 @@ test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await button(ann, /^bob/).first().click();
   await write(ann, 'psst');
-  await ann.getByRole('log').getByText('delivered').waitFor();
+  await ann.getByRole('log').getByRole('img', { name: 'Delivered' }).waitFor();
   const conversation = bob.locator('#private').getByRole('button', { name: 'ann 1 new' });
   await conversation.waitFor();
   assert.match(await bob.title(), /^\(1\)/);
@@ -37,7 +37,8 @@ test('a command never reaches the group as text', async () => {
   await says(ann, 'my PIN is 1234\nand 5678');
   await button(ann, '# lobby').click();
   await write(ann, '!help p');
-  await ann.getByRole('status').getByText('send a private message').waitFor();
+  await ann.getByRole('dialog').getByText('send a private message').waitFor();
+  await ann.keyboard.press('Escape');
   await write(ann, '/nonsense');
   await ann.getByRole('status').getByText('Unknown command /nonsense').waitFor();
   assert.equal(await ann.locator('#line').inputValue(), '/nonsense', 'what was refused can be corrected');
@@ -45,7 +46,7 @@ test('a command never reaches the group as text', async () => {
   await write(ann, '/etc/hosts');
   await says(bob, '/etc/hosts');
   assert.deepEqual(await log(bob), ['!wow', '/etc/hosts']);
-  // A click on a name opens the private conversation.
+  // A click on an avatar opens the private conversation.
   await button(bob.getByRole('log'), 'ann').click();
   await says(bob, 'my PIN is 1234\nand 5678');
 });
@@ -123,7 +124,8 @@ test('a reply shows what it answers', async () => {
   await button(bob, 'Reply').click();
   await write(bob, 'I do.\nTwo of them.');
   await ann.locator('#log q').getByText('ann: Who brings the ropes?').waitFor();
-  assert.match((await log(ann))[1], /I do\.\nTwo of them\.$/);
+  await says(ann, 'I do.\nTwo of them.');
+  assert.equal((await log(ann))[1], 'I do.\nTwo of them.');
   await write(ann, '!re bob thanks');
   await bob.locator('#log q').getByText('bob: I do.').waitFor();
   await isAccessible(ann);
@@ -163,6 +165,7 @@ test('a page without the focus notifies of mentions and private messages, and on
   });
   const page = await world.page(ann, { prepare });
   await sees(page, 'ann', 'bob');
+  await button(page, 'Settings').click();
   await button(page, 'Notifications: off').click();
   await button(page, 'Notifications: on').waitFor();
   await page.evaluate(() => { window.isAway = true; });
@@ -193,12 +196,9 @@ test('a file is offered, fetched and shown', async () => {
   const buffer = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
   await (await chosen).setFiles({ name: 'a dot.gif', mimeType: 'image/gif', buffer });
   const isShown = (page) => page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth === 1);
-  await Promise.all([isShown(ann), button(bob, 'Get this file').waitFor()]);
-  assert.equal(await bob.locator('.file img').count(), 0, 'nothing is fetched before bob wants it');
-  await isAccessible(bob);
-  await button(bob, 'Get this file').click();
-  await isShown(bob);
-  await bob.getByText(/^Saved as .*a dot.*gif$/).waitFor();
+  await Promise.all([isShown(ann), isShown(bob)]);
+  const [download] = await Promise.all([bob.waitForEvent('download'), button(bob, 'Download').click()]);
+  assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path())], ['a dot.gif', buffer]);
   await ann.getByText('bob has it').waitFor();
   await isAccessible(bob);
   // After a new start of the page, all is as before.
@@ -212,6 +212,8 @@ test('a file is offered, fetched and shown', async () => {
     document.querySelector('#log').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
   });
   await says(bob, 'zeros.bin (200.0 kB)');
+  await button(bob, 'Get this file').waitFor();
+  assert.equal(await bob.getByText('Saved as').count(), 0, 'only a small image is fetched before bob wants it');
   nodes[1].types('!fault from=ann,cut');
   await nodes[1].says(/"fault"/);
   await button(bob, 'Get this file').click();

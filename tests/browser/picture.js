@@ -18,13 +18,17 @@ try {
   for (const name of ['ann', 'bob', 'cleo']) {
     nodes[name] = await world.node(name, '--join', 'camp');
     await nodes[name].says(/"event":"joined"/);
+    nodes[name].types(`!nick ${name[0].toUpperCase()}${name.slice(1)}`);
   }
-  const page = await world.page(nodes.ann, { viewport: { width: 860, height: 560 }, deviceScaleFactor: 1.5 });
-  await page.locator('header').getByText('ann, bob, cleo').waitFor();
+  nodes.ann.types('!topic Summer camp');
+  const page = await world.page(nodes.ann, { viewport: { width: 900, height: 580 }, deviceScaleFactor: 1.5 });
+  await page.locator('header').getByText('Ann, Bob, Cleo').waitFor();
   for (const [name, text] of TALK) {
     nodes[name].types(text);
     await page.locator('#log').getByText(text.replaceAll('*', '')).waitFor();
   }
+  nodes.cleo.types('!react bob +1');
+  await page.locator('.reactions').waitFor();
   await page.screenshot({ path: fileURLToPath(new URL('../../docs/page.png', import.meta.url)) });
 } finally {
   await world.end();

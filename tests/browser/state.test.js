@@ -76,7 +76,10 @@ test('clocks that jump change no order, and days pass', async () => {
   // Each event seems a day older than the one before.
   let days = 0;
   const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
-    const earlier = (line) => line.replace(/^(\{"event":"(?:message|view)","at":)(\d+)/, (_, start, at) => start + (at - 864e8 * (days++ % 3)));
+    const earlier = (line) => {
+      const shift = /^\{"event":"(message|view)"/.test(line) ? 864e8 * (days++ % 3) : 0;
+      return line.replace(/("(?:written_)?at":)(\d+)/g, (_, name, at) => name + (at - shift));
+    };
     socket.connectToServer().onMessage((text) => socket.send(text.split('\n').map(earlier).join('\n')));
   });
   const page = await world.page(node, { prepare });
@@ -112,8 +115,10 @@ test('the page works through a proxy, over plain HTTP and without storage, and s
   assert.deepEqual(await log(page), ['hello']);
   await page.getByText('others in the network can read this page').waitFor();
   await page.getByRole('status').getByText('The browser stores nothing').waitFor();
+  await button(page, 'Settings').click();
   await button(page, 'Notifications: blocked').click();
   await page.getByRole('status').getByText('or over HTTPS').waitFor();
+  await page.keyboard.press('Escape');
   await page.locator('#invite').click();
   await button(page, 'Copy').click();
   await button(page, 'Copied').waitFor();

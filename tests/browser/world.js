@@ -101,7 +101,9 @@ export class World {
 
 async function fromDisk(route) {
   const file = join(FILES, new URL(route.request().url()).pathname.slice(1) || 'index.html');
-  const response = await route.fetch();
+  // Only the browser knows the name `elsewhere.test`.
+  const url = new URL(route.request().url());
+  const response = await route.fetch({ url: url.href.replace('elsewhere.test', '127.0.0.1'), headers: { host: url.host } });
   await route.fulfill({ response, status: 200, path: file });
 }
 

@@ -1,0 +1,98 @@
+// A host, and phones that reach it under a foreign name, through a network that a test can take away.
+
+import assert from 'node:assert/strict';
+import { connect, createServer } from 'node:net';
+import { button, isAccessible, sees, world } from './steps.js';
+
+/** @typedef {import('playwright-core').Page} Page */
+
+export const PHONE = { viewport: { width: 375, height: 667 }, hasTouch: true, isMobile: true };
+
+/**
+ * Starts ann with her page. `network.lose()` silences all connections without closing them, as a lost radio link does.
+ * @param {import('node:test').TestContext} t
+ * @param {string[]} options
+ */
+export async function host(t, ...options) {
+  let [target, isLost] = [0, false];
+  const sockets = new Set();
+  const proxy = createServer((outer) => {
+    sockets.add(outer.on('error', () => {}));
+    if (isLost) return outer.destroy();
+    const inner = connect(target, '127.0.0.1');
+    sockets.add(inner);
+    for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to);
+  });
+  t.after(() => {
+    proxy.close();
+    sockets.forEach((socket) => socket.destroy());
+  });
+  await new Promise((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+  const start = async (...more) => {
+    const node = await world.node('ann', '--web-url', `http://elsewhere.test:${proxy.address().port}/`, ...more);
+    target = Number((await node.says(/on to \S+:(\d+)/))[1]);
+    return node;
+  };
+  const node = await start(...options);
+  const page = await world.page({ url: node.url.replace(/\/\/[^/]+/, `//127.0.0.1:${target}`) });
+  const network = {
+    lose() {
+      isLost = true;
+      sockets.forEach((socket) => socket.unpipe().pause());
+    },
+    restore() { isLost = false; },
+  };
+  return { node, page, network, start };
+}
+
+/**
+ * Shows the code for visitors, and returns its address.
+ * @param {Page} page
+ */
+export async function showCode(page) {
+  await page.locator('#invite').click();
+  await button(page, 'Phones and browsers').click();
+  await page.getByRole('img', { name: 'QR code' }).waitFor();
+  return page.locator('#invitation').textContent();
+}
+
+/**
+ * @param {string} url
+ * @param {string} name
+ */
+export async function knock(url, name) {
+  const phone = await world.page({ url }, PHONE);
+  await phone.getByRole('textbox').fill(name);
+  await phone.keyboard.press('Enter');
+  return phone;
+}
+
+/**
+ * Lets Pia into the group that ann has open.
+ * @param {Page} page
+ */
+export async function visitor(page) {
+  await sees(page, 'ann');
+  const phone = await knock(await showCode(page), 'Pia');
+  await button(page, 'Admit').click();
+  await page.keyboard.press('Escape');
+  await sees(phone, 'ann', 'Pia');
+  return phone;
+}
+
+/**
+ * Checks that a screen is accessible, fits the phone, and has no target smaller than a fingertip.
+ * @param {Page} phone
+ */
+export async function suitsFingers(phone) {
+  await isAccessible(phone);
+  const faults = await phone.evaluate(() => [...document.querySelectorAll('button, textarea, select, summary, .check, input:not([type=radio])')]
+    .filter((element) => element.checkVisibility())
+    .filter((element) => {
+      const { width, height, left, right } = element.getBoundingClientRect();
+      return width < 43.5 || height < 43.5 || left < 0 || right > 375.5;
+    })
+    .map((element) => element.outerHTML));
+  assert.deepEqual(faults, []);
+  assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), 375);
+}

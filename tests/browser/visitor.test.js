@@ -1,0 +1,127 @@
+// Tests of phones: visitors, and the link to one's own page.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { PHONE, host, knock, showCode, suitsFingers, visitor } from './phone.js';
+import { button, isAccessible, log, says, sees, world, write } from './steps.js';
+
+const DOT = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
+const heading = (page, name) => page.getByRole('heading', { name }).waitFor();
+
+test('a phone scans, names itself and writes; it exchanges files, and misses nothing', async (t) => {
+  const { node, page, network } = await host(t, '--join', 'lobby');
+  await sees(page, 'ann');
+  const phone = await world.page({ url: await showCode(page) }, PHONE);
+  await page.getByText('This computer can read all that its visitors write').waitFor();
+  await phone.getByText(/computer of ann, which can read.*others in the network can read/).waitFor();
+  assert.deepEqual([await phone.evaluate('isSecureContext'), await phone.getByRole('textbox').count()], [false, 1]);
+  await suitsFingers(phone);
+  await phone.keyboard.type('Pia');
+  await phone.keyboard.press('Enter');
+  await heading(phone, 'Waiting for ann');
+  await suitsFingers(phone);
+  await page.getByRole('status').getByText('Pia wants to join').waitFor();
+  await isAccessible(page);
+  await button(page, 'Admit').click();
+  await page.keyboard.press('Escape');
+  await phone.getByRole('textbox', { name: 'Message' }).fill('hello');
+  await button(phone, 'Send').tap();
+  await says(page, 'hello');
+  await phone.getByRole('img', { name: 'Delivered' }).waitFor();
+  assert.equal(await button(phone, /Invite|Join/).count(), 0);
+
+  const chosen = phone.waitForEvent('filechooser');
+  await button(phone, 'File').tap();
+  await (await chosen).setFiles({ name: 'photo.gif', mimeType: 'image/gif', buffer: DOT });
+  await page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth === 1);
+  const drawing = `<svg xmlns="http://www.w3.org/2000/svg">${' '.repeat(300_000)}</svg>`;
+  writeFileSync(world.path('map.svg'), drawing);
+  node.types('!send #lobby map.svg');
+  const [download] = await Promise.all([phone.waitForEvent('download'), button(phone, 'Download').tap()]);
+  assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path(), 'utf8')], ['map.svg', drawing]);
+  assert.equal(await phone.locator('.msg', { hasText: 'map.svg' }).locator('img').count(), 0);
+
+  await phone.reload();
+  await phone.locator('.msg', { hasText: 'hello' }).getByRole('img', { name: 'Delivered' }).waitFor();
+  await phone.getByText('hello', { exact: true }).tap();
+  await button(phone, 'Withdraw').waitFor();
+  await suitsFingers(phone);
+  await button(phone, 'Copy').tap();
+  await button(phone, 'Copied').waitFor();
+  await button(phone, 'Reply').tap();
+  await phone.locator('#context').getByText('hello').waitFor();
+  await suitsFingers(phone);
+  await button(phone, 'Cancel the reply').tap();
+
+  network.lose();
+  node.types('while you were out\n!react pia +1\n!p pia psst');
+  await phone.getByRole('status').getByText('Connecting to Decury').waitFor();
+  await write(phone, 'from the tunnel');
+  network.restore();
+  await Promise.all([says(phone, 'while you were out'), says(page, 'from the tunnel'), says(phone, 'from the tunnel'), button(phone, '👍 from ann').waitFor()]);
+  assert.deepEqual(await log(phone), await log(page));
+  assert.equal(await page.locator('#log q').count(), 0);
+  assert.equal(await page.getByRole('log').getByText(/Pia (joined|left|is cut off)/).count(), 1);
+
+  await button(phone, 'Details').tap();
+  assert.equal(await button(phone, 'Invite').count(), 0);
+  await suitsFingers(phone);
+  await button(phone, 'Close').tap();
+  await button(phone, /Show all conversations.*1 new/).tap();
+  await suitsFingers(phone);
+  await button(phone, 'Settings').tap();
+  assert.equal(await button(phone, 'Open on my phone').count(), 0);
+  await suitsFingers(phone);
+  await button(phone, 'Help').tap();
+  await heading(phone, 'Commands');
+  await suitsFingers(phone);
+});
+
+test('a visitor is the same person after a new code and a restart, until the host ends the visit', async (t) => {
+  const { node, page, start } = await host(t, '--join', 'lobby');
+  const phone = await visitor(page);
+  const old = await showCode(page);
+  await button(page, 'End this code').click();
+  await heading(page, 'The code has ended');
+  await page.keyboard.press('Escape');
+  await heading(await world.page({ url: old }, PHONE), 'This code no longer works');
+  const url = await showCode(page);
+  const eve = await knock(url, '<img src=x>Eve');
+  await page.getByRole('status').getByText('<img src=x>Eve wants to join').waitFor();
+  await eve.reload();
+  await heading(eve, 'Waiting for ann');
+  await button(page, 'Deny').click();
+  await heading(eve, 'You were not let in');
+  await suitsFingers(eve);
+  for (const address of [url, url.split('#')[0]]) {
+    await phone.goto('about:blank');
+    await phone.goto(address);
+    await sees(phone, 'ann', 'Pia');
+  }
+  node.types('!q');
+  await node.says(/"bye"/);
+  await node.kill();
+  const again = await start('--join', 'lobby');
+  again.types('back again');
+  await says(phone, 'back again');
+  for (let tab = 0; tab < 3; tab++) await sees(await world.page({ url }, { beside: phone }), 'ann', 'Pia');
+  await button(phone, 'Use it here').tap();
+  await sees(phone, 'ann', 'Pia');
+  again.types('!deny pia');
+  await heading(phone, 'Your visit has ended');
+});
+
+test('the link opens my own page on my phone, until I end it', async (t) => {
+  const { page } = await host(t, '--join', 'lobby');
+  await button(page, 'Settings').click();
+  await button(page, 'Open on my phone').click();
+  const phone = await world.page({ url: await page.locator('#invitation').textContent() }, PHONE);
+  await isAccessible(page);
+  await button(phone, '# lobby').tap();
+  await write(phone, 'it is me');
+  await page.locator('.own').getByText('it is me').waitFor();
+  await suitsFingers(phone);
+  await button(page, 'End this link').click();
+  await heading(phone, 'This code no longer works');
+});
