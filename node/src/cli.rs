@@ -215,6 +215,12 @@ pub enum NodeCommand {
         #[command(subcommand)]
         command: IdentityCommand,
     },
+    /// See in your browser how three nodes put messages in order
+    Lesson {
+        /// Only print the page's address, and open no browser
+        #[arg(long)]
+        stay: bool,
+    },
 }
 
 /// How to show things.
@@ -463,7 +469,8 @@ mod tests {
             (&["--ui", "tui"], "not available in this version"),
             (&["--ui", "web"], "auto, line or json"),
             (&["--history", "64"], "write 64M"),
-            (&["--name", "José"], "'é' is not allowed"),
+            (&["--name", "a/b"], "'/' is not allowed"),
+            (&["--name", "José:"], "cannot have"),
             (&["--join", "café:total"], "'é' is not allowed"),
             (&["--tracker", "x:70000"], "up to 65535"),
             (&["--peer", "x:0"], "port 0 cannot be reached"),

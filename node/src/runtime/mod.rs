@@ -1,9 +1,11 @@
 //! The program around the session: sockets, signals, front end, and the main loop.
 
+mod config;
 mod data_location;
 mod error;
 mod exchange;
 mod guest;
+pub(crate) mod lesson;
 mod start;
 
 use std::collections::VecDeque;
