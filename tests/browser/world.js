@@ -79,21 +79,14 @@ export class World {
     return page;
   }
 
-  /** Starts the lesson. Returns the addresses of its pages. */
-  async lesson() {
-    // The script ends its nodes, unless it is killed.
-    const lesson = this.#start(join(PROJECT, 'scripts/lesson'), ['--programs', PROGRAMS], 'SIGTERM');
-    return Promise.all(['ann', 'bob', 'cid'].map(async (name) => (await lesson.says(new RegExp(`^${name}: (.*)`)))[1]));
-  }
-
   async end() {
     await Promise.all(this.#browser.contexts().map((context) => context.close()));
     await Promise.all(this.#processes.map((running) => running.kill()));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #start(path, options, signal = 'SIGKILL') {
-    const running = new Running(path, options, { cwd: this.#directory, signal });
+  #start(path, options) {
+    const running = new Running(path, options, { cwd: this.#directory });
     this.#processes.push(running);
     return running;
   }
@@ -109,13 +102,11 @@ async function fromDisk(route) {
 
 class Running {
   #child;
-  #signal;
   #ended;
   #lines = [];
   #waiting = new Set();
 
-  constructor(path, options, { cwd, signal }) {
-    this.#signal = signal;
+  constructor(path, options, { cwd }) {
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('DECURY_')));
     this.#child = spawn(path, options, { cwd, env: { ...env, HOME: cwd, XDG_DOWNLOAD_DIR: '', XDG_CONFIG_HOME: '/dev/null', XDG_STATE_HOME: cwd } });
     this.#ended = new Promise((resolve) => this.#child.on('exit', resolve).on('error', resolve));
@@ -154,7 +145,7 @@ class Running {
 
   /** Ends the program, and waits until it is gone. */
   kill() {
-    this.#child.kill(this.#signal);
+    this.#child.kill('SIGKILL');
     return this.#ended;
   }
 }
