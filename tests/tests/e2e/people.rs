@@ -180,9 +180,9 @@ fn a_block_hides_a_user_also_after_a_restart_until_it_ends() {
     send(&mut eve, "!topic after");
     ann.event("the title", |event| event["event"] == "topic");
     assert_eq!(history(&mut ann, "lobby"), [Value::Null; 0]);
-    ann.until("nothing of eve", |said| {
-        Some(assert!(said.lines.iter().all(|it| it["text"] != "boo" && it["text"] != "psst")))
-    });
+    assert!(ann.until("nothing of eve", |said| Some(
+        said.lines.iter().all(|it| it["text"] != "boo" && it["text"] != "psst")
+    )));
     ask(&mut ann, "!unblock eve");
     assert_eq!(history(&mut ann, "lobby")[0]["text"], "boo");
     assert!(!is_on_disk(&world.data("ann"), "psst"));

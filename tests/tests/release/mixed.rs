@@ -324,9 +324,9 @@ fn the_release_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_i
     let bob = Released.node(&world, "bob", &tracker, "causal");
     gets_private(&bob, "sealed");
     assert_eq!(bob.messages("lobby", 1)[0]["text"], "mailed");
-    bob.until("no complaint", |said| {
-        Some(assert!(said.lines.iter().all(|event| event["kind"] != "letter_missing")))
-    });
+    assert!(bob.until("no complaint", |said| Some(
+        said.lines.iter().all(|event| event["kind"] != "letter_missing")
+    )));
 }
 
 #[test]
@@ -347,5 +347,5 @@ fn the_release_follows_a_removal_with_the_invitation_that_it_gets() {
     bob.types(&format!("!j {}", advice.as_str().unwrap().rsplit(' ').next().unwrap()));
     bob.hears("camp", "ann", "after");
     eve.sees("camp", &["eve"]);
-    eve.until("nothing new", |said| Some(assert!(said.lines.iter().all(|event| event["text"] != "after"))));
+    assert!(eve.until("nothing new", |said| Some(said.lines.iter().all(|event| event["text"] != "after"))));
 }

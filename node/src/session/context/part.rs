@@ -6,6 +6,7 @@ use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
+use decury::order::Order;
 
 use super::Core;
 use crate::model::obstacle::AbsenceCause;
@@ -71,6 +72,8 @@ pub(crate) enum Effect {
     Note(UserName, UserKey, Box<Note>),
     /// Peers may lack the facts of a group.
     ShareFacts,
+    /// A group has a new key, and this node must join it under that key.
+    Follow(GroupName, Order),
     /// A group has a new key, or other users are entitled to it.
     Rekeyed(GroupName),
     /// This node's user has been removed from a group.

@@ -6,13 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName};
+use decury::base::time::Instant;
 use decury::endpoint::Protection;
 use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
 
 use super::config::SessionConfig;
-use crate::model::Subscription;
+use super::{Core, Effect};
 use crate::model::charter::Charter;
+use crate::model::{JournalRecord, Subscription};
 
 /// The secret groups that this node is in, joining, or returning to.
 #[derive(Clone, Debug)]
@@ -24,6 +26,21 @@ pub(crate) struct SecretGroups {
     /// For each group that has changed its key: its earlier ids, and the users who may have the present key.
     lineages: BTreeMap<GroupName, (Vec<GroupId>, BTreeSet<UserKey>)>,
     rng: SecretRng,
+}
+
+impl Core {
+    /// Gives a group a new key. Following it precedes all other effects, so that nothing more is sent under the old one.
+    pub(crate) fn change_key(&mut self, now: Instant, group: GroupName, key: GroupKey, order: Order) {
+        self.ask_to_leave(now, group);
+        self.secrets.set(group, Some(key), order);
+        self.append(JournalRecord::Rekeyed { group, key });
+        self.effects.push_front(Effect::Follow(group, order));
+    }
+
+    /// Whether the endpoint's view of a group still belongs to the old key.
+    pub(crate) fn is_changing_key(&self, group: GroupName) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Follow(its, _) if *its == group))
+    }
 }
 
 impl SecretGroups {

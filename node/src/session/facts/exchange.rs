@@ -119,7 +119,7 @@ impl Facts {
     pub(crate) fn handle_facts(
         &mut self,
         core: &mut Core,
-        groups: &mut Groups,
+        groups: &Groups,
         now: Instant,
         from: UserKey,
         (id, facts): (GroupId, Box<GroupFacts>),
@@ -131,7 +131,7 @@ impl Facts {
     pub(super) fn receive(
         &mut self,
         core: &mut Core,
-        groups: &mut Groups,
+        groups: &Groups,
         now: Instant,
         received: ReceivedFacts,
     ) {
@@ -144,7 +144,7 @@ impl Facts {
         };
         let named = core.secrets.names().filter(|group| core.journal.returns_to(*group)).find(fits);
         if let Some(group) = named {
-            self.merge_charter(core, groups, now, group, facts);
+            self.merge_charter(core, now, group, facts);
         }
         let has_sender = |view: ViewInfo| view.members.iter().any(|member| member.key == Some(*from));
         let is_meant = |group: &GroupName| {

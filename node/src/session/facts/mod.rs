@@ -122,7 +122,7 @@ impl Facts {
     pub(crate) fn handle_view(
         &mut self,
         core: &mut Core,
-        groups: &mut Groups,
+        groups: &Groups,
         now: Instant,
         group: GroupName,
         view: &ViewInfo,

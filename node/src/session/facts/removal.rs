@@ -12,7 +12,6 @@ use crate::model::group_facts::GroupFacts;
 use crate::model::payload::note::Note;
 use crate::model::{ErrorCode, Notice, PeopleNotice, SessionEvent};
 use crate::session::context::{Core, Effect};
-use crate::session::groups::Groups;
 use crate::session::mail::Outbox;
 
 type Refusal = (ErrorCode, String);
@@ -84,14 +83,7 @@ impl Facts {
     }
 
     /// Lets a member remove others.
-    pub(crate) fn appoint(
-        &mut self,
-        core: &mut Core,
-        groups: &mut Groups,
-        now: Instant,
-        request: &Request,
-        user: UserName,
-    ) {
+    pub(crate) fn appoint(&mut self, core: &mut Core, now: Instant, request: &Request, user: UserName) {
         let Request { re, group, .. } = *request;
         match self.check(core, request, user) {
             Err((code, text)) => core.error(re, code, text),
@@ -107,7 +99,7 @@ impl Facts {
             }
             Ok((mut charter, key)) => {
                 charter.decide(core.letters.user(), Decision::Admin(key, user.unmarked()));
-                self.adopt(core, groups, now, (re, group), charter);
+                self.adopt(core, now, (re, group), charter);
             }
         }
     }
@@ -116,7 +108,7 @@ impl Facts {
     pub(crate) fn remove(
         &mut self,
         core: &mut Core,
-        (groups, outbox): (&mut Groups, &mut Outbox),
+        outbox: &mut Outbox,
         now: Instant,
         request: &Request,
         user: UserName,
@@ -141,7 +133,7 @@ impl Facts {
         stay.retain(|(key, _)| *key != core.me);
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
         known.stored.unposted = stay.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
-        self.adopt(core, groups, now, (re, group), charter);
+        self.adopt(core, now, (re, group), charter);
         report(
             core,
             re,
@@ -163,14 +155,7 @@ impl Facts {
     /// Continues a group without a known founder as this user's secret group, and invites the members except some.
     ///
     /// No one is entitled to make the others follow, so each of them decides.
-    pub(crate) fn secure(
-        &mut self,
-        core: &mut Core,
-        groups: &mut Groups,
-        now: Instant,
-        request: &Request,
-        without: &[UserName],
-    ) {
+    pub(crate) fn secure(&mut self, core: &mut Core, now: Instant, request: &Request, without: &[UserName]) {
         let Request { re, group, ref view } = *request;
         let known = self.groups.entry(group).or_default();
         if known.stored.facts.charter.is_some() {
@@ -195,7 +180,7 @@ impl Facts {
         known.leave_id(core.secrets.id(group, view.order));
         (known.stored.facts.charter, known.stored.facts.roster) = (Charter::founded(core.me, key), [].into());
         known.enrol([(core.me, core.config.name)]);
-        groups.follow(core, now, group, key, view.order);
+        core.change_key(now, group, key, view.order);
         known.save(core, group);
         core.push(Effect::Rekeyed(group));
         let is_invited = |user: &UserName| {
@@ -223,7 +208,6 @@ impl Facts {
     pub(super) fn merge_charter(
         &mut self,
         core: &mut Core,
-        groups: &mut Groups,
         now: Instant,
         group: GroupName,
         theirs: &GroupFacts,
@@ -247,14 +231,13 @@ impl Facts {
             known.enrol(theirs.roster.clone().into_iter().filter(|(key, _)| staying.contains(key)));
             known.succeed(theirs.earlier.iter().copied().filter(|earlier| *earlier != id));
         }
-        self.adopt(core, groups, now, (None, group), charter);
+        self.adopt(core, now, (None, group), charter);
     }
 
     /// Makes a charter the group's, moves to its key, and reports what is new in it.
     fn adopt(
         &mut self,
         core: &mut Core,
-        groups: &mut Groups,
         now: Instant,
         (re, group): (Option<u64>, GroupName),
         charter: Charter,
@@ -282,7 +265,7 @@ impl Facts {
             report(core, re, PeopleNotice::Admin(group, core.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
-        groups.follow(core, now, group, key, order);
+        core.change_key(now, group, key, order);
         core.push(Effect::Rekeyed(group));
         let mut gone = before.gone();
         for (_, removal) in charter.removals().filter(|(_, removal)| gone.insert(removal.key)) {

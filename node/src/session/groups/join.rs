@@ -16,7 +16,6 @@ use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
-use decury::identity::GroupKey;
 use decury::order::Order;
 use decury::wire::membership::Refusal;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
@@ -86,18 +85,8 @@ impl Groups {
         self.enter(core, now, intent, join)
     }
 
-    /// Continues a group under a new key. Lines wait until this node is in it again.
-    pub(crate) fn follow(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        key: GroupKey,
-        order: Order,
-    ) {
-        core.ask_to_leave(now, group);
-        core.secrets.set(group, Some(key), order);
-        core.append(JournalRecord::Rekeyed { group, key });
+    /// Continues a group under its new key. Lines wait until this node is in it again.
+    pub(crate) fn follow(&mut self, core: &mut Core, now: Instant, group: GroupName, order: Order) {
         match self.get(group) {
             Some(GroupState::Member { .. }) => {
                 self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order))))

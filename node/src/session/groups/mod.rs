@@ -82,7 +82,7 @@ impl Groups {
 
     /// Returns the view of a group, if this node is in it under its present key.
     pub(crate) fn view(&self, core: &Core, group: GroupName) -> Option<ViewInfo> {
-        core.endpoint.view(group).filter(|_| self.is_member(group))
+        core.endpoint.view(group).filter(|_| self.is_member(group) && !core.is_changing_key(group))
     }
 
     pub(crate) fn is_member(&self, group: GroupName) -> bool {

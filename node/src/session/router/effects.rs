@@ -65,6 +65,7 @@ impl Session {
             Effect::Respond { re, chat: Chat::User(to), extra } => self.write(now, re, to, extra.encode()),
             Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
             Effect::ShareFacts => self.facts.share(core, &self.groups, now),
+            Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
             Effect::Rekeyed(group) => self.keeper.handle_rekeyed(core, now, group),
             Effect::Expelled(group) => self.act_on(now, None, Some(group), GroupAction::Leave),
             Effect::Tell(to, text) => self.write(now, None, to, text),

@@ -62,7 +62,7 @@ impl Session {
                 self.note_view(now, group, &view, if cause == Cause::Leave { &left } else { &[] });
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
                 if self.groups.is_member(group) {
-                    self.facts.handle_view(&mut self.core, &mut self.groups, now, group, &view);
+                    self.facts.handle_view(&mut self.core, &self.groups, now, group, &view);
                 }
                 self.sleep.note_view(&mut self.core, now, group, cause);
             }
@@ -143,7 +143,7 @@ impl Session {
             let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
             self.groups.handle_joined(core, now, group, view.clone());
             self.facts.show_title(core, group);
-            self.facts.handle_view(core, &mut self.groups, now, group, &view);
+            self.facts.handle_view(core, &self.groups, now, group, &view);
             if has_letters || self.keeper.is_subscribed(core, group) {
                 self.inbox.rewind(core, now);
             }

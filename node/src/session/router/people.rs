@@ -37,9 +37,9 @@ impl Session {
                 let message = facts.retitle(core, now, group, title);
                 self.act_on(now, re, Some(group), GroupAction::Send(message));
             }
-            Management::Remove(user) => facts.remove(core, (groups, outbox), now, &request, user),
-            Management::Admin(user) => facts.appoint(core, groups, now, &request, user),
-            Management::Secure(without) => facts.secure(core, groups, now, &request, &without),
+            Management::Remove(user) => facts.remove(core, outbox, now, &request, user),
+            Management::Admin(user) => facts.appoint(core, now, &request, user),
+            Management::Secure(without) => facts.secure(core, now, &request, &without),
             Management::Visitors(is_on) => {
                 core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
             }
@@ -106,7 +106,7 @@ impl Session {
                 core.note_name(from, key, Stamp { micros: core.time_of_day(now), name: Some(name) });
             }
             Note::Name(_) => {}
-            Note::Facts(id, facts) => self.facts.handle_facts(core, &mut self.groups, now, key, (id, facts)),
+            Note::Facts(id, facts) => self.facts.handle_facts(core, &self.groups, now, key, (id, facts)),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }
     }
