@@ -177,10 +177,11 @@ impl Reception {
         let by_login = self.everyone().find(|it| it.name.as_str() == typed);
         match (by_login, &Vec::from_iter(alike)[..]) {
             (Some(visitor), _) | (None, &[visitor]) => Ok(visitor),
-            (None, []) => Err((
-                ErrorCode::NoSuchUser,
-                format!("{typed} has not asked to join, and is no visitor of yours"),
-            )),
+            (None, []) => {
+                let waiting = self.waiting.iter().map(|(it, _)| format!("; {} waits", it.display_name));
+                let text = format!("{typed} has not asked to join, and is no visitor of yours");
+                Err((ErrorCode::NoSuchUser, [text].into_iter().chain(waiting).collect()))
+            }
             (None, several) => {
                 let logins = Vec::from_iter(several.iter().map(|it| it.name.as_str())).join(" or ");
                 Err((ErrorCode::BadCommand, format!("several people are called {typed}; type {logins}")))

@@ -166,6 +166,24 @@ fn a_mailbox_keeps_names_times_and_amendments_and_a_private_conversation_is_expo
 }
 
 #[test]
+fn the_last_message_is_the_private_one_after_a_private_line() {
+    let world = TestWorld::new();
+    let (mut ann, mut bob) = (world.node("ann", &["--no-tracker"]), world.node("bob", &["--no-tracker"]));
+    ask(&mut ann, "!j camp --secret");
+    invite(&mut ann, [&mut bob]);
+    ann.sees("camp", &["ann", "bob"]);
+    send(&mut ann, "hello");
+    let private = send(&mut ann, "!p bob psst");
+    send(&mut ann, "!edit last pst");
+    assert_eq!(gets(&bob, "edited", &private)["text"], "pst");
+    assert_eq!(history(&mut bob, "camp")[0]["text"], "hello");
+    for (line, hint) in [("!p Böb hi", "did you mean bob?"), ("!w bob", "!w @bob")] {
+        let answer = ask(&mut ann, line);
+        assert!(answer["text"].as_str().unwrap().contains(hint), "{answer}");
+    }
+}
+
+#[test]
 fn a_block_hides_a_user_also_after_a_restart_until_it_ends() {
     let world = TestWorld::new();
     let tracker = world.tracker();

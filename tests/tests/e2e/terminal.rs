@@ -395,9 +395,9 @@ fn a_user_without_a_name_is_asked_for_one() {
     let tracker = world.tracker();
     let mut ann = PseudoTerminal::unnamed(&world, &["--tracker", &tracker.address, "--join", "lobby"]);
     ann.until_line("your name:");
-    ann.press("a b\r");
+    ann.press("a:b\r");
     ann.until("the question again", |above, line| {
-        above.iter().any(|row| row.contains("1 to 50 letters")) && line == "your name:"
+        above.iter().any(|row| row.contains("cannot have")) && line == "your name:"
     });
     ann.press("ann\r");
     ann.until_line("lobby>");

@@ -144,7 +144,7 @@ impl Notice {
                 if *missing > 0 {
                     write!(f, ", without {missing} earlier ones that are no longer stored")?;
                 }
-                f.write_str("; open the file at https://bestchai.bitbucket.io/shiviz/")
+                Ok(())
             }
             Notice::HistoryExcess(excess) => write!(f, "{excess}"),
             Notice::Outbox { user, count: 1 } => {

@@ -25,6 +25,11 @@ impl Core {
         let text = match (leaves, exists) {
             (true, _) => format!("you are not in #{group}"),
             (false, true) => format!("you are not in #{group}; join it with !j {group}"),
+            (false, false) if self.seen().iter().any(|user| user.as_str() == group.as_str()) => {
+                format!(
+                    "unknown group #{group}; create it with !j {group}, or talk to that user with !w @{group}"
+                )
+            }
             (false, false) => format!("unknown group #{group}; create it with !j {group}"),
         };
         self.error(re, code, text);

@@ -50,6 +50,16 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
+        self.groups.written_to = match &request.command {
+            Command::Send { group, .. } | Command::Reply { group, .. } => group.map(Chat::Group),
+            Command::Private { to, .. } => Some(Chat::User(*to)),
+            Command::SendFile { chats, .. } => {
+                let is_meant =
+                    |chat: &Chat| !matches!(chat, Chat::Group(it) if self.groups.get(*it).is_none());
+                chats.iter().copied().find(is_meant)
+            }
+            _ => self.groups.written_to,
+        };
         if request.command.changes_group() {
             self.groups.begin_choice(request.re);
             self.execute(now, request);

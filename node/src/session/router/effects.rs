@@ -5,6 +5,7 @@ use decury::base::time::Instant;
 
 use super::waiting_lines::GroupAction;
 use crate::model::Chat;
+use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
 use crate::session::Session;
 use crate::session::context::Effect;
@@ -62,7 +63,12 @@ impl Session {
             Effect::Respond { re, chat: Chat::Group(group), extra } => {
                 self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_extra(&extra)));
             }
-            Effect::Respond { re, chat: Chat::User(to), extra } => self.write(now, re, to, extra.encode()),
+            Effect::Respond { re, chat: chat @ Chat::User(to), extra } => {
+                if matches!(extra, Extra::Reply(..)) {
+                    self.groups.written_to = Some(chat);
+                }
+                self.write(now, re, to, extra.encode());
+            }
             Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
             Effect::ShareFacts => self.facts.share(core, &self.groups, now),
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),

@@ -54,6 +54,8 @@ impl Session {
         message: Option<MessageRef>,
         response: Response,
     ) {
+        // An edit of a private line must not reach the current group.
+        let chat = chat.or(self.groups.written_to.filter(|_| message.is_none()));
         let (message, current) =
             (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
         let (chat, lookup) = match (message, chat.or(current)) {

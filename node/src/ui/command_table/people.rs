@@ -65,7 +65,7 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
         [
             "!edit last|ID text",
             "change your message",
-            "change the text of your last message in the current conversation, or of the one with this ID",
+            "change the text of your last message, or of the one with this ID",
             "!edit last at eight, not seven",
         ],
         edit,
@@ -75,7 +75,7 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
         [
             "!unsend last|ID",
             "withdraw your message",
-            "withdraw your last message in the current conversation, or the one with this ID; the others' nodes erase it",
+            "withdraw your last message, or the one with this ID; the others' nodes erase it",
             "!unsend last",
         ],
         |mut arguments| {

@@ -11,7 +11,7 @@ use decury_node::model::payload::extra::Extra;
 use decury_node::model::{Change, Chat, Invitation, Text};
 use decury_node::store::memory::Memory;
 
-use super::{ADMIN, Broken, FOUNDER, Reached, Setup, checks, host_of, name};
+use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name};
 use crate::sim::HostId;
 
 /// The microseconds for which a burst of messages shares the sending time of its first one.
@@ -156,11 +156,6 @@ impl Journal {
             others.for_each(|(_, user)| _ = user.removed.remove(&removal.user));
         }
         self.removals.push(removal);
-    }
-
-    /// Notes the texts that no member may pass on any more.
-    pub(super) fn begin_witness(&mut self, setup: &Setup) {
-        self.erased = checks::withdrawn_everywhere(setup, self);
     }
 
     pub(super) fn note_typed(&mut self, host: HostId, at: Instant, line: &[u8]) {

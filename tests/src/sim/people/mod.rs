@@ -240,7 +240,8 @@ impl PeopleRun<'_> {
         self.wait(SETTLES_WITHIN, |setup, journal| checks::all(setup, journal).map(drop))?;
         let newcomer = self.setup.newcomer();
         if self.journal.borrow().users[&newcomer].invitation.is_none() {
-            self.journal.borrow_mut().begin_witness(&self.setup);
+            let erased = checks::withdrawn_everywhere(&self.setup, &self.journal.borrow());
+            self.journal.borrow_mut().erased = erased;
             self.invite(newcomer, FOUNDER);
             self.wait(SETTLES_WITHIN, |setup, journal| checks::all(setup, journal).map(drop))?;
         }
