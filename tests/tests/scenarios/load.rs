@@ -117,11 +117,13 @@ fn a_stalled_reader_slows_the_others_and_loses_nothing() {
 fn overload(hosts: (Order, usize), load: u64) -> (usize, Vec<Duration>) {
     const CARRIES: u64 = 2_000;
     const SIZE: u64 = 500;
+    // In causal order, half a second of deliveries may wait for their causes when the count ends.
+    let length = if hosts.0 == Order::Causal { 9 } else { 3 };
     let mut stage = narrow(4, hosts, CARRIES);
     let began = stage.world.now();
     let mut paced = Vec::new();
     let mut owed = 0;
-    for ms in 0..3_000 {
+    for ms in 0..length * 1_000 {
         owed += CARRIES * load / 10;
         while owed >= 3 * SIZE {
             owed -= 3 * SIZE;
@@ -136,7 +138,7 @@ fn overload(hosts: (Order, usize), load: u64) -> (usize, Vec<Duration>) {
     }
     let times = Times::of(&stage);
     // Only count from the beginning. Messages that wait for a cause arrive later, all at once, and are no throughput.
-    let delivered = times.at_fourth.iter().filter(|at| **at >= began).count() / 3;
+    let delivered = times.at_fourth.iter().filter(|at| **at >= began).count() / length;
     let latencies = paced.iter().filter_map(|id| Some(times.last.get(id)?.since(*times.sent.get(id)?)));
     (delivered, latencies.collect())
 }
