@@ -144,8 +144,8 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_JOIN", value_name = "GROUP[:ORDER]", value_delimiter = ',')]
     pub join: Vec<JoinArg>,
 
-    /// Output format: line for people and pipes, json for programs; auto means line
-    #[arg(long, env = "DECURY_UI", value_name = "auto|line|json", default_value = "auto")]
+    /// Front end: tui for the full screen, line for one stream of lines, json for programs; auto means line
+    #[arg(long, env = "DECURY_UI", value_name = "auto|line|tui|json", default_value = "auto")]
     pub ui: Ui,
 
     /// Messages for which the terminal's bell rings: none, private ones and those that name you, or all
@@ -226,7 +226,11 @@ pub enum NodeCommand {
 /// How to show things.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ui {
-    /// For people, and for pipes.
+    /// The program's own choice.
+    Auto,
+    /// The full screen at a terminal.
+    Tui,
+    /// One stream of lines, for people and for pipes.
     Line,
     /// For programs.
     Json,
@@ -246,10 +250,11 @@ impl FromStr for Ui {
 
     fn from_str(text: &str) -> Result<Ui, String> {
         match text.to_ascii_lowercase().as_str() {
-            "auto" | "line" => Ok(Ui::Line),
+            "auto" => Ok(Ui::Auto),
+            "line" => Ok(Ui::Line),
             "json" => Ok(Ui::Json),
-            "tui" => Err("the full-screen interface is not available in this version".to_owned()),
-            _ => Err("expected auto, line or json".to_owned()),
+            "tui" => Ok(Ui::Tui),
+            _ => Err("expected auto, line, tui or json".to_owned()),
         }
     }
 }
@@ -367,7 +372,7 @@ mod tests {
         let args = parse(&[]).unwrap();
         assert_eq!(args.trackers(), ["127.0.0.1:7400".parse().unwrap()]);
         assert_eq!(args.bind, "[::]:0".parse().unwrap());
-        assert_eq!((args.host, args.ui, args.stay), (None, Ui::Line, false));
+        assert_eq!((args.host, args.ui, args.stay), (None, Ui::Auto, false));
         assert_eq!(args.suspect_after, Duration::from_secs(2));
     }
 
@@ -466,8 +471,7 @@ mod tests {
             (&["--host=here"], "HOST:PORT"),
             (&["--join", "a b"], "1 to 50 letters"),
             (&["--join", "a:sorted"], "fifo, causal"),
-            (&["--ui", "tui"], "not available in this version"),
-            (&["--ui", "web"], "auto, line or json"),
+            (&["--ui", "web"], "auto, line, tui or json"),
             (&["--history", "64"], "write 64M"),
             (&["--name", "a/b"], "'/' is not allowed"),
             (&["--name", "José:"], "cannot have"),

@@ -1,5 +1,6 @@
 //! Starts the front end: selects it, its output and its source of input lines.
 
+use std::fs::DirEntry;
 use std::io::{self, BufWriter, IsTerminal as _, Write};
 use std::path::Path;
 use std::sync::Arc;
@@ -7,10 +8,13 @@ use std::sync::Arc;
 use decury::base::id::GroupName;
 use decury::io::Driver;
 use decury_cli::platform::terminal::{self, Stdout};
+use decury_cli::typed_path;
+use jiff::tz::TimeZone;
 
 use crate::cli::{NodeArgs, Ui};
 use crate::local_time;
-use crate::model::HostName;
+use crate::model::{Chat, Command, HistoryPart, HostName, Program, Restored};
+use crate::status::{self, print_status};
 use crate::ui::json_mode::JsonMode;
 use crate::ui::line_mode::{LineMode, LineSettings};
 use crate::ui::model::SharedModel;
@@ -19,40 +23,82 @@ use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::terminal::screen::{Caller, Screen, ScreenWriter};
 use crate::ui::terminal::terminal_modes::Terminal;
 use crate::ui::threads::{InputThread, OutputThread};
+use crate::ui::tui;
+use crate::ui::tui::threads::FullScreen;
+use crate::user_files::download_dir;
 
 /// Bytes of output to buffer before writing. The rest is written as soon as no more output is waiting.
 const OUTPUT_BYTES: usize = 64 * 1024;
 /// The file in the data directory that stores the lines typed before.
 const RECALL: &str = "input-history";
+/// The number of names in a folder that completion looks at.
+const NAMES_MAX: usize = 10_000;
+/// The number of messages that line mode shows at its start.
+const LAST_LINES: usize = 10;
 
 /// A running front end.
 pub(crate) struct FrontEndHandles {
     pub(crate) output: OutputThread,
     pub(crate) input: InputThread,
-    /// The terminal, if lines are edited.
-    pub(crate) edited_terminal: Option<EditedTerminal>,
+    pub(crate) terminal: Option<TakenTerminal>,
 }
 
-/// The terminal at which a person edits lines. Dropping this restores the terminal's settings.
-pub(crate) struct EditedTerminal {
-    screen: Arc<Screen>,
-    caller: Option<Caller>,
-    _terminal: Terminal,
+/// A terminal whose settings the program has changed. Dropping this restores them.
+pub(crate) enum TakenTerminal {
+    /// A person edits lines at it.
+    Edited {
+        screen: Arc<Screen>,
+        caller: Option<Caller>,
+        _terminal: Terminal,
+    },
+    Full(FullScreen),
 }
 
-/// Starts the requested front end.
-///
-/// `seeks_peers` says whether the node looks for peers. Typed text goes to `group`.
+/// What a front end begins with.
+pub(crate) struct Beginning<'a> {
+    pub(crate) ui: Ui,
+    pub(crate) trackers: Vec<HostName>,
+    pub(crate) data: Option<&'a Path>,
+    pub(crate) restored: &'a Restored,
+    /// Whether the node looks for peers.
+    pub(crate) seeks_peers: bool,
+    /// The group that typed text goes to.
+    pub(crate) group: Option<GroupName>,
+}
+
+/// Returns the front end that the options ask for, or line mode if the terminal cannot show it. It is never `Auto`.
+pub(crate) fn choose(args: &NodeArgs) -> Ui {
+    let (columns, rows) = tui::SIZE_MIN;
+    let fits = |size: (u16, u16)| size.0 >= columns && size.1 >= rows;
+    let why = match args.ui {
+        Ui::Auto if args.program == Program::Node || !terminal::can_draw() => return Ui::Line,
+        Ui::Tui if !terminal::can_draw() => "a terminal that can move its cursor".to_owned(),
+        Ui::Auto if !fits(tui::display::size()) => format!("{columns} columns and {rows} rows"),
+        Ui::Auto | Ui::Tui => return Ui::Tui,
+        ui => return ui,
+    };
+    print_status(&format!("the full screen needs {why}, so this is line mode"));
+    Ui::Line
+}
+
+/// Returns the request with which a person in line mode sees where the conversation had stopped.
+pub(crate) fn last_lines(Beginning { ui, restored, group, .. }: &Beginning<'_>) -> Option<Command> {
+    let chat = group
+        .filter(|group| restored.former.get(group).is_some_and(|it| !it.messages.is_empty()))
+        .map(Chat::Group)?;
+    // The session itself shows the messages that the former run has not.
+    let is_needed =
+        *ui == Ui::Line && terminal::is_interactive() && restored.unshown.iter().all(|it| it.chat != chat);
+    is_needed.then(|| Command::History { chats: vec![chat], last: LAST_LINES, part: HistoryPart::Latest })
+}
+
 pub(crate) fn start(
     driver: &Driver,
     args: &NodeArgs,
-    trackers: Vec<HostName>,
-    data: Option<&Path>,
-    seeks_peers: bool,
-    group: Option<GroupName>,
+    beginning: Beginning<'_>,
 ) -> io::Result<FrontEndHandles> {
+    let Beginning { ui, trackers, data, restored, seeks_peers, group } = beginning;
     let (interactive, colours) = (terminal::is_interactive(), terminal::has_colours());
-    let time = local_time::shown;
     let dims = colours && io::stderr().is_terminal();
     let settings = LineSettings {
         program: args.program,
@@ -62,22 +108,49 @@ pub(crate) fn start(
         alerts: args.notify,
         trackers,
         seeks_peers,
-        time,
+        time: local_time::shown,
+        clock: local_time::clock,
     };
+    if ui == Ui::Tui {
+        let settings =
+            tui::Settings { lines: settings, zone: TimeZone::system(), list, downloads: download_dir };
+        let (file, typed) = typed_before(data);
+        let app = tui::App::new(settings, restored, group.map(Chat::Group), typed);
+        let (screen, output, input) = FullScreen::start(app, file, driver.waker())?;
+        let notes = screen.clone();
+        status::divert(move |line| notes.note(line));
+        return Ok(FrontEndHandles { output, input, terminal: Some(TakenTerminal::Full(screen)) });
+    }
     let stdout = terminal::stdout()?;
-    if args.ui == Ui::Line && terminal::can_edit() {
+    if ui == Ui::Line && terminal::can_edit() {
         return edited(driver, settings, stdout, data, group);
     }
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, stdout);
-    let output = match args.ui {
+    let output = match ui {
         Ui::Json => OutputThread::spawn(driver.waker(), JsonMode::new(messages)),
-        Ui::Line => {
+        _ => {
             let model = Arc::new(SharedModel::default());
             OutputThread::spawn(driver.waker(), LineMode::new(messages, io::stderr(), settings, model))
         }
     }?;
     let input = InputThread::spawn(driver.waker(), io::stdin)?;
-    Ok(FrontEndHandles { output, input, edited_terminal: None })
+    Ok(FrontEndHandles { output, input, terminal: None })
+}
+
+fn typed_before(data: Option<&Path>) -> (LineHistory, Vec<String>) {
+    data.map_or_else(LineHistory::nowhere, |data| LineHistory::open(data.join(RECALL)))
+}
+
+/// Returns the names in a folder as it was typed. Those of folders end with a `/`.
+fn list(folder: &str) -> Vec<String> {
+    let path = typed_path::read(if folder.is_empty() { "." } else { folder }).ok();
+    let entries = path.and_then(|path| path.read_dir().ok()).into_iter().flatten().flatten().take(NAMES_MAX);
+    let name = |entry: DirEntry| {
+        Some(entry.file_name().into_string().ok()? + if entry.path().is_dir() { "/" } else { "" })
+    };
+    let mut names: Vec<String> = entries.filter_map(name).collect();
+    names.sort_unstable();
+    names
 }
 
 /// Empties the file of typed lines in a data directory, because one of them may be a withdrawn text.
@@ -102,7 +175,7 @@ fn edited(
     let screen = Arc::new(Screen::new(stdout));
     let model = Arc::new(SharedModel::default());
     model.expect(None, group);
-    let past = data.map_or_else(LineHistory::nowhere, |data| LineHistory::open(data.join(RECALL)));
+    let past = typed_before(data);
     let mut editor =
         LineEditor::new(screen.clone(), terminal.modes(), model.clone(), past, settings.colours)?;
     let (stopped, modes, mut caller) = (screen.clone(), terminal.modes(), editor.caller()?);
@@ -114,22 +187,25 @@ fn edited(
         true => Box::new(ScreenWriter::new(screen.clone(), editor.caller()?)),
         false => Box::new(io::stderr()),
     };
-    let edited_terminal = EditedTerminal { screen, caller, _terminal: terminal };
+    let taken = TakenTerminal::Edited { screen, caller, _terminal: terminal };
     let output = OutputThread::spawn(driver.waker(), LineMode::new(messages, status, settings, model))?;
     let input = InputThread::spawn_with(driver.waker(), move |requests| editor.run(requests))?;
-    Ok(FrontEndHandles { output, input, edited_terminal: Some(edited_terminal) })
+    Ok(FrontEndHandles { output, input, terminal: Some(taken) })
 }
 
-impl EditedTerminal {
-    /// Ends line editing. From now on, output is written at once.
+impl TakenTerminal {
+    /// Ends line editing, or the full screen. From now on, output is written at once.
     pub(crate) fn clear(&mut self) {
-        if let Some(caller) = self.caller.take() {
-            self.screen.end(caller);
+        match self {
+            TakenTerminal::Edited { screen, caller, .. } => {
+                caller.take().into_iter().for_each(|caller| screen.end(caller))
+            }
+            TakenTerminal::Full(screen) => screen.end(),
         }
     }
 }
 
-impl Drop for EditedTerminal {
+impl Drop for TakenTerminal {
     fn drop(&mut self) {
         self.clear();
     }

@@ -34,6 +34,8 @@ mod remembered;
 #[cfg(feature = "io")]
 mod runtime;
 pub mod session;
+#[cfg(feature = "io")]
+mod status;
 pub mod store;
 pub mod ui;
 #[cfg(feature = "io")]

@@ -1,6 +1,6 @@
 //! The node's network access: UDP socket, own addresses, local discovery and name lookups.
 
-use std::io::{self, Write as _};
+use std::io;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use mio::Token;
 use crate::cli::NodeArgs;
 use crate::model::Program;
 use crate::session::Session;
+use crate::status::print_status;
 
 /// The poll token of the local discovery socket.
 const LOCAL_NETWORK: Token = Token(5);
@@ -175,9 +176,4 @@ fn is_unplugged() -> bool {
 fn open_local(driver: &Driver, bound: SocketAddr) -> Option<LocalNetwork> {
     let opened = LocalNetwork::open(bound.ip(), driver.registry(), LOCAL_NETWORK);
     opened.map_err(|error| print_status(&format!("--discover cannot search the local network: {error}"))).ok()
-}
-
-/// Writes a line to the user. Errors are ignored, since the terminal may be closed.
-pub(crate) fn print_status(line: &str) {
-    _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }

@@ -13,8 +13,8 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::cli::{HOSTED_AT, NodeArgs};
 use crate::model::{HostName, Notice, Restored, SessionEvent, TRACKER_PORT};
-use crate::network::print_status;
 use crate::session::TrackerChoice;
+use crate::status::print_status;
 
 /// The state of the tracker in this process.
 pub(crate) enum OwnTracker {

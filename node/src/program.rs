@@ -10,7 +10,7 @@ use log::LevelFilter;
 
 use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name};
 use crate::model::Program;
-use crate::network::print_status;
+use crate::status::print_status;
 use crate::{data_dir, identity, pass_phrase, remembered, runtime};
 
 /// Exit code for a usage error.

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cli::NodeArgs;
 use crate::model::{HostName, Program, TRACKER_PORT};
-use crate::network::print_status;
+use crate::status::print_status;
 
 /// The file with the name of the last start. It may lie among the users' directories, and no user's name has a `%`.
 const NAME: &str = "%name";

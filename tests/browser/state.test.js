@@ -18,6 +18,12 @@ test('all that came while no page was open is unread, until a tab shows it', asy
   await second.waitForFunction(() => document.querySelector('#line').value === 'a draft');
   await button(first, 'bob 120 new').click();
   await second.waitForFunction(() => document.title === '#lobby');
+  // Another browser learns it from the node.
+  await ann.says(/"event":"read".*"with":"bob"/);
+  await Promise.all([first.close(), second.close()]);
+  bob.types('!p ann one more');
+  await ann.says(/"private".*"one more"/);
+  await button(await world.page(ann), 'bob 1 new').waitFor();
 });
 
 test('a changed key and a silent inviter are shown for as long as they last', async () => {

@@ -1,6 +1,6 @@
 //! The terminal's abilities and settings.
 //!
-//! Windows' console edits lines by itself, so nothing here changes its settings.
+//! In line mode, Windows' console edits lines by itself, so nothing here changes its settings.
 
 use std::io::{self, IsTerminal as _};
 
@@ -13,7 +13,12 @@ pub fn is_interactive() -> bool {
 
 /// Whether the program can edit lines itself.
 pub fn can_edit() -> bool {
-    cfg!(unix) && is_interactive() && takes_escapes()
+    cfg!(unix) && can_draw()
+}
+
+/// Whether the program can draw on the whole terminal.
+pub fn can_draw() -> bool {
+    is_interactive() && takes_escapes()
 }
 
 /// Whether the output may have colours.
@@ -126,7 +131,9 @@ mod system {
 
     pub fn stop() {}
 
-    pub fn after_stops(_: impl FnMut() + Send + 'static) -> io::Result<()> {
+    pub fn after_stops(resume: impl FnMut() + Send + 'static) -> io::Result<()> {
+        // As on Unix, it lives as long as the process.
+        std::mem::forget(resume);
         Ok(())
     }
 

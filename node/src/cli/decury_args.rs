@@ -13,13 +13,13 @@ Examples:
   decury tracker        help people in different networks to meet
   decury lesson         see how messages find their order
 
-While the program runs, type !help for its commands. It remembers your name, the tracker and the page's address.
+While the program runs, F1 or !help shows its keys and commands. It remembers your name, the tracker and the page's address.
 
 Each option can also be set in the environment, or by its long name in ~/.config/decury/node.toml.
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 6] = [
+const HELP: [(&str, &str); 7] = [
     (
         "name",
         "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \
@@ -29,6 +29,10 @@ const HELP: [(&str, &str); 6] = [
         "tracker",
         "Address of a tracker, as in 192.0.2.7 or tracker.example:7401; the default port is 7400. Several, separated by \
          commas, are tried in turn [default: those of the last start, or that of the invitation]",
+    ),
+    (
+        "ui",
+        "Front end: tui for the full screen, line for screen readers and pipes, json for programs; auto means tui at a terminal",
     ),
     ("no_tracker", "Use no tracker, and forget the remembered one"),
     (

@@ -2,14 +2,15 @@
 
 use super::SessionEvent;
 
-impl SessionEvent {
-    /// Returns the place for the number of the line that this event answers, if it can answer one.
-    pub fn re_mut(&mut self) -> Option<&mut Option<u64>> {
-        match self {
+/// Borrows an event's field `re` in the way in which the event is borrowed.
+macro_rules! re_of {
+    ($event:expr) => {
+        match $event {
             SessionEvent::Joined { re, .. }
             | SessionEvent::Left { re, .. }
             | SessionEvent::Current { re, .. }
             | SessionEvent::Talking { re, .. }
+            | SessionEvent::Read { re, .. }
             | SessionEvent::Door { re, .. }
             | SessionEvent::Entrance { re, .. }
             | SessionEvent::Sent { re, .. }
@@ -43,5 +44,17 @@ impl SessionEvent {
             | SessionEvent::Refused { .. }
             | SessionEvent::Bye { .. } => None,
         }
+    };
+}
+
+impl SessionEvent {
+    /// Returns the number of the line that this event answers.
+    pub fn re(&self) -> Option<u64> {
+        re_of!(self).copied().flatten()
+    }
+
+    /// Returns the place for that number, if this event can answer a line.
+    pub fn re_mut(&mut self) -> Option<&mut Option<u64>> {
+        re_of!(self)
     }
 }

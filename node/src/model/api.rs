@@ -90,6 +90,15 @@ pub enum SessionEvent {
         /// The other user.
         user: UserName,
     },
+    /// The user has read a conversation up to a message, in any front end.
+    Read {
+        /// The input line that this answers.
+        re: Option<u64>,
+        /// The conversation.
+        chat: Chat,
+        /// The message.
+        id: MessageId,
+    },
     /// A reaction, an edit or a withdrawal has taken effect.
     Amended {
         /// The conversation.

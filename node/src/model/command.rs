@@ -73,6 +73,13 @@ pub enum Command {
         /// The other user.
         user: UserName,
     },
+    /// Note that the user has read a conversation up to a message.
+    Read {
+        /// The conversation.
+        chat: Chat,
+        /// The message.
+        id: MessageId,
+    },
     /// Something about people.
     People(PeopleCommand),
     /// Report an event that has happened outside of the session, so that it keeps its place among the others.

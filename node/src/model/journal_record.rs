@@ -179,7 +179,14 @@ pub enum JournalRecord {
         /// The file's number.
         number: u32,
     },
-    /// The user has seen a message that was delivered here, and all before it in its conversation.
+    /// The user has read a conversation up to this message.
+    Read {
+        /// The conversation.
+        chat: Chat,
+        /// The message's id.
+        id: MessageId,
+    },
+    /// The front end has got a message that was delivered here, and all before it in its conversation.
     Shown {
         /// The conversation.
         chat: Chat,
@@ -393,6 +400,8 @@ pub struct Restored {
     pub last_private: Vec<(UserName, MessageId)>,
     /// The messages that the former run may not have shown, by conversation.
     pub unshown: Vec<UnshownMessages>,
+    /// The last message that the user has read in each conversation.
+    pub read: BTreeMap<Chat, MessageId>,
     /// The offered files, the oldest first.
     pub files: Vec<FileReport>,
     /// The subscriptions of groups' members, this node's user included.
@@ -487,6 +496,7 @@ impl Restored {
             outbox: Vec::new(),
             last_private: Vec::new(),
             unshown: Vec::new(),
+            read: BTreeMap::new(),
             files: Vec::new(),
             subscriptions: BTreeMap::new(),
             backlogs: BTreeMap::new(),
@@ -495,6 +505,13 @@ impl Restored {
             written: BTreeMap::new(),
             excess: None,
         }
+    }
+
+    /// Returns the users with whom there may be a private conversation. A user may come more than once.
+    pub fn correspondents(&self) -> impl Iterator<Item = UserName> {
+        let senders = self.last_private.iter().map(|(user, _)| *user);
+        let receivers = self.outbox.iter().map(|message| message.to);
+        senders.chain(receivers).chain(self.known_users.iter().map(|known| known.user))
     }
 
     /// Returns the tracker that came with an invitation, unless the user has left all groups.

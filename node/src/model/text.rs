@@ -72,8 +72,11 @@ impl Text {
         Text { written_at, ..self }
     }
 
-    /// Applies a change that stands.
-    pub(super) fn apply(&mut self, by: UserName, change: Change) {
+    /// Applies a change that stands. A reaction replaces the user's former one.
+    pub(crate) fn apply(&mut self, by: UserName, change: Change) {
+        if let (Change::React(_), Some(revision)) = (&change, &mut self.revision) {
+            revision.reactions.retain(|(user, _)| *user != by);
+        }
         match change {
             Change::React(None) => {}
             Change::React(Some(emoji)) => self.revision.get_or_insert_default().reactions.push((by, emoji)),

@@ -21,11 +21,12 @@ use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_tracker::tcp::Streams;
 
-use crate::front_end::{self, EditedTerminal};
+use crate::front_end::{self, TakenTerminal};
 use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
-use crate::network::{MachineNetwork, print_status};
+use crate::network::MachineNetwork;
 use crate::own_tracker::OwnTracker;
 use crate::session::{Ending, Session};
+use crate::status::print_status;
 use crate::store::Store;
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
 use crate::user_files::UserFiles;
@@ -73,8 +74,8 @@ struct Runtime {
     /// The input, or `None` once it has ended.
     input: Option<InputThread>,
     output: OutputThread,
-    /// The terminal, if a person edits lines.
-    edited_terminal: Option<EditedTerminal>,
+    /// The terminal, if a person types at it.
+    taken_terminal: Option<TakenTerminal>,
     /// The pages in browsers.
     pages: Pages,
     /// The user, and the data directory.
@@ -331,8 +332,8 @@ impl Runtime {
 
     /// Ends the program once all output is written, and at this time at the latest.
     fn end(mut self, show_until: Instant) -> Result<(), RunError> {
-        if let Some(edited_terminal) = &mut self.edited_terminal {
-            edited_terminal.clear();
+        if let Some(taken_terminal) = &mut self.taken_terminal {
+            taken_terminal.clear();
         }
         let refused = match self.session.ended() {
             Some(Ending::Refused(why)) => Some(why.clone()),

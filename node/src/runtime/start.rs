@@ -15,12 +15,13 @@ use super::data_location::DataLocation;
 use super::error::RunError;
 use super::{Runtime, guest};
 use crate::cli::{JoinArg, NodeArgs, Ui};
-use crate::front_end::{self, FrontEndHandles};
+use crate::front_end::{self, Beginning, FrontEndHandles};
 use crate::model::{Command, InputLine, Invitation, PeopleCommand, Program, Restored};
-use crate::network::{MachineNetwork, print_status};
+use crate::network::MachineNetwork;
 use crate::own_tracker::OwnTracker;
 use crate::remembered::{self, Remembered};
 use crate::session::Session;
+use crate::status::print_status;
 use crate::user_files::UserFiles;
 use crate::web::{Certificate, Guests, PagePlace, Pages, delete_unused_uploads};
 
@@ -74,7 +75,7 @@ fn start(
     let signals = Signals::catch(move || waker.wake())?;
 
     let config = session_config(args, name, data.path().is_some(), &restored, &network, &trackers)?;
-    let first = first_requests(args, &restored);
+    let mut first = first_requests(args, &restored);
     // The sign-in precedes the invitation's request.
     restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
     // The name of a secret group means that group, and its key is only in the store.
@@ -83,14 +84,19 @@ fn start(
     let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
     let group = args.groups().next_back().or(restored.current);
     let anywhere = group.is_some() || !restored.groups.is_empty();
-    let offer_groups = !anywhere && !config.lists_nearby && args.ui == Ui::Line && terminal::is_interactive();
+    let ui = front_end::choose(args);
+    let offer_groups = !anywhere && !config.lists_nearby && ui == Ui::Line && terminal::is_interactive();
     delete_unused_uploads(&data.uploads(), &restored.files);
     let (pages, page) = serve_pages(args, network.port(), data, &restored, &mut settings, &driver)?;
     if let Some(directory) = remembering {
         settings.save(args, directory, name, page.as_deref());
     }
-    let FrontEndHandles { output, input, edited_terminal } =
-        front_end::start(&driver, args, trackers, data.path(), seeks_peers, group)?;
+    let beginning = Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group };
+    front_end::last_lines(&beginning)
+        .into_iter()
+        .for_each(|command| first.push_front(InputLine { re: None, command }));
+    let FrontEndHandles { output, input, terminal: taken_terminal } =
+        front_end::start(&driver, args, beginning)?;
     let files = UserFiles::start(driver.waker())?;
     let mut session = Session::new(config, restored, driver.now());
     session.set_receive_buffer(driver.usable_receive_buffer());
@@ -106,7 +112,7 @@ fn start(
         first,
         input: Some(input),
         output,
-        edited_terminal,
+        taken_terminal,
         pages,
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,

@@ -87,12 +87,10 @@ impl Memory {
             JournalRecord::Person(person) => {
                 replace(&mut restored.people, (*person).clone(), |old| old.key == person.key)
             }
-            JournalRecord::Left { group } => {
-                restored.facts.remove(&group);
-                restored.groups.retain(|place| place.group != group);
-                restored.subscriptions.retain(|(its, _), _| *its != group);
-                restored.backlogs.retain(|(its, _), _| *its != group);
+            JournalRecord::Read { chat, id } => {
+                restored.read.extend(self.chats.get(&chat).map(|_| (chat, id)))
             }
+            JournalRecord::Left { group } => self.left(group),
             JournalRecord::Invited { group, addresses: Some(addresses) } => {
                 _ = restored.pending.insert(group, addresses)
             }
@@ -205,6 +203,14 @@ impl Memory {
     /// Returns the answers that follow from the records since the last call.
     pub fn take_reviews(&mut self) -> impl Iterator<Item = StoreReply> + use<> {
         std::mem::take(&mut self.reviews).into_iter().map(|review| StoreReply::Reviewed(Box::new(review)))
+    }
+
+    fn left(&mut self, group: GroupName) {
+        let restored = &mut self.restored;
+        restored.facts.remove(&group);
+        restored.groups.retain(|place| place.group != group);
+        restored.subscriptions.retain(|(its, _), _| *its != group);
+        restored.backlogs.retain(|(its, _), _| *its != group);
     }
 
     fn rekeyed(&mut self, group: GroupName, key: GroupKey) {

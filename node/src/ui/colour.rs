@@ -8,7 +8,12 @@ const COLOURS: [u8; 8] = [32, 33, 34, 35, 36, 92, 94, 95];
 
 /// Formats a user's shown name in the user's colour, and resets the colour after it.
 pub(super) fn of(name: UserName, shown: &str) -> String {
-    format!("\x1b[{}m{shown}\x1b[0m", COLOURS[usize::from(hash(name.as_str())) % COLOURS.len()])
+    format!("\x1b[{}m{shown}\x1b[0m", code(name))
+}
+
+/// Returns the digits in the escape sequence of a user's colour.
+pub(super) fn code(name: UserName) -> u8 {
+    COLOURS[usize::from(hash(name.as_str())) % COLOURS.len()]
 }
 
 /// Formats a line in a weaker shade of the text's colour.

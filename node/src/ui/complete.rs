@@ -1,4 +1,4 @@
-//! Completion with Tab: commands, groups and names.
+//! Completion with Tab: commands, groups, names and paths.
 //!
 //! It uses the usage texts of the commands, so that help and completion cannot differ.
 
@@ -37,6 +37,20 @@ pub fn complete(typed: &str, model: &Model) -> Completion {
     }
 }
 
+/// Completes the path at the end of a command, if it takes one there.
+///
+/// `list` returns the names in a folder as it was typed, those of folders with a `/` at the end.
+pub fn complete_path(typed: &str, list: impl Fn(&str) -> Vec<String>) -> Option<Completion> {
+    let (name, rest) = typed.strip_prefix(['!', '/'])?.split_once(' ')?;
+    let (_, path) = rest.trim_start().split_once(' ')?;
+    command_table::choices(name, 1).find(|choice| matches!(*choice, "PATH" | "FILE"))?;
+    let path = path.trim_start();
+    let (folder, start) = path.split_at(path.rfind(std::path::is_separator).map_or(0, |at| at + 1));
+    let mut names = list(folder);
+    names.retain(|name| !name.starts_with('.') || start.starts_with('.'));
+    Some(chosen(start, names, ""))
+}
+
 /// Completes an argument. `before` is the command with everything before `word`.
 fn argument(before: &str, word: &str, model: &Model) -> Completion {
     let mut words = before.split_whitespace();
@@ -72,7 +86,6 @@ fn chosen(typed: &str, all: Vec<String>, end: &str) -> Completion {
     if fitting.len() == 1 {
         return Completion::Insert(format!("{}{end}", &first[typed.len()..]));
     }
-    // Names and commands are ASCII, so a common prefix in bytes is one in characters.
     let common = fitting.iter().map(|one| common_prefix(first, one)).min().unwrap_or_default();
     match first[typed.len()..common].to_owned() {
         more if more.is_empty() => Completion::Choice(fitting),
@@ -81,7 +94,7 @@ fn chosen(typed: &str, all: Vec<String>, end: &str) -> Completion {
 }
 
 fn common_prefix(a: &str, b: &str) -> usize {
-    a.bytes().zip(b.bytes()).take_while(|(a, b)| a == b).count()
+    a.chars().zip(b.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum()
 }
 
 #[cfg(test)]
@@ -162,6 +175,21 @@ mod tests {
                 (_, expected) => assert_eq!(expected, "", "{typed}: {got:?}"),
             }
         }
+    }
+
+    #[test]
+    fn paths_are_completed_where_a_command_takes_one() {
+        let list = |folder: &str| match folder {
+            "" => ["my photos/", ".hidden"].map(String::from).into(),
+            "my photos/" => ["grün.png", "grüße.png", "grölen.png"].map(String::from).into(),
+            _ => Vec::new(),
+        };
+        let insert = |text: &str| Some(Completion::Insert(text.to_owned()));
+        assert_eq!(complete_path("!send bob ", list), insert("my photos/"));
+        assert_eq!(complete_path("!export text .h", list), insert("idden"));
+        assert_eq!(complete_path("!send #camp my photos/g", list), insert("r"));
+        assert_eq!(complete_path("!send #camp my photos/grüß", list), insert("e.png"));
+        assert_eq!((complete_path("!send bo", list), complete_path("!p bob my", list)), (None, None));
     }
 
     #[test]

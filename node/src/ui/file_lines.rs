@@ -84,7 +84,7 @@ pub(super) fn listed(me: Option<UserName>, files: &[FileReport]) -> String {
 }
 
 /// Formats how far a file has come, as in `45 % (12.3 MB/s, 3 s left)`.
-fn progress(file: &FileReport) -> String {
+pub(super) fn progress(file: &FileReport) -> String {
     let (done, bytes) = (file.done, file.offer.bytes.max(1));
     let percent = (done as f64 / bytes as f64 * 100.0) as u64;
     match file.bytes_per_s {

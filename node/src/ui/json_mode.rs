@@ -352,6 +352,7 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
             ("message", None, delivered(message, *order, text))
         }
         SessionEvent::Talking { .. }
+        | SessionEvent::Read { .. }
         | SessionEvent::Amended { .. }
         | SessionEvent::Named { .. }
         | SessionEvent::Titled { .. }

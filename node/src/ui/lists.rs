@@ -74,7 +74,7 @@ pub(super) fn spread_listed(members: &[(UserName, Spread)]) -> String {
     members.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-fn held_in_words(run: &[HeldMessage]) -> String {
+pub(super) fn held_in_words(run: &[HeldMessage]) -> String {
     let Some(first) = run.first() else { return String::new() };
     let held = match run.len() {
         1 => format!("1 message from {} is", first.from),

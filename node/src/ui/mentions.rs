@@ -1,10 +1,31 @@
 //! Finds the user's name in messages, for the terminal and the page.
 
+use decury::base::id::UserName;
+use decury::endpoint::Message;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use super::markup::words::is_latin;
 use super::markup::{self, Style};
+use crate::model::{Alerts, SessionEvent, Text};
+
+/// Whether another user's message names the user `me`.
+pub(super) fn is_mention(me: Option<UserName>, from: UserName, text: &Text) -> bool {
+    me.is_some_and(|me| me != from && mentions(&text.safe(), me.as_str()))
+}
+
+/// Whether a terminal's bell rings for an event.
+pub(super) fn rings(alerts: Alerts, me: Option<UserName>, event: &SessionEvent) -> bool {
+    match event {
+        SessionEvent::Private { .. } => alerts != Alerts::Off,
+        SessionEvent::Message { message: Message { from, caught_up: false, .. }, text, .. } => match alerts {
+            Alerts::Off => false,
+            Alerts::Mentions => is_mention(me, *from, text),
+            Alerts::All => me != Some(*from),
+        },
+        _ => false,
+    }
+}
 
 /// Whether a text has this name as a word of its own, outside of links.
 ///

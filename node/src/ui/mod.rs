@@ -2,7 +2,7 @@
 //!
 //! [`input`] parses lines into commands for all front ends, and [`model`] holds the state that all of them show.
 //! [`line_mode`] is for people and pipes, [`json_mode`] for programs. The feature `io` adds the threads of a front
-//! end (`threads`) and the line editor for terminals (`terminal`).
+//! end (`threads`), the line editor for terminals (`terminal`) and the full screen (`tui`).
 
 mod arguments;
 mod colour;
@@ -25,11 +25,16 @@ mod print_notice;
 mod qr_code;
 mod quotes;
 mod sleep_summary;
+mod status_lines;
 mod suggest;
 #[cfg(feature = "io")]
 pub mod terminal;
 #[cfg(feature = "io")]
 pub mod threads;
+#[cfg(feature = "io")]
+pub mod tui;
+#[cfg(feature = "io")]
+pub(crate) mod typed;
 mod words;
 
 use std::io;

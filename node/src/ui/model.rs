@@ -139,6 +139,11 @@ impl Model {
         self.names.get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
     }
 
+    /// Returns a user's display name, or else the login name. No two users have the same one.
+    pub fn short_name(&self, user: UserName) -> String {
+        self.names.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
+    }
+
     /// Returns a group that this node is in.
     pub fn group(&self, group: GroupName) -> Option<&ModelGroup> {
         self.groups.get(&group)
@@ -191,10 +196,11 @@ impl Model {
 }
 
 impl SharedModel {
-    /// Updates the model after an event.
-    pub fn apply(&self, event: &SessionEvent) {
-        self.lock().apply(event);
+    /// Changes the model.
+    pub fn update<T>(&self, change: impl FnOnce(&mut Model) -> T) -> T {
+        let result = change(&mut self.lock());
         self.news.notify_all();
+        result
     }
 
     /// Makes a group current that is being joined, as [`Model::expect`] does.
@@ -278,14 +284,16 @@ mod tests {
     fn it_remembers_names_and_which_line_was_answered() {
         let shared = SharedModel::default();
         let (group, me) = ("a".parse().unwrap(), "ann".parse().unwrap());
-        shared.apply(&SessionEvent::Joined {
-            re: Some(3),
-            group,
-            view: view(&["ann", "bob"]),
-            is_open: true,
-            current: true,
+        shared.update(|model| {
+            model.apply(&SessionEvent::Joined {
+                re: Some(3),
+                group,
+                view: view(&["ann", "bob"]),
+                is_open: true,
+                current: true,
+            })
         });
-        shared.apply(&SessionEvent::Left { re: Some(2), group });
+        shared.update(|model| model.apply(&SessionEvent::Left { re: Some(2), group }));
         shared.lock().me = Some(me);
         assert!(shared.wait(Duration::ZERO, |model| model.answered() == 3));
         assert!(!shared.wait(Duration::ZERO, |model| model.answered() == 2));

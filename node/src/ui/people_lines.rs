@@ -33,7 +33,7 @@ pub(super) fn words(event: &SessionEvent, model: &Model, terminal: Option<bool>)
     })
 }
 
-fn entrance(group: Option<GroupName>, url: &str) -> String {
+pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
     let (what, own) = match group {
         Some(group) => {
             (format!("to ask to join #{group}"), "this computer can read all that its visitors write")

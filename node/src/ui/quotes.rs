@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::MessageId;
 
 use crate::model::Text;
 
@@ -15,7 +15,7 @@ pub(super) struct Quotes(VecDeque<(MessageId, String)>);
 
 impl Quotes {
     /// Remembers a message.
-    pub(super) fn add(&mut self, id: MessageId, from: UserName, text: &Text) {
+    pub(super) fn add(&mut self, id: MessageId, from: &str, text: &Text) {
         if self.0.len() >= QUOTED_MAX {
             self.0.pop_front();
         }

@@ -89,6 +89,8 @@ pub(super) fn name_and_order(word: &str) -> Option<(&str, &str)> {
 /// Returns the conversations that a word may name, the preferred one first.
 pub(super) fn chats(word: &str) -> Result<Vec<Chat>, CommandError> {
     match (group_name(word), user_name(word)) {
+        // It may be a display name.
+        (Err(_), Err(error)) if !bare(word).is_ascii() && !bare(word).starts_with('#') => Err(error),
         (Err(_), Err(_)) => {
             let name = bare(word).strip_prefix(['#', '@']).unwrap_or(bare(word));
             Err(bad_name("group or user", word, name))

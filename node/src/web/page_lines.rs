@@ -6,14 +6,13 @@
 use std::io;
 use std::path::PathBuf;
 
-use bytes::Bytes;
-use decury::base::id::MessageId;
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response};
+use crate::model::{Chat, Command, ErrorCode, MessageRef, PeopleCommand};
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
+use crate::ui::typed::{Typed, text_for};
 
 /// The places of the files that a page may name.
 #[derive(Debug)]
@@ -34,7 +33,7 @@ pub(super) enum LineMeaning {
     Command,
 }
 
-/// A message in JSON. It has one of `typed`, `offer` and `fetch`.
+/// A message in JSON. It has one of `typed`, `offer`, `fetch` and `read`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
     typed: Option<String>,
@@ -42,6 +41,8 @@ struct PageInput {
     offer: Option<PathBuf>,
     /// The number of a file to get for the page itself.
     fetch: Option<u32>,
+    /// The id of the last message that the user has read.
+    read: Option<String>,
     /// The open conversation, as `#GROUP` or `@USER`.
     #[serde(rename = "in")]
     chat: Option<String>,
@@ -73,6 +74,9 @@ fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str
         input.chat.as_deref().map(|key| chat(key).ok_or("\"in\" must be #GROUP or @USER")).transpose()?;
     let reply_to =
         input.reply_to.map(|id| id.parse()).transpose().map_err(|_| "\"reply_to\" must be an id")?;
+    if let Some((id, chat)) = input.read.zip(chat) {
+        return Ok((Command::Read { chat, id: id.parse().map_err(|_| "\"read\" must be an id")? }, None));
+    }
     let (typed, chat) = match (input.typed, input.offer, chat) {
         (None, None, _) if input.fetch.is_some() => {
             return Ok((Command::AcceptFile { number: input.fetch, path: None }, None));
@@ -81,22 +85,8 @@ fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str
         (Some(typed), None, chat) => (typed, chat),
         _ => return Err(USAGE),
     };
-    let command = match chat {
-        Some(chat) => input::parse_in(&typed, chat, reply_to),
-        None => input::parse(InputText::Whole(typed.as_bytes())),
-    };
-    let command = match (command.ok_or("the line is empty")?, chat) {
-        (command, Some(chat)) if input.as_text || is_unchanged_text(&command, chat, &typed, input.pasted) => {
-            message_to(chat, reply_to, &typed)
-        }
-        (Command::Send { group: None, .. }, None) => refuse(
-            ErrorCode::NoCurrentGroup,
-            "no conversation is open, so this was not sent; choose one first",
-        ),
-        (command, _) => command,
-    };
-    let is_text = !input.as_text && chat.is_some_and(|chat| text_for(&command, chat).is_some());
-    let command = input::held_command(&typed).filter(|_| is_text).unwrap_or(command);
+    let entry = Typed { text: &typed, chat, reply_to, is_pasted: input.pasted, is_text: input.as_text };
+    let command = entry.command().ok_or("the line is empty")?;
     let is_invitation = matches!(command, Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. });
     let meaning = match chat.and_then(|chat| text_for(&command, chat)) {
         Some(text) => LineMeaning::Text(String::from_utf8_lossy(text).into_owned()),
@@ -113,49 +103,6 @@ fn chat(key: &str) -> Option<Chat> {
         ("#", group) => group.parse().ok().map(Chat::Group),
         ("@", user) => user.parse().ok().map(Chat::User),
         _ => None,
-    }
-}
-
-/// Whether a line is a text that must arrive exactly as it is.
-///
-/// The parser drops a last line break, and takes a doubled sign for an escape. A paste that begins with `//`, `/*` or
-/// `>>>` is code, though, and no attempt at a command.
-fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool) -> bool {
-    let is_code = match typed.as_bytes() {
-        [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
-        _ => false,
-    };
-    let is_unknown = matches!(
-        command,
-        Command::Refuse { code: ErrorCode::BadCommand, .. }
-            | Command::RefuseJoin { code: ErrorCode::BadCommand, .. }
-    );
-    match text_for(command, chat) {
-        Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),
-        None => is_code && is_unknown && Invitation::find_all(typed).next().is_none(),
-    }
-}
-
-/// Returns the text that a command sends to this conversation, if it does.
-fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
-    match command {
-        Command::Send { group, text } | Command::Reply { group, text, .. } => {
-            (group.map(Chat::Group) == Some(chat)).then_some(text)
-        }
-        Command::Private { to, text } => (Chat::User(*to) == chat).then_some(text),
-        Command::People(PeopleCommand::Respond { chat: its, response: Response::Reply(text), .. }) => {
-            (*its == Some(chat)).then_some(text)
-        }
-        _ => None,
-    }
-}
-
-fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
-    // The parser drops this line break, and so keeps the text's own.
-    match (input::as_text(&format!("{typed}\n"), Some(chat)), reply_to) {
-        (Command::Send { group, text }, Some(id)) => Command::Reply { group, to: MessageRef::Id(id), text },
-        (Command::Private { text, .. }, Some(id)) => input::private_reply(chat, MessageRef::Id(id), text),
-        (command, _) => command,
     }
 }
 

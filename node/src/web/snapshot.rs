@@ -7,7 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
 use super::standing_notices::StandingNotices;
-use crate::model::{DisplayName, FileReport, Notice, PeopleNotice, Restored, SessionEvent, Title};
+use crate::model::{Chat, DisplayName, FileReport, Notice, PeopleNotice, Restored, SessionEvent, Title};
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;
@@ -30,6 +30,8 @@ pub(crate) struct Snapshot {
     unconfirmed: VecDeque<MessageId>,
     /// The last messages that were the first ones of their views.
     first_of_view: VecDeque<MessageId>,
+    /// The last message that the user has read in each conversation.
+    read: BTreeMap<Chat, MessageId>,
     notices: StandingNotices,
     names: BTreeMap<UserName, DisplayName>,
     blocked: BTreeSet<UserName>,
@@ -52,11 +54,8 @@ type FileStates = BTreeMap<Option<UserName>, (u64, FileReport)>;
 impl Snapshot {
     /// Returns the state that former sessions have left.
     pub(crate) fn restore(restored: &Restored) -> Snapshot {
-        let senders = restored.last_private.iter().map(|(user, _)| *user);
-        let receivers = restored.outbox.iter().map(|message| message.to);
-        let known = restored.known_users.iter().map(|known| known.user);
-        let users = senders.chain(receivers).chain(known).take(USERS_MAX).collect();
-        let mut snapshot = Snapshot { users, ..Snapshot::default() };
+        let users = restored.correspondents().take(USERS_MAX).collect();
+        let mut snapshot = Snapshot { users, read: restored.read.clone(), ..Snapshot::default() };
         restored.files.iter().for_each(|file| snapshot.note_file(0, file));
         restored.outbox.iter().for_each(|message| push_bounded(&mut snapshot.unconfirmed, message.id));
         snapshot
@@ -98,6 +97,9 @@ impl Snapshot {
                     joined.has_message &= joined.view.id == view.id;
                     (joined.at, joined.view) = (at, view.clone());
                 }
+            }
+            &SessionEvent::Read { chat, id, .. } if self.read.len() < USERS_MAX => {
+                _ = self.read.insert(chat, id)
             }
             SessionEvent::Nearby { .. } => self.nearby = Some((at, event.clone())),
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
@@ -246,7 +248,8 @@ impl Snapshot {
             .map(|(&group, it)| (it.at, SessionEvent::Titled { group, from: None, title: it.title.clone() }));
         let groups =
             self.ready.iter().cloned().chain(names).chain(joined).chain(titles).chain(self.nearby.clone());
-        groups.chain(files).chain(receipts).chain(self.notices.events())
+        let read = self.read.iter().map(|(&chat, &id)| (0, SessionEvent::Read { re: None, chat, id }));
+        groups.chain(read).chain(files).chain(receipts).chain(self.notices.events())
     }
 }
 

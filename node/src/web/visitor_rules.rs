@@ -23,6 +23,7 @@ pub(super) fn command(own: GroupName, command: Command) -> Command {
         Command::SendFile { .. } | Command::AcceptFile { .. } | Command::Export { .. } => true,
         Command::Private { .. }
         | Command::TalkTo { .. }
+        | Command::Read { .. }
         | Command::Info { .. }
         | Command::Progress { .. }
         | Command::History { .. }
@@ -59,6 +60,7 @@ pub(super) fn event(own: GroupName, home: &Path, mut event: SessionEvent) -> Opt
         | SessionEvent::Left { .. }
         | SessionEvent::Current { .. }
         | SessionEvent::Talking { .. }
+        | SessionEvent::Read { .. }
         | SessionEvent::Sent { .. }
         | SessionEvent::PrivateSent { .. }
         | SessionEvent::Private { .. }

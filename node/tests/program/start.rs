@@ -25,10 +25,9 @@ fn assert_one_line(text: &str, words: &str) {
 fn invalid_arguments_exit_with_code_2_and_a_reason() {
     for (arguments, words) in [
         (&["--nmae", "ann"][..], "--nmae' found; tip: a similar argument exists: '--name' (see --help)"),
-        (&["--name", "ann", "--ui", "loud"], "expected auto, line or json ("),
+        (&["--name", "ann", "--ui", "loud"], "expected auto, line, tui or json ("),
         (&["--name", "ann", "lobby"], "use --join GROUP"),
         (&["--name", "a b"], "1 to 50 letters"),
-        (&["--name", "ann", "--ui", "tui"], "not available in this version"),
         (&["--name", "ann", "--tracker", "no where"], "HOST:PORT"),
         (&["--name", "ann", "--peer", "192.0.2.7"], "a peer's port has no default"),
         (&["--name", "ann", "--host", "0.0.0.0:7401"], "use an equals sign: --host=0.0.0.0:7401"),

@@ -14,6 +14,7 @@ mod ends;
 mod fault_option;
 mod figures;
 mod files;
+mod full_screen;
 mod groups;
 mod hostile;
 mod idle;

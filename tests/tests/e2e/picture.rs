@@ -1,137 +1,166 @@
-//! The README's picture: a real session at a real terminal, drawn as SVG.
+//! The README's picture: the real program at a real terminal, drawn as SVG. `scripts/draw-terminal` writes it.
 
 use vt100::{Cell, Color, Screen};
 
 use crate::harness::TestWorld;
 use crate::pseudo_terminal::PseudoTerminal;
 
-const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/session.svg");
-/// The command that draws the picture again. Without the first half, cargo would not rebuild the programs.
-const UPDATE: &str = "cargo build --release --workspace --locked && \
-                      UPDATE_PICTURE=1 cargo test --release --workspace --locked --test e2e picture";
+const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/terminal.svg");
+const COLUMNS: u16 = 96;
 
 /// The terminal's sixteen colours, chosen for a dark window.
 const COLOURS: [&str; 16] = [
     "#484f58", "#ff7b72", "#56d364", "#e3b341", "#79c0ff", "#d2a8ff", "#56d4dd", "#e6edf3", "#6e7681",
     "#ffa198", "#aff5b4", "#f2cc60", "#a5d6ff", "#ffb3d9", "#b3f0ff", "#ffffff",
 ];
-const LINE_HEIGHT: usize = 21;
+const BACKGROUND: &str = "#0d1117";
+/// The size of a cell, and the room to the left of and above the first one.
+const CELL: (usize, usize) = (9, 20);
+const ORIGIN: (usize, usize) = (12, 38);
 
-/// Plays the conversation of the README's picture, and checks that the picture shows it.
+/// Cells in one style: their column, row, width and attributes.
+struct Run {
+    place: (usize, usize),
+    columns: usize,
+    cell: Cell,
+    text: String,
+}
+
+/// Plays the conversation of the README's picture, and checks that the program still shows each word of it.
 ///
-/// Further rows are allowed, because a busy machine may cause further notices.
+/// Rows may move, because a busy machine may cause further notices.
 #[test]
 fn the_picture_in_the_readme_shows_a_real_session() {
-    let drawn = conversation();
+    let runs = conversation();
     if std::env::var_os("UPDATE_PICTURE").is_some() {
-        std::fs::write(PICTURE, svg(&drawn)).unwrap();
+        std::fs::write(PICTURE, svg(&runs)).unwrap();
     }
+    let drawn = svg(&runs);
     let picture = std::fs::read_to_string(PICTURE).unwrap();
-    let mut rows = drawn.iter();
-    for line in picture.lines().filter(|line| line.starts_with("<tspan")) {
-        assert!(rows.any(|row| row == line), "no longer true: {line}\nDraw the picture again: {UPDATE}");
+    let texts = picture.lines().filter_map(|line| Some(line.strip_suffix("</text>")?.split_once('>')?.1));
+    // Times and ports differ each time.
+    for word in
+        texts.flat_map(str::split_whitespace).filter(|word| !word.contains(|c: char| c.is_ascii_digit()))
+    {
+        assert!(
+            drawn.contains(word),
+            "no longer true: {word}\nDraw the picture again: scripts/draw-terminal"
+        );
     }
 }
 
-/// Lets three people talk while one of them crashes and returns. Returns the rows of ann's screen.
-fn conversation() -> Vec<String> {
+/// Lets three people talk while one of them crashes and returns. Returns ann's screen.
+fn conversation() -> Vec<Run> {
     let world = TestWorld::new();
     let tracker = world.tracker();
-    let arguments = ["--tracker", &tracker.address, "--join", "lobby"];
-    let mut ann =
-        PseudoTerminal::shell(&world, "ann", &[("DECURY_TRACKER", &tracker.address), ("USER", "ann")]);
-    ann.press("decury --join lobby\r");
-    ann.until_line("your name [ann]:");
-    ann.press("\r");
-    ann.until_row("you are talking to #lobby (1 here) - !help");
-    let mut bob = world.node("bob", &arguments);
-    ann.until_row("bob joined #lobby (2 here)");
+    let arguments = ["--tracker", &tracker.address, "--join", "ship"];
+    let mut ann = PseudoTerminal::shell(&world, "ann", &[("DECURY_TRACKER", &tracker.address)]);
+    ann.resize(COLUMNS);
+    ann.press("decury --name ann --join galley --join ship\r");
+    ann.shows("#ship · open to all");
+    let mut bob = world.node("bob", &[&["--join", "galley"], &arguments[..]].concat());
+    ann.shows("bob joined #ship");
     let mut cleo = world.node("cleo", &arguments);
-    ann.until_row("cleo joined #lobby (3 here)");
+    ann.shows("cleo joined #ship");
 
     ann.press("the ship has lost its internet. can anyone read this?\r");
-    bob.hears("lobby", "ann", "the ship has lost its internet. can anyone read this?");
+    bob.hears("ship", "ann", "the ship has lost its internet. can anyone read this?");
     bob.types("yes! we are our own internet now");
-    ann.until_row("#lobby bob: yes! we are our own internet now");
-    cleo.types("loud and clear. my battery is at 1 %, though");
-    ann.until_row("#lobby cleo: loud and clear. my battery is at 1 %, though");
+    cleo.hears("ship", "bob", "yes! we are our own internet now");
+    cleo.types("loud and clear. my battery is at 1 %");
+    ann.shows("loud and clear");
     cleo.kill();
-    ann.until_row("cleo disconnected from #lobby (2 here)");
+    ann.shows("cleo disconnected");
 
-    ann.press("quick, before she is back: who bakes her birthday cake?\r");
-    bob.hears("lobby", "ann", "quick, before she is back: who bakes her birthday cake?");
-    bob.types("me! chocolate. not a word to her");
-    ann.until_row("#lobby bob: me! chocolate. not a word to her");
-    bob.types("!p ann psst, I have never baked a cake");
-    ann.until_row("[private] bob: psst, I have never baked a cake");
-    ann.press(">> bob: I'll help you\r");
-    bob.event("her answer", |event| event["event"] == "private" && event["text"] == "I'll help you");
-
-    let mut cleo = world.node("cleo", &arguments);
-    cleo.hears("lobby", "bob", "me! chocolate. not a word to her");
-    ann.until_row("cleo joined #lobby (3 here)");
-    cleo.types("found a charger, and everything I missed. I love chocolate!");
-    ann.until_row("#lobby cleo: found a charger, and everything I missed. I love chocolate!");
-    ann.until_line("lobby>");
-    ann.screen(|screen| rows(screen, &tracker.address))
-}
-
-/// Draws each row up to the cursor's.
-fn rows(screen: &Screen, tracker: &str) -> Vec<String> {
-    let (last, cursor) = screen.cursor_position();
-    let row = |number| {
-        let columns = 0..if number == last { cursor } else { screen.size().1.get() };
-        let cells: Vec<&Cell> = columns.filter_map(|column| screen.cell(number, column)).collect();
-        let runs = cells.chunk_by(|a, b| style(a) == style(b)).map(|run| {
-            let text = run.iter().map(|cell| if cell.has_contents() { cell.contents() } else { " " });
-            let text = with_usual_ports(&text.collect::<String>(), tracker);
-            let text = text.replace('&', "&amp;").replace('<', "&lt;");
-            match style(run[0]) {
-                Some(style) => format!("<tspan {style}>{text}</tspan>"),
-                None => text,
-            }
-        });
-        let line = runs.collect::<String>();
-        let line = if number == last { line + "\u{2588}" } else { line.trim_end().to_owned() };
-        format!("<tspan x=\"20\" dy=\"{LINE_HEIGHT}\">{line}</tspan>")
-    };
-    (0..=last).map(row).collect()
-}
-
-/// Returns the attributes of a cell's text, unless it is plain.
-fn style(cell: &Cell) -> Option<String> {
-    match cell.fgcolor() {
-        Color::Idx(colour @ 0..16) => Some(format!("fill=\"{}\"", COLOURS[usize::from(colour)])),
-        _ if cell.dim() => Some("fill=\"#8b949e\"".to_owned()),
-        _ if cell.bold() => Some("font-weight=\"bold\"".to_owned()),
-        _ => None,
+    ann.press("quick, who bakes her birthday cake?\r");
+    bob.hears("ship", "ann", "quick, who bakes her birthday cake?");
+    for line in
+        ["!re ann me! *chocolate*. not a word to her", "!p ann I have never baked a cake", "!p #galley eggs?"]
+    {
+        bob.types(line);
     }
+    ann.shows("not a word to her");
+    let mut cleo = world.node("cleo", &arguments);
+    cleo.hears("ship", "bob", "me! *chocolate*. not a word to her");
+    cleo.types("found a charger, and all that I missed. I love chocolate!");
+    bob.hears("ship", "cleo", "found a charger, and all that I missed. I love chocolate!");
+    bob.types("!react cleo 😮");
+    ann.press("happy birthday, cleo");
+    for words in ["😮", "@1", "#galley       1", "✓✓", "happy birthday, cleo"] {
+        ann.shows(words);
+    }
+    ann.screen(runs)
 }
 
-/// Replaces the ports of this run, which differ each time.
-fn with_usual_ports(text: &str, tracker: &str) -> String {
-    let text = text.replace(tracker, "127.0.0.1:7400");
-    let Some((before, rest)) = text.split_once("at 127.0.0.1:") else { return text };
-    format!("{before}at 127.0.0.1:7467{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()))
+fn runs(screen: &Screen) -> Vec<Run> {
+    let style = |cell: &Cell| (cell.fgcolor(), cell.bold(), cell.dim(), cell.inverse());
+    let mut runs: Vec<Run> = Vec::new();
+    for (y, x) in (0..screen.size().0.get()).flat_map(|y| (0..COLUMNS).map(move |x| (y, x))) {
+        let Some(cell) = screen.cell(y, x).filter(|cell| !cell.is_wide_continuation()) else { continue };
+        let text = match cell.contents() {
+            _ if screen.cursor_position() == (y, x) => "█",
+            "" => " ",
+            text => text,
+        };
+        // The width of an emoji depends on the reader's fonts.
+        match runs
+            .last_mut()
+            .filter(|run| x > 0 && style(&run.cell) == style(cell) && !run.cell.is_wide() && !cell.is_wide())
+        {
+            Some(run) => (run.text, run.columns) = (format!("{}{text}", run.text), run.columns + 1),
+            None => {
+                let (place, columns) = ((x.into(), y.into()), 1 + usize::from(cell.is_wide()));
+                runs.push(Run { place, columns, cell: cell.clone(), text: text.to_owned() });
+            }
+        }
+    }
+    runs
 }
 
-/// Draws a window with these rows. It has a background of its own, so that it suits light and dark pages.
-fn svg(rows: &[String]) -> String {
-    let height = rows.len() * LINE_HEIGHT + 62;
+fn element(Run { place, columns, cell, text }: &Run) -> String {
+    let (x, y, width) = (ORIGIN.0 + place.0 * CELL.0, ORIGIN.1 + place.1 * CELL.1, columns * CELL.0);
+    let colour = match cell.fgcolor() {
+        Color::Idx(colour @ 0..16) => COLOURS[usize::from(colour)],
+        _ if cell.dim() => "#8b949e",
+        _ => COLOURS[7],
+    };
+    let (ground, colour) = match cell.inverse() {
+        true => (
+            format!(
+                "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{}\" fill=\"{colour}\"/>\n",
+                CELL.1
+            ),
+            BACKGROUND,
+        ),
+        false => (String::new(), colour),
+    };
+    if text.trim().is_empty() {
+        return ground;
+    }
+    let (text, weight) = (
+        text.replace('&', "&amp;").replace('<', "&lt;"),
+        if cell.bold() { " font-weight=\"bold\"" } else { "" },
+    );
     format!(
-        r##"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 720 {height}" width="720" height="{height}" role="img">
+        "{ground}<text x=\"{x}\" y=\"{}\" textLength=\"{width}\" fill=\"{colour}\"{weight}>{text}</text>\n",
+        y + 15
+    )
+}
+
+/// Draws a window. It has a background of its own, so that it suits light and dark pages.
+fn svg(runs: &[Run]) -> String {
+    let rows = runs.last().map_or(0, |run| run.place.1 + 1);
+    let (width, height) = (usize::from(COLUMNS) * CELL.0 + 2 * ORIGIN.0, rows * CELL.1 + ORIGIN.1 + ORIGIN.0);
+    format!(
+        r##"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" width="{width}" height="{height}" role="img"
+ font-size="15" font-family="ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace" xml:space="preserve">
 <title>Ann's terminal: three people talk, one crashes, returns, and has missed nothing</title>
-<rect x="0.5" y="0.5" width="719" height="{inner}" rx="9" fill="#0d1117" stroke="#444c56"/>
+<rect width="{width}" height="{height}" rx="9" fill="{BACKGROUND}" stroke="#444c56"/>
 <circle cx="22" cy="19" r="6" fill="#ff5f57"/>
 <circle cx="42" cy="19" r="6" fill="#febc2e"/>
 <circle cx="62" cy="19" r="6" fill="#28c840"/>
-<text y="34" fill="#e6edf3" font-size="14" xml:space="preserve"
- font-family="ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace">
-{text}
-</text>
-</svg>
+{}</svg>
 "##,
-        inner = height - 1,
-        text = rows.join("\n"),
+        runs.iter().map(element).collect::<String>()
     )
 }

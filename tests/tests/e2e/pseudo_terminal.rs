@@ -8,7 +8,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, SlavePty, native_pty_system};
-use vt100::{Parser, Screen};
+use vt100::{MouseProtocolMode, Parser, Screen};
 
 use crate::harness::TestWorld;
 use crate::process::{self, PATIENCE, program};
@@ -84,7 +84,7 @@ impl PseudoTerminal {
         PseudoTerminal::spawn_as(command, variables)
     }
 
-    fn spawn_as(mut command: CommandBuilder, variables: &[(&str, &str)]) -> PseudoTerminal {
+    pub(crate) fn spawn_as(mut command: CommandBuilder, variables: &[(&str, &str)]) -> PseudoTerminal {
         let pair = native_pty_system().openpty(size(COLUMNS)).unwrap();
         let template = program("node");
         for (variable, value) in template.get_envs() {
@@ -147,6 +147,21 @@ impl PseudoTerminal {
         }
     }
 
+    /// Waits until the whole screen satisfies a condition.
+    pub(crate) fn until_screen(&self, what: &str, is_so: impl Fn(&Screen) -> bool) {
+        self.wait_for(what, |parser| is_so(parser.screen()));
+    }
+
+    /// Waits until some row contains this text.
+    pub(crate) fn shows(&self, text: &str) {
+        self.wait_for(&format!("{text:?}"), |parser| picture(parser).contains(text));
+    }
+
+    /// Waits until no row contains this text.
+    pub(crate) fn hides(&self, text: &str) {
+        self.wait_for(&format!("the end of {text:?}"), |parser| !picture(parser).contains(text));
+    }
+
     /// Waits until the cursor's line has this text.
     pub(crate) fn until_line(&self, expected: &str) {
         self.until(&format!("the line {expected:?}"), |_, line| line == expected);
@@ -183,7 +198,7 @@ impl PseudoTerminal {
             drop(news);
         };
         assert_eq!(modes(&*self.master), self.modes, "the terminal's modes");
-        self.wait_for("an end of marks around what is pasted", |parser| !parser.screen().bracketed_paste());
+        self.until_screen("the usual screen", is_usual);
         status.exit_code()
     }
 
@@ -199,6 +214,20 @@ impl Drop for PseudoTerminal {
     }
 }
 
+/// Whether a screen is as programs must leave it.
+pub(crate) fn is_usual(screen: &Screen) -> bool {
+    let has_mouse = screen.mouse_protocol_mode() != MouseProtocolMode::None;
+    !(screen.bracketed_paste() || screen.alternate_screen() || screen.hide_cursor() || has_mouse)
+}
+
+/// Removes the hour and the minute before a message.
+pub(crate) fn without_time(row: &str) -> &str {
+    match row.as_bytes() {
+        [b'0'..=b'2', _, b':', _, _, b' ', ..] => &row[6..],
+        _ => row,
+    }
+}
+
 fn modes(terminal: &dyn MasterPty) -> String {
     format!("{:?}", terminal.get_termios().unwrap())
 }
@@ -211,7 +240,7 @@ fn nonzero(number: u16) -> NonZeroU16 {
     NonZeroU16::new(number).unwrap()
 }
 
-/// Returns the rows above the cursor's line, and that line, without trailing blanks. Wrapped rows are joined.
+/// Returns the rows above the cursor's line, and that line, without times and trailing blanks. Wrapped rows are joined.
 fn rows(parser: &Parser) -> (Vec<String>, String) {
     let screen = parser.screen();
     let (cursor, _) = screen.cursor_position();
@@ -231,7 +260,8 @@ fn rows(parser: &Parser) -> (Vec<String>, String) {
             cursor_line = lines.len() - 1;
         }
     }
-    let mut lines: Vec<String> = lines.into_iter().map(|line| line.trim_end().to_owned()).collect();
+    let mut lines: Vec<String> =
+        lines.into_iter().map(|line| without_time(line.trim_end()).to_owned()).collect();
     lines.truncate(cursor_line + 1);
     let line = lines.pop().unwrap_or_default();
     (lines, line)

@@ -125,7 +125,7 @@ fn damaged_settings_are_kept_aside_and_those_from_windows_are_read() {
 fn only_the_first_start_asks_for_a_name_and_it_proposes_the_login() {
     let world = TestWorld::new();
     let mut terminal = PseudoTerminal::shell(&world, "home", &[("USER", "ann")]);
-    terminal.press("decury\r");
+    terminal.press("decury --ui line\r");
     terminal.until_line("your name [ann]:");
     terminal.press("\r");
     terminal
@@ -135,7 +135,7 @@ fn only_the_first_start_asks_for_a_name_and_it_proposes_the_login() {
     terminal.press("!q\r");
     terminal.until_row("bye");
     terminal.until_line("$");
-    terminal.press("decury\r");
+    terminal.press("decury --ui line\r");
     terminal.until_line("camp>");
     terminal.press("!q\r");
     terminal.until_line("$");

@@ -458,3 +458,28 @@ fn a_pasted_invitation_or_private_message_is_not_sent_without_a_question() {
     let said = bob.ended().said.lines;
     assert_eq!((messages(&said, "lobby").count(), messages(&said, "ops").count()), (1, 0));
 }
+
+#[test]
+fn messages_have_times_and_a_start_shows_the_last_ones() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut bob] = world.lobby(&tracker, "causal", ["bob"]);
+    let start =
+        || PseudoTerminal::start(&world, "ann", &["--tracker", &tracker.address, "--join", "lobby"], &[]);
+    let mut ann = start();
+    bob.sees("lobby", &["ann", "bob"]);
+    ann.until_line("lobby>");
+    (1..=12).for_each(|number| _ = bob.types(&format!("line {number}.")));
+    ann.until_screen("a time", |screen| {
+        screen
+            .contents()
+            .lines()
+            .any(|row| row.get(2..3) == Some(":") && row.get(5..) == Some(" #lobby bob: line 12."))
+    });
+    ann.press("!q\r");
+    assert_eq!(ann.ended(), 0);
+    let ann = start();
+    ann.shows("#lobby bob: line 3.");
+    ann.shows("#lobby bob: line 12.");
+    ann.hides("line 2.");
+}

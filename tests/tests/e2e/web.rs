@@ -10,6 +10,7 @@ use tungstenite::{Message, WebSocket};
 
 use crate::harness::{RunningNode, TestWorld, messages};
 use crate::process::PATIENCE;
+use crate::pseudo_terminal::PseudoTerminal;
 
 /// A page in the place of a browser.
 pub(crate) struct SocketPage {
@@ -148,4 +149,32 @@ fn the_page_has_the_same_address_after_a_restart_and_another_secret() {
     let [first, second] = [&first, &second].map(|line| line.split_once('#').unwrap());
     assert_eq!(first.0, second.0);
     assert_ne!(first.1, second.1);
+}
+
+#[test]
+fn what_is_read_in_one_front_end_is_read_in_the_other() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut bob] = world.lobby(&tracker, "causal", ["bob"]);
+    let arguments =
+        ["--ui", "tui", "--tracker", &tracker.address, "--join", "lobby,ops", "--web", "127.0.0.1:0"];
+    let mut ann = PseudoTerminal::start(&world, "ann", &arguments, &[]);
+    ann.shows("in your browser");
+    let bytes = ann.bytes();
+    let (origin, secret) = bytes.split(' ').find_map(|word| word.split_once("/#")).unwrap();
+    let mut page = SocketPage::at(origin, secret);
+    bob.sees("lobby", &["ann", "bob"]);
+
+    bob.types("one");
+    let first = bob.hears("lobby", "bob", "one")["id"].clone();
+    ann.shows("#lobby        1");
+    page.types(&serde_json::json!({ "read": first, "in": "#lobby" }).to_string());
+    ann.hides("#lobby        1");
+    bob.types("two");
+    let second = bob.hears("lobby", "bob", "two")["id"].clone();
+    ann.press("!w lobby\r");
+    let is_read =
+        |event: &Value| event["event"] == "read" && event["group"] == "lobby" && event["id"] == second;
+    page.event(is_read);
+    SocketPage::at(origin, secret).event(is_read);
 }

@@ -14,7 +14,7 @@ use decury_tracker::tcp::Streams;
 
 use super::error::RunError;
 use super::start::show;
-use crate::network::print_status;
+use crate::status::print_status;
 use crate::web::lesson::{LessonServer, Request};
 use steps::Lesson;
 

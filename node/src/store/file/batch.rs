@@ -171,6 +171,11 @@ impl<'a> Batch<'a> {
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
             JournalRecord::File(file) => offered_files::put(self.transaction, file),
             JournalRecord::FileForgotten { number } => offered_files::forget(self.transaction, *number),
+            JournalRecord::Read { chat, id } => {
+                let ((kind, name), sql) =
+                    (chat_key(chat), "UPDATE talks SET read = ? WHERE kind = ? AND name = ?");
+                self.transaction.execute(sql, params![id.to_string(), kind, name]).map(drop)
+            }
             JournalRecord::Shown { chat, id } => self.shown(*chat, *id),
         }
     }

@@ -207,6 +207,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         outbox,
         last_private,
         unshown: unshown(db, me)?,
+        read: read(db)?,
         files: offered_files::all(db)?,
         excess: None,
         people: people(db)?,
@@ -223,6 +224,11 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         .into_iter()
         .collect(),
     })
+}
+
+fn read(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
+    let sql = "SELECT kind, name, read FROM talks WHERE read IS NOT NULL";
+    Ok(list(db, sql, |row| Ok((chat(row, 0)?, parsed(row, 2)?)))?.into_iter().collect())
 }
 
 fn people(db: &Connection) -> Result<Vec<Person>, Error> {

@@ -189,6 +189,7 @@ fn all_that_was_kept_comes_back() {
             delivered("a", id(9, 0, 1), "three"),
             delivered("gone", id(9, 1, 1), "four"),
             JournalRecord::Shown { chat: Chat::Group(name("a")), id: id(u64::MAX, 1, 6) },
+            JournalRecord::Read { chat: Chat::Group(name("a")), id: id(u64::MAX, 1, 6) },
             JournalRecord::Left { group: name("gone") },
             JournalRecord::Current { group: Some(name("a")) },
             JournalRecord::PrivateSent { to: name("bob"), id: id(7, 3, 1), text: text() },
@@ -224,6 +225,7 @@ fn all_that_was_kept_comes_back() {
         ]),
         outbox: vec![UnconfirmedMessage { to: name("cid"), id: id(7, 4, 1), text: text() }],
         last_private: vec![(name("bob"), id(9, 2, 3))],
+        read: BTreeMap::from([(Chat::Group(name("a")), id(u64::MAX, 1, 6))]),
         unshown: vec![
             unshown(Chat::Group(name("a")), Order::Total, entry(id(9, 0, 1), "three")),
             unshown(Chat::Group(name("gone")), Order::Fifo, entry(id(9, 1, 1), "four")),
@@ -238,7 +240,7 @@ fn all_that_was_kept_comes_back() {
     assert_eq!(history(&mut database, group("other"), 20), []);
     let private = history(&mut database, Chat::User(name("bob")), 20);
     let authors: Vec<_> = private.iter().map(|past| (past.from.as_str(), past.at)).collect();
-    assert_eq!(authors, [("ann", 13), ("bob", 16)]);
+    assert_eq!(authors, [("ann", 14), ("bob", 17)]);
 }
 
 #[test]

@@ -184,8 +184,11 @@ impl Worker {
 
 /// Whether nothing that the user sees waits for a task.
 pub(super) fn can_wait(task: &StoreTask) -> bool {
-    use JournalRecord::{Delivered, Known, Shown};
-    matches!(task, StoreTask::Append(Delivered { .. } | Known { .. } | Shown { chat: Chat::Group(_), .. }))
+    use JournalRecord::{Delivered, Known, Read, Shown};
+    matches!(
+        task,
+        StoreTask::Append(Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
+    )
 }
 
 /// Estimates the memory that a task takes.

@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{display_some, names_of};
-use crate::model::{Change, DisplayName, Emoji, FileHash, SessionEvent, Text};
+use crate::model::{Change, Chat, DisplayName, Emoji, FileHash, SessionEvent, Text};
 use crate::ui::qr_code;
 
 /// The fields of a message's content, the same in all events.
@@ -75,16 +75,23 @@ pub(super) fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Value)
                 Change::Edit(text) => ("edited", json!({ "text": Text::plain(text.clone()).safe() })),
                 Change::Unsend => ("unsent", json!({})),
             };
-            match names_of(*chat) {
-                (Some(group), _) => fields["group"] = json!(group),
-                (None, with) => fields["with"] = json!(with),
-            }
-            (fields["id"], fields["from"]) = (json!(id.to_string()), json!(from));
-            (name, None, fields)
+            fields["from"] = json!(from);
+            (name, None, about(*chat, *id, fields))
         }
+        SessionEvent::Read { re, chat, id } => ("read", *re, about(*chat, *id, json!({}))),
         // The page's server takes the only other one.
         _ => ("door", None, json!({})),
     }
+}
+
+/// Adds the fields that name a message.
+fn about(chat: Chat, id: MessageId, mut fields: Value) -> Value {
+    match names_of(chat) {
+        (Some(group), _) => fields["group"] = json!(group),
+        (None, with) => fields["with"] = json!(with),
+    }
+    fields["id"] = json!(id.to_string());
+    fields
 }
 
 fn entrance(

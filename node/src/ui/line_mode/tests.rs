@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
+use decury::endpoint::Cause;
 use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
 use decury::order::Order;
 
 use super::*;
 use crate::model::journal_record::FoundMessage;
+use crate::model::{Alerts, Notice, Program};
 use crate::model::{ErrorCode, Text, sample};
 use crate::model::{GroupSummary, MemberSummary};
 use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
@@ -45,6 +47,7 @@ fn shown(interactive: bool, events: &[SessionEvent]) -> (String, String) {
 fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (String, String) {
     let (time, trackers) = (|at: u64| format!("<{at}>"), vec![name("127.0.0.1:7400")]);
     let settings = LineSettings {
+        clock: |_| "10:54".to_owned(),
         program: Program::Node,
         interactive,
         colours,
@@ -67,7 +70,7 @@ fn a_first_conversation_reads_well() {
     let events =
         [ready(Some(name("127.0.0.1:7400"))), joined(&["ann", "bob"], true), message("bob", "hello\x1b!")];
     let (messages, status) = shown(true, &events);
-    assert_eq!(messages, "#lobby bob: hello\u{fffd}!\n");
+    assert_eq!(messages, "10:54 #lobby bob: hello\u{fffd}!\n");
     assert_eq!(
         status,
         "you are ann, at 10.0.0.1:5000, signed in at 127.0.0.1:7400\n\
@@ -88,8 +91,8 @@ fn without_a_tracker_the_attempts_and_the_remedy_are_shown() {
 fn with_colours_the_sender_has_one_and_the_text_has_none_of_its_own() {
     let events = [ready(None), message("bob", "\x1b[31mred"), message("bob", "again")];
     let (messages, _) = shown_with(true, true, &events);
-    let bob = colour::of(name("bob"), "bob");
-    assert_eq!(messages, format!("#lobby {bob}: \u{fffd}[31mred\n#lobby {bob}: again\n"));
+    let (time, bob) = (colour::dimmed("10:54"), colour::of(name("bob"), "bob"));
+    assert_eq!(messages, format!("{time} #lobby {bob}: \u{fffd}[31mred\n{time} #lobby {bob}: again\n"));
     assert!(!shown(true, &events).0.contains('\x1b'));
 }
 
@@ -110,11 +113,11 @@ fn the_bell_rings_for_messages_to_the_user() {
     let of = |of| SessionEvent::Notice { re: None, notice: Notice::Alerts { of } };
     let to_ann = message("bob", "Ann?");
     let events = [ready(None), to_ann.clone(), message("bob", "hi"), message("ann", "ann")];
-    assert_eq!(shown(true, &events).0, "#lobby bob: Ann?\x07\n#lobby bob: hi\n");
+    assert_eq!(shown(true, &events).0, "10:54 #lobby bob: Ann?\x07\n10:54 #lobby bob: hi\n");
     assert!(!shown(false, &events).0.contains('\x07'));
-    assert!(shown_with(true, true, &events).0.starts_with("\x1b[7m#lobby\x1b[0m "));
+    assert!(shown_with(true, true, &events).0.contains(" \x1b[7m#lobby\x1b[0m "));
     let quiet = [ready(None), of(Alerts::Off), to_ann, of(Alerts::All), message("bob", "hi")];
-    assert_eq!(shown(true, &quiet).0, "#lobby bob: Ann?\n#lobby bob: hi\x07\n");
+    assert_eq!(shown(true, &quiet).0, "10:54 #lobby bob: Ann?\n10:54 #lobby bob: hi\x07\n");
 }
 
 #[test]
@@ -136,7 +139,7 @@ fn earlier_messages_are_marked_and_shown_for_all_senders() {
     let events = [ready(None), earlier("bob"), earlier("ann"), message("bob", "and now")];
     assert_eq!(
         shown(true, &events).0,
-        "#lobby (earlier) bob: hello\n#lobby (earlier) ann: hello\n#lobby bob: and now\n"
+        "10:54 #lobby (earlier) bob: hello\n10:54 #lobby (earlier) ann: hello\n10:54 #lobby bob: and now\n"
     );
 }
 
@@ -153,8 +156,8 @@ fn messages_without_a_uniform_position_or_a_proof_are_marked() {
     let events = [ready(None), message("bob", "hello"), marked, forged];
     assert_eq!(
         shown(true, &events).0,
-        "#lobby bob: hello\n#lobby (others may lack this) bob: last words\n\
-         #lobby (others may lack this, unproven) bob: last words\n"
+        "10:54 #lobby bob: hello\n10:54 #lobby (others may lack this) bob: last words\n\
+         10:54 #lobby (others may lack this, unproven) bob: last words\n"
     );
 }
 
@@ -173,7 +176,7 @@ fn the_history_shows_the_time_of_each_message() {
     let events = [
         SessionEvent::History { re: None, chat: Chat::Group(name("lobby")), messages },
         SessionEvent::History { re: None, chat: Chat::User(name("bob")), messages: vec![past(3, false)] },
-        SessionEvent::History { re: None, chat: Chat::Group(name("lobby")), messages: vec![] },
+        SessionEvent::History { re: Some(1), chat: Chat::Group(name("lobby")), messages: vec![] },
         SessionEvent::Found {
             re: None,
             messages: vec![FoundMessage { chat: Chat::Group(name("ops")), message: past(4, false) }],

@@ -91,6 +91,12 @@ const REACTIONS = {
   message({ group }) {
     close((other) => other.kind === 'waiting_for' && other.group === group);
   },
+  read({ group, with: user, id }) {
+    const key = group ? `#${group}` : `@${user}`;
+    if (recall(`seen ${key}`) === id || model.chats.get(key)?.isTelling) return;
+    remember(`seen ${key}`, id);
+    changedElsewhere(`seen ${key}`);
+  },
   sent({ to }) {
     // A private message is not delivered here.
     if (to) reader.load(`@${to}`);

@@ -1,6 +1,6 @@
 // Reads conversations from the node's history, and counts what the user has not seen.
 
-import { ask } from './link.js';
+import { ask, query } from './link.js';
 import { recall, remember } from './memory.js';
 import { PART, UNREAD_MAX, isKeep } from './model.js';
 import { notice } from './notices.js';
@@ -19,6 +19,7 @@ import { notice } from './notices.js';
  * @property {string} [noted] The id that was last remembered as seen.
  * @property {boolean} [isCounted]
  * @property {boolean} [isReading]
+ * @property {boolean} [isTelling] Whether the node has not confirmed what is read yet.
  */
 
 /** @typedef {Omit<import('./model.js').Chat, 'messages'> & ChatState} Chat */
@@ -152,10 +153,24 @@ export class Reader {
     if (!chat.isCounted || !chat.latest || chat.noted === chat.latest) return;
     chat.noted = chat.latest;
     remember(`seen ${chat.key}`, chat.latest);
+    this.#tell(chat);
   }
 
   /**
-   * Follows another tab in which the user has read a conversation.
+   * Tells the node what is read, for the terminal and for other browsers.
+   * @param {Chat} chat
+   */
+  async #tell(chat) {
+    if (chat.isTelling) return;
+    const read = chat.noted;
+    chat.isTelling = true;
+    await query(JSON.stringify({ read, in: chat.key }));
+    chat.isTelling = false;
+    if (read !== chat.noted) this.#tell(chat);
+  }
+
+  /**
+   * Follows another tab or front end in which the user has read a conversation.
    * @param {Chat} chat
    */
   seenElsewhere(chat) {

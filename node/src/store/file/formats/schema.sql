@@ -8,7 +8,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- joined its groups, and is 0 after it has left. `last` is the number of messages so far, and `bytes` the size of those
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
--- `facts` has a group's title, charter and members (`StoredFacts` in postcard).
+-- `facts` has a group's title, charter and members (`StoredFacts` in postcard). `read` is the id of the last message that
+-- the user has read.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -21,6 +22,7 @@ CREATE TABLE talks (
     shown INTEGER NOT NULL DEFAULT 0,
     secret BLOB,
     facts BLOB,
+    read TEXT,
     UNIQUE (kind, name)
 );
 

@@ -1,5 +1,6 @@
--- Times of writing, amendments, people, and the facts of groups.
+-- Times of writing, amendments, people, the facts of groups, and what is read.
 ALTER TABLE talks ADD COLUMN facts BLOB;
+ALTER TABLE talks ADD COLUMN read TEXT;
 ALTER TABLE messages ADD COLUMN written INTEGER;
 ALTER TABLE messages ADD COLUMN amends TEXT;
 ALTER TABLE messages ADD COLUMN amended INTEGER NOT NULL DEFAULT 0;

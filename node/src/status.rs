@@ -1,0 +1,28 @@
+//! Lines of the program itself for the user. They go to stderr, unless the full screen hides that.
+
+use std::io::{self, Write as _};
+use std::sync::{Mutex, PoisonError};
+
+/// The number of lines from before the screen that it repeats.
+const EARLY_MAX: usize = 32;
+
+/// Shows a line on the screen. Returns false once that has ended.
+type Screen = Box<dyn Fn(&str) -> bool + Send>;
+
+static STATUS: Mutex<(Vec<String>, Option<Screen>)> = Mutex::new((Vec::new(), None));
+
+/// Writes a line to the user. Errors are ignored, since the terminal may be closed.
+pub(crate) fn print_status(line: &str) {
+    match &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner) {
+        (_, Some(screen)) if screen(line) => return,
+        (early, _) => early.extend((early.len() < EARLY_MAX).then(|| line.to_owned())),
+    }
+    _ = io::stderr().write_all(format!("{line}\n").as_bytes());
+}
+
+/// Passes the lines so far, and all further ones, to the screen.
+pub(crate) fn divert(screen: impl Fn(&str) -> bool + Send + 'static) {
+    let (early, current) = &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner);
+    early.drain(..).for_each(|line| _ = screen(&line));
+    *current = Some(Box::new(screen));
+}

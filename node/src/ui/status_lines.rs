@@ -1,0 +1,283 @@
+//! Puts all that is no message into words, for line mode and for the full screen.
+
+use decury::base::id::{GroupName, UserName};
+use decury::endpoint::{Cause, Message};
+use decury_tracker::protocol::figures::Figures;
+
+use super::file_lines::{self, FileLines};
+use super::lists::{faults_listed, groups_listed, held_listed, members_listed, spread_listed};
+use super::model::Model;
+use super::nearby_lines::NearbyLines;
+use super::print_notice::{error_line, is_about_presence, notice_line};
+use super::sleep_summary::AbsenceSummary;
+use super::{colour, figures, people_lines, qr_code};
+use crate::model::{Alerts, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
+
+/// The settings of a front end for people.
+#[derive(Clone, Debug)]
+pub struct LineSettings {
+    /// The name of the program.
+    pub program: Program,
+    /// Whether a user types at a terminal. The typed text is then already on the screen, and errors need no line
+    /// number.
+    pub interactive: bool,
+    /// Whether messages may have colours.
+    pub colours: bool,
+    /// The messages for which the bell rings, if a user types at a terminal.
+    pub alerts: Alerts,
+    /// Whether to dim lines about members that come and go, so that messages stand out.
+    pub dims: bool,
+    /// The configured trackers, to name them when none responds. Without trackers, peers find each other.
+    pub trackers: Vec<HostName>,
+    /// Whether the command line names peers or enables local discovery.
+    pub seeks_peers: bool,
+    /// Formats a time in microseconds since 1970.
+    pub time: fn(u64) -> String,
+    /// The same with only the hour and the minute.
+    pub clock: fn(u64) -> String,
+}
+
+/// What the words depend on.
+#[derive(Debug)]
+pub(super) struct StatusLines {
+    pub(super) settings: LineSettings,
+    files: FileLines,
+    nearby: NearbyLines,
+    /// The summary of a pause of this node, while its consequences are not complete.
+    absence: Option<AbsenceSummary>,
+}
+
+impl StatusLines {
+    pub(super) fn new(settings: LineSettings) -> StatusLines {
+        StatusLines { settings, files: FileLines::default(), nearby: NearbyLines::default(), absence: None }
+    }
+
+    /// Updates the model. Returns the summary of a pause that ends with this event, and the event's own words.
+    pub(super) fn apply(
+        &mut self,
+        model: &mut Model,
+        at: u64,
+        event: &SessionEvent,
+    ) -> (Option<String>, Option<String>) {
+        if self.absence.is_none() {
+            self.absence = AbsenceSummary::begin(event, model);
+        }
+        model.apply(event);
+        if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
+            return (None, None);
+        }
+        if let SessionEvent::Notice { notice: Notice::Alerts { of }, .. } = event {
+            self.settings.alerts = *of;
+        }
+        let is_awake = matches!(
+            event,
+            SessionEvent::Notice { notice: Notice::Settled, .. }
+                | SessionEvent::Message { message: Message { caught_up: true, .. }, .. }
+                | SessionEvent::Bye { .. }
+        );
+        let summary = self.absence.take_if(|_| is_awake).and_then(|it| it.summary(model));
+        let dims = self.settings.dims && is_about_presence(event);
+        (summary, self.words(model, at, event).map(|words| if dims { colour::dimmed(&words) } else { words }))
+    }
+
+    fn farewell(&self, figures: &Figures, why: Option<&str>) -> String {
+        match self.settings.program {
+            Program::Node => figures::farewell(figures, why),
+            Program::Decury => why.map_or("bye".to_owned(), |why| format!("bye; {why}")),
+        }
+    }
+
+    /// Explains why the node has no tracker, and what to do.
+    fn without_tracker(&self) -> String {
+        let LineSettings { program, trackers, seeks_peers, .. } = &self.settings;
+        let advice = match program {
+            Program::Node => "start one with `tracker`, or run it in this program with `node --host`",
+            Program::Decury => "`decury --no-tracker` forgets it",
+        };
+        if !trackers.is_empty() {
+            return format!("no tracker answers at {}; still trying\n({advice})", listed(trackers));
+        }
+        match (program, seeks_peers) {
+            (Program::Decury, _) => "!j NAME joins or starts a group - !help".to_owned(),
+            (Program::Node, true) => "looking for peers without a tracker".to_owned(),
+            (Program::Node, false) => {
+                "no tracker and no peers yet; connect with !peer ADDR, or start with --discover".to_owned()
+            }
+        }
+    }
+
+    /// Formats an event that is not a message.
+    fn words(&mut self, model: &Model, at: u64, event: &SessionEvent) -> Option<String> {
+        match event {
+            SessionEvent::Ready { user, udp, tracker, .. } => Some(match tracker {
+                Some(tracker) => format!("you are {user}, at {udp}, signed in at {tracker}"),
+                None => format!("you are {user}, at {udp}; {}", self.without_tracker()),
+            }),
+            SessionEvent::Current { group: Some(group), .. } if here(model, *group) == 0 => {
+                Some(format!("joining #{group}; what you type is sent when you are in"))
+            }
+            SessionEvent::Current { group: Some(group), .. } => Some(talking_to(model, *group)),
+            SessionEvent::Joined { group, current, is_open, .. } => {
+                Some(joined(model, *group, *current, *is_open))
+            }
+            SessionEvent::View { group, joined, left, cause, .. } => {
+                Some(changes(model, *group, joined, left, *cause))
+            }
+            // Only a command leaves a group for good.
+            SessionEvent::Left { re: None, group } => {
+                Some(format!("you are no longer connected to #{group}"))
+            }
+            SessionEvent::Left { group, .. } => Some(format!("you have left #{group}")),
+            SessionEvent::Current { group: None, .. } => {
+                Some("no current group; use !j GROUP to join one, or !w GROUP to switch".to_owned())
+            }
+            SessionEvent::Files { files, .. } => Some(file_lines::listed(model.me(), files)),
+            SessionEvent::Groups { groups, .. } => Some(groups_listed(groups)),
+            SessionEvent::Users { users, more_after, .. } => Some(self.users(users, *more_after)),
+            SessionEvent::Members { group, members, .. } => Some(members_listed(*group, members, model)),
+            SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting)),
+            SessionEvent::Info { members, .. } => Some(spread_listed(members)),
+            SessionEvent::Invite { group, text, .. } => Some(self.invitation_with_code(*group, text)),
+            SessionEvent::History { re: Some(_), chat, messages } if messages.is_empty() => {
+                Some(format!("{}: no earlier messages", place(*chat)))
+            }
+            SessionEvent::Found { messages, .. } if messages.is_empty() => {
+                Some("no stored message contains that".to_owned())
+            }
+            SessionEvent::Figures { figures, .. } => Some(figures::table(figures)),
+            SessionEvent::Faults { rules, .. } => Some(faults_listed(rules)),
+            SessionEvent::Help { text, .. } => Some(text.clone()),
+            SessionEvent::Notice { notice, .. } => notice_line(notice, model),
+            SessionEvent::Error { re, text, .. } => Some(error_line(*re, text, self.settings.interactive)),
+            SessionEvent::Bye { figures, why } => model.me().map(|_| self.farewell(figures, why.as_deref())),
+            // A refusal ends the program, which reports it itself.
+            SessionEvent::Refused { .. } => None,
+            SessionEvent::Stored { to, text, .. } => Some(stored(*to, text.excerpt())),
+            SessionEvent::Receipt { by, late: Some(text), .. } => {
+                Some(format!("{by} has received {}", text.excerpt()))
+            }
+            SessionEvent::Sent { .. }
+            | SessionEvent::Progress { .. }
+            | SessionEvent::PrivateSent { .. }
+            | SessionEvent::Receipt { late: None, .. } => None,
+            SessionEvent::Talking { .. } | SessionEvent::Titled { .. } | SessionEvent::Entrance { .. } => {
+                let terminal = self.settings.interactive.then_some(self.settings.dims);
+                people_lines::words(event, model, terminal)
+            }
+            SessionEvent::Message { .. }
+            | SessionEvent::History { .. }
+            | SessionEvent::Found { .. }
+            | SessionEvent::Read { .. }
+            | SessionEvent::Amended { .. }
+            | SessionEvent::Named { .. }
+            | SessionEvent::Door { .. }
+            | SessionEvent::Private { .. } => None,
+            SessionEvent::File { file, .. } => self.files.line(at, model.me(), file),
+            SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups),
+        }
+    }
+
+    /// Formats a list of users, one per line.
+    fn users(&self, users: &[UserSummary], more_after: Option<UserName>) -> String {
+        let line = |user: &UserSummary| match user {
+            UserSummary { name, is_online: true, .. } => name.to_string(),
+            UserSummary { name, seen_us: Some(at), .. } => {
+                format!("{name} (away since {})", (self.settings.time)(*at))
+            }
+            UserSummary { name, .. } => format!("{name} (away)"),
+        };
+        let mut text = match users {
+            [] => "no matching users".to_owned(),
+            _ => format!("users:\n  {}", users.iter().map(line).collect::<Vec<_>>().join("\n  ")),
+        };
+        if let Some(last) = more_after {
+            text += &format!("\nthere may be more; repeat the command with: after {last}");
+        }
+        text
+    }
+
+    /// Says who can use an invitation, and how.
+    pub(super) fn invitation(&self, group: GroupName, text: &str) -> String {
+        let who = match text.parse::<Invitation>() {
+            Ok(invitation) if invitation.is_local() => {
+                "this node has no address in a network, so only users of this computer"
+            }
+            _ => "anyone who has this invitation",
+        };
+        let program = self.settings.program;
+        format!("{who} can join #{group}, with {program} 'decury:...' or with !j decury:...")
+    }
+
+    /// Formats an invitation: the text to copy, and at a terminal a QR code of it.
+    fn invitation_with_code(&self, group: GroupName, text: &str) -> String {
+        let words = format!("{}\n{text}", self.invitation(group, text));
+        match qr_code::draw(text, self.settings.dims).filter(|_| self.settings.interactive) {
+            // The code would push a text before it off a small screen.
+            Some(code) => format!("{code}\n{words}"),
+            None => words,
+        }
+    }
+}
+
+fn stored(to: UserName, excerpt: impl std::fmt::Display) -> String {
+    format!("{to} is away, and will receive {excerpt} when back")
+}
+
+pub(super) fn place(chat: Chat) -> String {
+    match chat {
+        Chat::Group(group) => format!("#{group}"),
+        Chat::User(user) => format!("[private with {user}]"),
+    }
+}
+
+fn listed<T: ToString>(items: &[T]) -> String {
+    items.iter().map(T::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns what is unusual about a message, in brackets.
+pub(super) fn marks(is_earlier: bool, may_be_lacking: bool, is_proven: bool) -> String {
+    let marks = [(is_earlier, "earlier"), (may_be_lacking, "others may lack this"), (!is_proven, "unproven")];
+    let marks: Vec<&str> = marks.into_iter().filter_map(|(is_so, mark)| is_so.then_some(mark)).collect();
+    if marks.is_empty() { String::new() } else { format!(" ({})", marks.join(", ")) }
+}
+
+fn talking_to(model: &Model, group: GroupName) -> String {
+    match model.is_pending(group) {
+        true => format!("what you type waits in #{group} until a member answers - !help"),
+        false => format!("you are talking to #{group} ({} here) - !help", here(model, group)),
+    }
+}
+
+/// Says where the user is, and who can come there.
+fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> String {
+    let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
+    let access = format!("#{group} is {access}; new members see recent messages");
+    match is_current {
+        true => format!("{access}\n{}", talking_to(model, group)),
+        false if model.is_pending(group) => access,
+        false => format!("{access}\nyou are in #{group} ({} here)", here(model, group)),
+    }
+}
+
+fn changes(model: &Model, group: GroupName, joined: &[UserName], left: &[UserName], cause: Cause) -> String {
+    let was_here = |name: &UserName| {
+        cause == Cause::Merge && model.group(group).is_some_and(|group| group.former.contains(name))
+    };
+    let (back, new): (Vec<UserName>, Vec<UserName>) = joined.iter().partition(|name| was_here(name));
+    let went = if cause <= Cause::Suspected { "disconnected from" } else { "left" };
+    let mut parts = Vec::new();
+    for (names, what) in [(&back[..], "rejoined"), (&new, "joined"), (left, went)] {
+        if !names.is_empty() {
+            let names = names.iter().map(|name| model.name(*name)).collect::<Vec<_>>();
+            parts.push(format!("{} {what} #{group}", listed(&names)));
+        }
+    }
+    if parts.is_empty() {
+        parts.push(format!("#{group} has a new view"));
+    }
+    format!("{} ({} here)", parts.join(", "), here(model, group))
+}
+
+fn here(model: &Model, group: GroupName) -> usize {
+    model.group(group).map_or(0, |group| group.members.len())
+}

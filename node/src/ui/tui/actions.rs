@@ -1,0 +1,279 @@
+//! Carries out what the user has chosen or typed.
+
+use decury::base::id::MessageId;
+
+use super::conversation::{Pending, Purpose};
+use super::log::Log;
+use super::overlay::{Action, Kind, Menu, Overlay};
+use super::requests::Asked;
+use super::{App, Output, menus};
+use crate::model::{Chat, Command, ErrorCode, MessageRef, PeopleCommand, Text};
+use crate::ui::suggest::meant;
+use crate::ui::typed::{Typed, text_for};
+
+impl App {
+    pub(super) fn act(&mut self, action: Action) {
+        (self.overlay, self.flash) = (None, None);
+        match action {
+            Action::Close => {}
+            Action::Open(chat) => self.switch(chat),
+            Action::Run(line) => self.run(&line),
+            Action::Confirm(question, line) => self.show(menus::confirmation(question, line)),
+            Action::Begin(line) => {
+                self.put_aside();
+                self.draft.replace(&line);
+            }
+            Action::SendAsText => self.enter(true),
+            Action::Accept => {
+                let text = self.draft.replace("");
+                self.run(&format!("!j {}", text.split_whitespace().collect::<Vec<_>>().join(" ")));
+            }
+            Action::Choose(id) => self.choose(id),
+            Action::Reply(id) => self.set_purpose(Some(Purpose::Reply(id))),
+            Action::React(id) => {
+                self.show(Menu::new(Kind::Emoji(id), "React", "Choose one, or type any emoji.", Vec::new()))
+            }
+            Action::Edit(id) => self.edit(id),
+            Action::Copy(text) => {
+                self.outputs.push_back(Output::Copy(text));
+                self.say("copied, if your terminal lets programs do that");
+            }
+            Action::Fetch(number) => match (self.downloads)() {
+                Ok(folder) => self.submit(Command::AcceptFile { number: Some(number), path: Some(folder) }),
+                Err(error) => self.complain(format!("cannot use the download folder: {error}")),
+            },
+            Action::Jump(chat, entry) => {
+                self.switch(chat);
+                self.state.current_mut().jump(*entry);
+            }
+            Action::Person(user) => self.show(menus::person(&self.state, user)),
+            Action::Answer(user) => {
+                self.overlay =
+                    self.state.knocks.iter().find(|it| it.user == user).map(menus::knock).map(Overlay::Menu);
+            }
+            Action::Switcher => self.show(Menu::new(
+                Kind::Switcher,
+                "Go to",
+                "Type a name, also that of a new group.",
+                Vec::new(),
+            )),
+            Action::Search => self.show(Menu::new(Kind::Search, "Search", "", Vec::new())),
+            Action::Menu => self.show(menus::main(&self.state)),
+            Action::Order if self.state.joined_group().is_none() => {
+                self.say("open a group to see the order of its messages")
+            }
+            Action::Order => self.shows_order = !self.shows_order,
+            Action::Help => self.run("!help"),
+            Action::Quit => self.submit(Command::Quit),
+        }
+    }
+
+    pub(super) fn show(&mut self, menu: Menu) {
+        self.overlay = Some(Overlay::Menu(menu));
+        self.refill();
+    }
+
+    /// Finds the items for what is typed in the menu.
+    pub(super) fn refill(&mut self) {
+        let Some(Overlay::Menu(menu)) = &mut self.overlay else { return };
+        menu.items = match menu.kind {
+            Kind::Plain | Kind::Knock(_) => return,
+            Kind::Switcher => menus::conversations(&self.state, &menu.query),
+            Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),
+            Kind::Search => match parse(&format!("!find {}", menu.query), None) {
+                Some(find @ Command::Find { .. }) => {
+                    if menu.searched != menu.query && self.requests.ask_once(Asked::Search, find) {
+                        menu.searched.clone_from(&menu.query);
+                    }
+                    return;
+                }
+                _ => {
+                    (menu.intro, menu.searched) =
+                        ("Type words to find in all conversations.".to_owned(), String::new());
+                    Vec::new()
+                }
+            },
+        };
+        menu.index = 0;
+    }
+
+    /// Opens a conversation, and makes it the one of the next start.
+    pub(super) fn switch(&mut self, chat: Chat) {
+        self.open(Some(chat));
+        let command = match chat {
+            Chat::User(user) => Some(Command::TalkTo { user }),
+            Chat::Group(_) => self.state.joined_group().map(|group| Command::Switch { group }),
+        };
+        command.map(|command| self.requests.ask(Asked::Quiet, command));
+    }
+
+    pub(super) fn open(&mut self, chat: Option<Chat>) {
+        if self.state.open == chat {
+            return;
+        }
+        self.tell_read();
+        let former = self.state.current_mut();
+        former.close();
+        former.draft = self.draft.replace("");
+        self.state.open = chat;
+        self.draft.replace(&std::mem::take(&mut self.state.current_mut().draft));
+        // Its items would act on another conversation than the user has in mind.
+        self.overlay.take_if(|overlay| matches!(overlay, Overlay::Menu(_)));
+        self.shows_order = false;
+        self.ask_about_group();
+    }
+
+    pub(super) fn log(&self) -> Log<'_> {
+        Log::new(&self.state, self.areas.log.width, self.areas.log.height)
+    }
+
+    /// Marks a message and shows it, or offers what can be done with one that is marked.
+    pub(super) fn choose(&mut self, id: MessageId) {
+        let talk = self.state.current();
+        let Some(index) = talk.position(id) else { return };
+        if talk.chosen == Some(id) {
+            return self.show(menus::message(&self.state, &talk.messages[index]));
+        }
+        let anchor = self.log().revealing(index);
+        let talk = self.state.current_mut();
+        (talk.chosen, talk.anchor) = (Some(id), Some(anchor));
+    }
+
+    /// Leaves the messages for the input. The screen follows again if it shows the end, or did before the choice.
+    pub(super) fn drop_choice(&mut self) {
+        if self.state.current_mut().chosen.take().is_some() {
+            let near_end = self.log().scrolled(self.areas.log.height as isize / 2).is_none();
+            self.state.current_mut().anchor.take_if(|_| near_end);
+        }
+    }
+
+    /// Changes what the draft is for. The end of an edit brings the former draft back.
+    pub(super) fn set_purpose(&mut self, purpose: Option<Purpose>) {
+        self.drop_choice();
+        if let Some(Purpose::Edit(_, former)) =
+            std::mem::replace(&mut self.state.current_mut().purpose, purpose)
+        {
+            self.draft.replace(&former);
+        }
+    }
+
+    fn edit(&mut self, id: MessageId) {
+        self.set_purpose(None);
+        let Some(entry) = self.state.current().find(id) else { return };
+        let former = self.draft.replace(&entry.text.safe());
+        self.state.current_mut().purpose = Some(Purpose::Edit(id, former));
+    }
+
+    /// Empties the input. Its text can be recalled.
+    pub(super) fn put_aside(&mut self) {
+        let text = self.draft.replace("");
+        self.remember(text);
+        self.set_purpose(None);
+    }
+
+    fn remember(&mut self, text: String) {
+        if !text.trim().is_empty() {
+            self.draft.remember(&text);
+            self.outputs.push_back(Output::Typed(text));
+        }
+    }
+
+    /// Sends or runs the draft. With `is_text` it is a message, whatever it looks like.
+    pub(super) fn enter(&mut self, is_text: bool) {
+        let (draft, chat, is_pasted) = (self.draft.text(), self.state.open, self.draft.is_pasted);
+        let typed = Typed { text: draft, chat, reply_to: None, is_pasted, is_text };
+        let command = match self.state.current().purpose {
+            Some(Purpose::Edit(id, _)) => parse(&format!("!edit {id} {draft}"), chat),
+            Some(Purpose::Reply(id)) => Typed { reply_to: Some(id), ..typed }.command(),
+            None => typed.command(),
+        };
+        let Some(command) = command.filter(|_| !draft.trim().is_empty()) else { return };
+        let is_message = chat.is_some_and(|chat| text_for(&command, chat).is_some());
+        let is_edit = matches!(self.state.current().purpose, Some(Purpose::Edit(..)));
+        self.flash = None;
+        match command {
+            Command::Refuse { code: ErrorCode::LooksLikeInvitation, .. }
+            | Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. } => {
+                self.show(menus::doubt(&self.state, true))
+            }
+            Command::Refuse { code: ErrorCode::LooksLikeCommand, .. }
+            | Command::RefuseJoin { code: ErrorCode::LooksLikeCommand, .. } => {
+                self.show(menus::doubt(&self.state, false))
+            }
+            // The text stays in the input.
+            Command::Refuse { code, text }
+                if is_edit || code != ErrorCode::BadCommand && !draft.starts_with(['!', '/']) =>
+            {
+                self.complain(text);
+            }
+            _ if is_pasted && !is_message && !is_edit && draft.contains('\n') => {
+                self.show(menus::doubt(&self.state, false))
+            }
+            command => {
+                let hint = meant(draft).filter(|_| is_message && !is_pasted);
+                self.put_aside();
+                self.submit(command);
+                hint.into_iter().for_each(|hint| self.say(hint));
+            }
+        }
+    }
+
+    fn run(&mut self, line: &str) {
+        self.drop_choice();
+        parse(line, self.state.open).into_iter().for_each(|command| self.submit(command));
+    }
+
+    fn submit(&mut self, command: Command) {
+        let opened = match &command {
+            Command::Join { group, .. } | Command::CreateSecret { group, .. } | Command::Switch { group } => {
+                Some(Chat::Group(*group))
+            }
+            Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
+            Command::TalkTo { user } => Some(Chat::User(*user)),
+            _ => None,
+        };
+        let written =
+            if let Command::Private { to, .. } = command { Some(Chat::User(to)) } else { self.state.open };
+        // The next lines are not meant for this conversation, even if the change fails.
+        if command.changes_group() {
+            self.open(opened);
+        }
+        if let Some(chat) = opened {
+            self.state.chat(chat).is_joining = true;
+            self.requests.ask(Asked::Change(chat), command);
+        } else if let Some((chat, text)) =
+            written.and_then(|chat| Some((chat, text_for(&command, chat)?.clone())))
+        {
+            let text = match command {
+                Command::People(PeopleCommand::Respond { message: Some(MessageRef::Id(id)), .. }) => {
+                    Text::plain(text).answering(id)
+                }
+                _ => Text::plain(text),
+            };
+            let re = self.requests.ask(Asked::Text(chat), command);
+            let talk = self.state.chat(chat);
+            talk.follow();
+            talk.new_after.take_if(|_| talk.unread == 0);
+            talk.pending.push(Pending { re, id: None, text });
+        } else {
+            if command == Command::Quit {
+                self.begin_quitting();
+            }
+            self.requests.run(command);
+        }
+    }
+
+    /// Saves what is read and what is typed.
+    pub(super) fn begin_quitting(&mut self) {
+        self.tell_read();
+        self.put_aside();
+        let drafts: Vec<_> =
+            self.state.chats.values_mut().map(|talk| std::mem::take(&mut talk.draft)).collect();
+        drafts.into_iter().for_each(|draft| self.remember(draft));
+        (self.is_quitting, self.flash) = (true, None);
+    }
+}
+
+fn parse(text: &str, chat: Option<Chat>) -> Option<Command> {
+    Typed { text, chat, reply_to: None, is_pasted: false, is_text: false }.command()
+}

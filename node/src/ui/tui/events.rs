@@ -1,0 +1,308 @@
+//! Applies the node's events to the screen.
+
+use decury::base::id::{MessageId, UserName};
+use decury::endpoint::{Cause, Spread, VectorClock};
+
+use super::overlay::{Kind, Menu, Overlay};
+use super::requests::Asked;
+use super::state::Knock;
+use super::{App, Output, menus};
+use crate::model::journal_record::HistoryEntry;
+use crate::model::{Change, Chat, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
+use crate::ui::mentions::rings;
+use crate::ui::people_lines::entrance;
+
+impl App {
+    /// Handles an event that happened at `at` (microseconds since 1970).
+    pub(super) fn handle_event(&mut self, at: u64, event: &SessionEvent) {
+        self.state.now = at;
+        let (summary, words) = self.words.apply(&mut self.state.model, at, event);
+        summary.into_iter().for_each(|summary| self.note(summary));
+        if rings(self.words.settings.alerts, self.state.model.me(), event)
+            && !self.outputs.contains(&Output::Bell)
+        {
+            self.outputs.push_back(Output::Bell);
+        }
+        let is_notice = matches!(event, SessionEvent::Notice { .. });
+        let asked = event.re().and_then(|re| self.requests.answer(re, is_notice));
+        self.apply_to_messages(at, event, asked);
+        self.apply_to_groups(event);
+        if !asked.is_some_and(|asked| self.take_answer(asked, event)) {
+            self.tell(event, words);
+        }
+    }
+
+    /// Adds a line to the open conversation.
+    pub(super) fn note(&mut self, text: String) {
+        self.state.current_mut().note(text);
+    }
+
+    fn apply_to_messages(&mut self, at: u64, event: &SessionEvent, asked: Option<Asked>) {
+        let me = self.state.model.me();
+        match *event {
+            SessionEvent::Message { ref message, ref text, .. } => {
+                let (chat, id, clock) = (Chat::Group(message.group), message.id, message.clock.clone());
+                let (from, caught_up, proven) = (message.from, message.caught_up, message.proven);
+                self.state.chat(chat).note_delivery(message);
+                self.add(chat, HistoryEntry { id, from, at, caught_up, clock, proven, text: text.clone() });
+            }
+            SessionEvent::Private { from, id, ref text, .. } => {
+                let (clock, text) = (VectorClock::default(), text.clone());
+                self.add(
+                    Chat::User(from),
+                    HistoryEntry { id, from, at, caught_up: false, clock, proven: true, text },
+                );
+            }
+            SessionEvent::Sent { re, group, id } => {
+                let talk = self.state.chat(Chat::Group(group));
+                talk.pending.iter_mut().filter(|it| Some(it.re) == re).for_each(|it| it.id = Some(id));
+            }
+            SessionEvent::PrivateSent { re, to, id } => {
+                self.add_own(at, re.filter(|_| asked.is_some()), to, id)
+            }
+            SessionEvent::Stored { id, to, .. } => self.state.note_spread(id, to, Spread::Stored),
+            SessionEvent::Receipt { id, by, .. } => self.state.note_spread(id, by, Spread::Delivered),
+            SessionEvent::Progress { id, by, state, .. } => {
+                self.state.note_spread(id, by, state);
+                self.ask_who_has_it();
+            }
+            SessionEvent::Amended { chat, id, from, ref change } => {
+                self.state.chat(chat).amend(id, from, change);
+                if *change == Change::Unsend && Some(from) == me {
+                    self.draft.forget();
+                }
+            }
+            SessionEvent::Read { re: None, chat, id } => self.state.chat(chat).note_read(id, me),
+            SessionEvent::File { ref file, .. } => self.state.note_file(file),
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, chat: Chat, entry: HistoryEntry) {
+        let (me, is_open, is_seen) =
+            (self.state.model.me(), self.state.open == Some(chat), self.is_seen(chat));
+        self.state.chat(chat).add(entry, me, is_open, is_seen);
+    }
+
+    /// Adds a private message of the user, which no event brings. Its text is known only if it was typed here.
+    fn add_own(&mut self, at: u64, re: Option<u64>, to: UserName, id: MessageId) {
+        self.state.note_spread(id, to, Spread::Sent);
+        let (me, talk) = (self.state.model.me(), self.state.chat(Chat::User(to)));
+        let typed = talk.pending.extract_if(.., |it| Some(it.re) == re).next();
+        let Some((from, typed)) = me.zip(typed) else { return talk.miss() };
+        let clock = VectorClock::default();
+        self.add(
+            Chat::User(to),
+            HistoryEntry { id, from, at, caught_up: false, clock, proven: true, text: typed.text },
+        );
+    }
+
+    fn apply_to_groups(&mut self, event: &SessionEvent) {
+        match *event {
+            SessionEvent::Joined { group, is_open, current, .. } => {
+                let talk = self.state.chat(Chat::Group(group));
+                (talk.is_secret, talk.is_joining) = (!is_open, false);
+                if current && self.state.open.is_none() && self.draft.text().is_empty() {
+                    self.open(Some(Chat::Group(group)));
+                }
+                self.ask_about_group();
+            }
+            SessionEvent::View { group, ref joined, ref left, cause, .. } => {
+                let talk = self.state.chat(Chat::Group(group));
+                talk.absent.retain(|user| !joined.contains(user));
+                talk.absent.extend(left.iter().filter(|_| cause <= Cause::Suspected));
+                self.ask_about_group();
+            }
+            SessionEvent::Left { re, group } => {
+                let talk = self.state.chat(Chat::Group(group));
+                talk.pending.retain(|pending| pending.id.is_none());
+                (talk.is_joining, talk.held) = (false, Vec::new());
+                if re.is_some() && self.state.open == Some(Chat::Group(group)) {
+                    self.open(None);
+                }
+            }
+            SessionEvent::Titled { group, ref title, .. } => {
+                self.state.chat(Chat::Group(group)).title.clone_from(title)
+            }
+            SessionEvent::Nearby { ref groups, .. } => self.state.nearby.clone_from(groups),
+            SessionEvent::Notice { notice: Notice::People(ref notice), .. } => self.apply_to_people(notice),
+            _ => {}
+        }
+    }
+
+    fn apply_to_people(&mut self, notice: &PeopleNotice) {
+        match *notice {
+            PeopleNotice::Knock(group, user, ref name) => {
+                let knock = Knock { group, user, name: name.clone() };
+                if self.draft.text().is_empty() && matches!(self.overlay, None | Some(Overlay::Code { .. })) {
+                    self.show(menus::knock(&knock));
+                }
+                self.state.knocks.retain(|other| other.user != user);
+                self.state.knocks.push(knock);
+                self.outputs.push_back(Output::Bell);
+            }
+            PeopleNotice::Admitted(_, user) | PeopleNotice::Denied(_, user) => {
+                self.state.knocks.retain(|knock| knock.user != user);
+                self.overlay
+                    .take_if(|it| matches!(it, Overlay::Menu(menu) if menu.kind == Kind::Knock(user)));
+            }
+            PeopleNotice::Blocked(user, is_on) => {
+                _ = if is_on { self.state.blocked.insert(user) } else { self.state.blocked.remove(&user) };
+                // The node leaves a blocked user out of the history.
+                self.state.chats.values_mut().for_each(|talk| talk.read_again());
+            }
+            PeopleNotice::Removed(group, user) => {
+                _ = self.state.chat(Chat::Group(group)).absent.remove(&user)
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes the answer to a line of the screen's own. Returns whether the user need not be told.
+    fn take_answer(&mut self, asked: Asked, event: &SessionEvent) -> bool {
+        match (asked, event) {
+            (Asked::History(chat), _) => {
+                let past = match event {
+                    SessionEvent::History { messages, .. } => Some(&messages[..]),
+                    SessionEvent::Error { code: ErrorCode::NoSuchGroup, .. } => Some(&[][..]),
+                    _ => None,
+                };
+                let (me, is_open) = (self.state.model.me(), self.state.open == Some(chat));
+                self.state.chat(chat).end_reading(past, me, is_open);
+                return !matches!(event, SessionEvent::Error { code: ErrorCode::StoreUnavailable, .. });
+            }
+            (Asked::Members(group), SessionEvent::Members { members, .. }) => {
+                self.state.chat(Chat::Group(group)).members.clone_from(members);
+            }
+            (Asked::Held(group), SessionEvent::Held { waiting, .. }) => {
+                let talk = self.state.chat(Chat::Group(group));
+                let before: std::collections::BTreeSet<_> =
+                    talk.held.iter().map(|(held, _)| held.id).collect();
+                talk.held = waiting.iter().map(|held| (*held, before.contains(&held.id))).collect();
+            }
+            (Asked::Spread(group), SessionEvent::Info { id, members, .. }) => {
+                members.iter().for_each(|(user, spread)| self.state.note_spread(*id, *user, *spread));
+                let has_others = self.state.model.group(group).is_some_and(|group| group.members.len() > 1);
+                if has_others && members.iter().all(|(_, spread)| *spread == Spread::Delivered) {
+                    self.state.chat(Chat::Group(group)).everywhere = Some(*id);
+                }
+            }
+            (Asked::Search, SessionEvent::Found { messages, .. }) => {
+                if let Some(Overlay::Menu(menu @ Menu { kind: Kind::Search, .. })) = &mut self.overlay {
+                    (menu.items, menu.index) = (menus::found(&self.state, messages), 0);
+                    menu.intro =
+                        if messages.is_empty() { "No stored message contains that." } else { "" }.to_owned();
+                    self.refill();
+                }
+            }
+            (Asked::Text(chat), SessionEvent::Error { re, .. }) => {
+                let talk = self.state.chat(chat);
+                let failed = talk.pending.extract_if(.., |it| Some(it.re) == *re).next();
+                if let Some(failed) =
+                    failed.filter(|_| self.state.open == Some(chat) && self.draft.text().is_empty())
+                {
+                    self.draft.replace(&failed.text.safe());
+                }
+                return false;
+            }
+            (Asked::Change(chat), SessionEvent::Error { .. }) => {
+                self.state.chat(chat).is_joining = false;
+                if self.state.open == Some(chat) && self.state.joined_group().is_none() {
+                    // A text that the user has begun goes along.
+                    let draft = self.draft.replace("");
+                    self.open(None);
+                    self.draft.replace(&draft);
+                }
+                return false;
+            }
+            (Asked::Search | Asked::Change(_), _) => return false,
+            _ => {}
+        }
+        true
+    }
+
+    /// Shows the words for an event: an answer above the input or in an overlay, and news in its conversation.
+    fn tell(&mut self, event: &SessionEvent, words: Option<String>) {
+        let is_answer = event.re().is_some();
+        match (event, words) {
+            (SessionEvent::Found { messages, .. }, None) => {
+                self.show(Menu::new(Kind::Plain, "Found", "", menus::found(&self.state, messages)));
+            }
+            (SessionEvent::History { chat, messages, .. }, None) => {
+                self.switch(*chat);
+                messages.first().into_iter().for_each(|first| self.state.current_mut().jump(first.clone()));
+            }
+            (SessionEvent::Invite { group, text, .. }, _) => {
+                self.show_code(self.words.invitation(*group, text), text)
+            }
+            (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
+                self.show_code(entrance(*group, url), url)
+            }
+            (_, None) | (SessionEvent::Current { .. } | SessionEvent::Talking { .. }, _) => {}
+            (SessionEvent::Titled { from: None, .. }, _) => {}
+            // The first screen says how to begin.
+            (SessionEvent::Ready { user, .. }, _)
+                if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers =>
+            {
+                self.note(format!("you are {user}"));
+            }
+            (SessionEvent::File { file, .. }, _) if !is_answer || file.state == FileState::Running => {}
+            (SessionEvent::Help { topic: None, .. }, Some(words)) => {
+                self.overlay = Some(Overlay::sheet("Help", format!("{}\n{words}", menus::KEYS)));
+            }
+            (
+                SessionEvent::Bye { .. } | SessionEvent::Error { code: ErrorCode::Abandoned, .. },
+                Some(words),
+            ) => {
+                self.note(words.clone());
+                self.last_words.push(words);
+            }
+            (SessionEvent::Notice { .. } | SessionEvent::Error { .. }, Some(words)) if self.is_quitting => {
+                self.last_words.push(words);
+            }
+            (SessionEvent::Error { id: None, .. }, Some(words)) => self.complain(words),
+            // The header says the rest.
+            (SessionEvent::Joined { group, .. }, Some(words)) => {
+                self.flash.take_if(|flash| !flash.is_error);
+                self.state.chat(Chat::Group(*group)).note(words.lines().take(1).collect());
+            }
+            (_, Some(words)) if !is_answer || matches!(event, SessionEvent::Error { .. }) => {
+                match concerned(event).filter(|chat| self.state.listed().any(|(listed, _)| listed == *chat)) {
+                    Some(chat) => self.state.chat(chat).note(words),
+                    None => self.note(words),
+                }
+            }
+            (_, Some(words)) if words.contains('\n') => {
+                self.overlay = Some(Overlay::sheet(title(event), words))
+            }
+            (_, Some(words)) => self.say(words),
+        }
+    }
+
+    fn show_code(&mut self, words: String, text: &str) {
+        self.overlay = Some(Overlay::Code { words, text: text.to_owned(), shows_text: false });
+    }
+}
+
+/// Returns the conversation that an event is about.
+fn concerned(event: &SessionEvent) -> Option<Chat> {
+    match event {
+        SessionEvent::View { group, .. }
+        | SessionEvent::Left { group, .. }
+        | SessionEvent::Titled { group, .. } => Some(Chat::Group(*group)),
+        SessionEvent::Stored { to: user, .. } | SessionEvent::Receipt { by: user, .. } => {
+            Some(Chat::User(*user))
+        }
+        SessionEvent::Notice { notice, .. } => notice.group().map(Chat::Group),
+        _ => None,
+    }
+}
+
+fn title(event: &SessionEvent) -> &'static str {
+    match event {
+        SessionEvent::Help { .. } => "Help",
+        SessionEvent::Info { .. } => "Who has the message",
+        SessionEvent::Figures { .. } => "Statistics",
+        _ => "Decury",
+    }
+}

@@ -1,0 +1,302 @@
+//! Lays the screen out, and draws the panes around the conversation.
+
+use decury::base::id::UserName;
+use decury::endpoint::Reached;
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};
+use ratatui::style::{Color, Style, Stylize as _};
+use ratatui::text::{Line, Span, Text};
+use ratatui::widgets::Widget as _;
+
+use super::conversation::{Conversation, Purpose};
+use super::log::summary;
+use super::overlay::{Action, Areas};
+use super::wrap::{colour_of, cut, width, wrap};
+use super::{App, SIZE_MIN, order};
+use crate::model::Chat;
+
+/// The columns from which the list of conversations is shown, and that of the members.
+const LIST_FROM: u16 = 70;
+const MEMBERS_FROM: u16 = 88;
+
+/// A row of a side pane, and what a click on it does.
+type Row = (Line<'static>, Option<Action>);
+
+impl App {
+    /// Draws the screen into an empty buffer, and returns the place of the cursor.
+    pub(super) fn draw(&mut self, buffer: &mut Buffer) -> Option<Position> {
+        let (screen, (columns, rows)) = (buffer.area, SIZE_MIN);
+        self.areas = Areas::default();
+        if screen.width < columns || screen.height < rows {
+            let words = format!("Decury needs {columns} columns and {rows} rows. Ctrl-Q quits.");
+            Text::from(wrap(&[words.into()], screen.width.into(), 0)).render(screen, buffer);
+            return None;
+        }
+        let prompt = self.prompt(screen.width);
+        let (draft, cursor) = self.draft.rows(usize::from(screen.width) - width(&prompt));
+        let status = self.status(screen);
+        let input = draft.len().min(usize::from(screen.height / 4)) as u16;
+        let heights = [
+            Constraint::Fill(1),
+            Constraint::Length(1),
+            Constraint::Length(status.len() as u16),
+            Constraint::Length(input),
+        ];
+        let [panes, rule, status_area, input] = screen.layout(&Layout::vertical(heights));
+        Line::raw("─".repeat(screen.width.into())).dim().render(rule, buffer);
+        self.draw_panes(panes, buffer);
+        self.draw_keys(rule, buffer);
+        Text::from(status).render(status_area, buffer);
+
+        let top = (cursor.1 + 1).saturating_sub(input.height.into());
+        let text = Rect { x: width(&prompt) as u16, ..input }.intersection(screen);
+        prompt.bold().render(input, buffer);
+        Text::from_iter(draft.into_iter().skip(top).take(input.height.into())).render(text, buffer);
+        let cursor = match &mut self.overlay {
+            Some(overlay) => overlay.draw(buffer, &mut self.areas),
+            None => self
+                .state
+                .current()
+                .chosen
+                .is_none()
+                .then(|| Position::new(text.x + cursor.0 as u16, text.y + (cursor.1 - top) as u16)),
+        };
+        if !self.has_colours {
+            buffer.set_style(screen, Style::new().fg(Color::Reset).bg(Color::Reset));
+        }
+        cursor
+    }
+
+    /// Says who gets the text.
+    fn prompt(&self, columns: u16) -> String {
+        let name = match self.state.open {
+            None => String::new(),
+            Some(Chat::Group(group)) => format!("#{group}"),
+            Some(Chat::User(user)) => format!("@{user}"),
+        };
+        format!(" {}> ", cut(&name, usize::from(columns / 3)))
+    }
+
+    /// Returns the rows above the input.
+    fn status(&self, screen: Rect) -> Vec<Line<'static>> {
+        let (columns, talk) = (usize::from(screen.width), self.state.current());
+        let short = |words: String| Line::raw(cut(&words, columns));
+        let mut rows = Vec::new();
+        if let Some(flash) = &self.flash {
+            let words = Span::raw(format!(" {}", flash.text));
+            rows = wrap(&[if flash.is_error { words.red().bold() } else { words }], columns, 1);
+            rows.truncate(usize::from(screen.height / 3));
+        }
+        rows.extend(match (&talk.purpose, self.state.knocks.first()) {
+            _ if self.is_quitting => Some(short(" Leaving… Ctrl-C stops waiting.".to_owned())),
+            (Some(Purpose::Reply(id)), _) => {
+                Some(short(format!(" ╭ Reply to {}", summary(&self.state, *id))).cyan())
+            }
+            (Some(Purpose::Edit(..)), _) => Some(short(" ╭ Edit your message".to_owned()).cyan()),
+            (None, knock) => {
+                knock.map(|it| short(format!(" F3: {} wants to join #{}", it.name, it.group)).yellow().bold())
+            }
+        });
+        rows
+    }
+
+    /// Names the keys that matter now, as many as fit.
+    fn draw_keys(&mut self, rule: Rect, buffer: &mut Buffer) {
+        let talk = self.state.current();
+        let below = if talk.unread > 0 {
+            format!("{} new below", talk.unread_count())
+        } else {
+            "back to the end".to_owned()
+        };
+        let mut keys = match (talk.chosen, &talk.purpose) {
+            (Some(id), _) => vec![
+                ("↑↓ choose".into(), None),
+                ("Enter act".into(), Some(Action::Choose(id))),
+                ("Esc back".into(), None),
+            ],
+            (None, Some(_)) => vec![("Enter send".into(), None), ("Esc cancel".into(), None)],
+            _ if self.shows_order => vec![("F2 back to the messages".into(), Some(Action::Order))],
+            _ if talk.anchor.is_some() => vec![(format!("Esc {below}"), None)],
+            _ => Vec::new(),
+        };
+        if keys.is_empty() {
+            let usual = [
+                ("F1 help", Some(Action::Help)),
+                (
+                    if rule.width > SIZE_MIN.0 { "Ctrl-K switch" } else { "Ctrl-K chats" },
+                    Some(Action::Switcher),
+                ),
+                ("Ctrl-Q quit", Some(Action::Quit)),
+                ("F3 menu", Some(Action::Menu)),
+                ("F2 order", Some(Action::Order)),
+                ("Ctrl-F search", Some(Action::Search)),
+                ("Tab choose a message", None),
+            ];
+            keys = usual.map(|(words, action)| (words.to_owned(), action)).into();
+        }
+        let mut x = 1;
+        for (at, (words, action)) in keys.into_iter().enumerate() {
+            let words = format!("{}{words} ", if at == 0 { " " } else { "· " });
+            let area = Rect { x, width: width(&words) as u16, ..rule };
+            if area.right() >= rule.right() {
+                break;
+            }
+            words.not_dim().render(area, buffer);
+            self.areas.clicks.extend(action.map(|action| (area, action)));
+            x = area.right();
+        }
+    }
+
+    fn draw_panes(&mut self, area: Rect, buffer: &mut Buffer) {
+        let side = (area.width / 6).clamp(17, 28);
+        let has_members = area.width >= MEMBERS_FROM && self.state.joined_group().is_some();
+        let (left, right) =
+            (if area.width >= LIST_FROM { side } else { 0 }, if has_members { side } else { 0 });
+        let line = |pane: u16| Constraint::Length(pane.min(1));
+        let widths = [
+            Constraint::Length(left),
+            line(left),
+            Constraint::Fill(1),
+            line(right),
+            Constraint::Length(right),
+        ];
+        let [list, left_line, middle, right_line, members] = area.layout(&Layout::horizontal(widths));
+        for line in [left_line, right_line] {
+            line.rows().for_each(|cell| "│".dim().render(cell, buffer));
+        }
+        for (rows, area) in [(self.list(list), list), (self.members(members.width.into()), members)] {
+            for ((row, action), area) in rows.into_iter().zip(area.rows()) {
+                row.render(area, buffer);
+                self.areas.clicks.extend(action.map(|action| (area, action)));
+            }
+        }
+        let middle = middle.inner(Margin::new(u16::from(left > 0), 0));
+        let [header, log] = middle.layout(&Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]));
+        self.header(header.width.into(), left > 0, has_members).render(header, buffer);
+        self.areas.clicks.push((header, Action::Menu));
+        self.areas.log = log;
+        if self.shows_order {
+            return Text::from(order::rows(&self.state, log.width.into(), log.height.into()))
+                .render(log, buffer);
+        }
+        for ((id, row), area) in self.log().rows().into_iter().zip(log.rows().rev()) {
+            row.render(area, buffer);
+            self.areas.clicks.extend(id.map(|id| (area, Action::Choose(id))));
+        }
+    }
+
+    /// Names the open conversation and who reads along. It also stands in for the side panes that do not fit.
+    fn header(&self, columns: usize, has_list: bool, has_members: bool) -> Line<'static> {
+        let (state, talk) = (&self.state, self.state.current());
+        let mut facts: Vec<String> = Vec::new();
+        let name = match state.open {
+            None => "Decury".to_owned(),
+            Some(Chat::User(user)) => {
+                facts.push("private".to_owned());
+                facts.extend(state.blocked.contains(&user).then(|| "blocked".to_owned()));
+                state.model.name(user)
+            }
+            Some(Chat::Group(name)) => {
+                match state.model.group(name) {
+                    None if talk.is_joining => facts.push("joining…".to_owned()),
+                    None => facts.push("you are not in this group".to_owned()),
+                    Some(_) if state.model.is_pending(name) => {
+                        facts.push("waiting for a member to answer".to_owned())
+                    }
+                    Some(group) => {
+                        facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
+                        facts.push(if talk.is_secret { "by invitation" } else { "open to all" }.to_owned());
+                        facts.push(group.order.to_string());
+                    }
+                }
+                talk.title.as_ref().map_or(format!("#{name}"), |title| {
+                    format!("#{name} {}", cut(title.as_str(), columns / 3))
+                })
+            }
+        };
+        let others = state.listed().filter(|(chat, _)| Some(*chat) != state.open);
+        let unread = if has_list { 0 } else { others.filter(|(_, talk)| talk.unread > 0).count() };
+        let elsewhere = if unread > 0 { format!(" {unread} unread ") } else { String::new() };
+        let room = columns - elsewhere.len();
+        let name = cut(&name, room);
+        let facts =
+            cut(&facts.iter().flat_map(|fact| [" · ", fact]).collect::<String>(), room - width(&name));
+        let gap = " ".repeat(room.saturating_sub(width(&name) + width(&facts)));
+        Line::from_iter([name.bold(), facts.dim(), gap.into(), elsewhere.reversed()])
+    }
+
+    fn list(&self, area: Rect) -> Vec<Row> {
+        let (state, columns) = (&self.state, usize::from(area.width));
+        let own = |(chat, talk): (Chat, &Conversation)| {
+            let is_open = state.open == Some(chat);
+            let name = Span::raw(format!("{}{}", if is_open { '▸' } else { ' ' }, state.label(chat)));
+            let count = match talk.unread {
+                0 if talk.draft.is_empty() => "".into(),
+                0 => "✎".dim(),
+                _ if talk.mentions > 0 || matches!(chat, Chat::User(_)) => {
+                    format!("@{}", talk.unread_count()).yellow().bold()
+                }
+                _ => talk.unread_count().bold(),
+            };
+            let row = sides(if talk.unread > 0 { name.bold() } else { name }, count, columns);
+            (if is_open { row.reversed() } else { row }, Some(Action::Open(chat)))
+        };
+        let (groups, private): (Vec<_>, Vec<_>) =
+            state.listed().partition(|(chat, _)| matches!(chat, Chat::Group(_)));
+        let nearby = state.others_groups().map(|group| {
+            let row =
+                sides(format!(" #{}", group.name).into(), format!("{} here", group.members).dim(), columns);
+            (row, Some(Action::Run(format!("!j {}", group.name))))
+        });
+        let parts: [(&str, Vec<Row>); 3] = [
+            ("Groups", groups.into_iter().map(own).collect()),
+            ("Private", private.into_iter().map(own).collect()),
+            ("Nearby", nearby.collect()),
+        ];
+        let mut rows = Vec::new();
+        for (heading, part) in
+            parts.into_iter().filter(|(heading, part)| *heading == "Groups" || !part.is_empty())
+        {
+            rows.push((Line::raw(format!(" {heading}")).dim(), Some(Action::Switcher)));
+            rows.extend(part);
+        }
+        let open = rows.iter().position(|(_, action)| *action == state.open.map(Action::Open));
+        rows.split_off(open.map_or(0, |at| (at + 2).saturating_sub(area.height.into())).min(rows.len()))
+    }
+
+    fn members(&self, columns: usize) -> Vec<Row> {
+        let (state, talk) = (&self.state, self.state.current());
+        let Some(group) = state.joined_group().and_then(|group| state.model.group(group)) else {
+            return Vec::new();
+        };
+        let row = |user: &UserName| {
+            let reached =
+                talk.members.iter().find(|member| member.name == *user).map(|member| member.reached);
+            let (sign, how) = match reached {
+                _ if state.model.me() == Some(*user) => ('●', "you".to_owned()),
+                _ if talk.absent.contains(user) => ('○', "away".to_owned()),
+                Some(Reached::No) => ('○', "silent".to_owned()),
+                Some(Reached::Via(relay)) => ('●', format!("via {}", state.model.short_name(relay))),
+                Some(Reached::Relay) => ('●', "relayed".to_owned()),
+                Some(Reached::Direct | Reached::Me) | None => ('●', String::new()),
+            };
+            let name = Span::styled(format!(" {sign} {}", state.model.short_name(*user)), colour_of(*user));
+            let action = (state.model.me() != Some(*user)).then_some(Action::Person(*user));
+            (sides(name, cut(&how, columns / 2).dim(), columns), action)
+        };
+        let mut here = group.members.clone();
+        here.sort_unstable();
+        [(Line::raw(" Here").dim(), None)]
+            .into_iter()
+            .chain(here.iter().chain(&talk.absent).map(row))
+            .collect()
+    }
+}
+
+/// Returns a row with one text at each end. The left one gives way.
+fn sides(left: Span<'static>, right: Span<'static>, columns: usize) -> Line<'static> {
+    let room = columns.saturating_sub(right.width() + 1);
+    let name = cut(&left.content, room.saturating_sub(1));
+    let gap = " ".repeat(room.saturating_sub(width(&name)));
+    Line::from_iter([Span::styled(name, left.style), gap.into(), right])
+}

@@ -1,0 +1,237 @@
+//! What each key, paste and click does.
+
+use ratatui::crossterm::event::{
+    Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
+use ratatui::layout::Position;
+use unicode_segmentation::UnicodeSegmentation as _;
+
+use super::overlay::{Action, Kind, Overlay};
+use super::{App, Output};
+use crate::model::sanitise;
+use crate::ui::complete::{Completion, complete, complete_path};
+
+const CTRL: KeyModifiers = KeyModifiers::CONTROL;
+const ALT: KeyModifiers = KeyModifiers::ALT;
+const SHIFT: KeyModifiers = KeyModifiers::SHIFT;
+/// The rows for one step of the mouse wheel.
+const WHEEL: isize = 3;
+/// The longest text in a menu, in bytes.
+const QUERY_MAX: usize = 200;
+
+/// Returns the text that a key types. Windows reports AltGr as Ctrl and Alt.
+fn typed(key: KeyEvent) -> Option<String> {
+    let is_plain = key.modifiers.contains(CTRL) == key.modifiers.contains(ALT);
+    Some(sanitise(&key.code.as_char().filter(|_| is_plain)?.to_string()).into_owned())
+}
+
+impl App {
+    pub(super) fn handle_input(&mut self, event: Event) {
+        let is_shown = !self.areas.log.is_empty() && !self.is_quitting;
+        match event {
+            Event::FocusGained | Event::FocusLost => self.has_focus = event == Event::FocusGained,
+            Event::Key(key) if key.kind != KeyEventKind::Release => {
+                self.has_focus = true;
+                if !self.handle_program_key(key, is_shown) && is_shown {
+                    self.handle_key(key);
+                }
+            }
+            Event::Paste(text) if is_shown => self.paste(&text),
+            Event::Mouse(mouse) if is_shown => self.handle_mouse(mouse),
+            _ => {}
+        }
+    }
+
+    /// Handles the keys that work everywhere. Returns whether this is one.
+    fn handle_program_key(&mut self, key: KeyEvent, is_shown: bool) -> bool {
+        match key.code.as_char().filter(|_| key.modifiers == CTRL) {
+            Some('c') if is_shown && self.overlay.is_some() => self.overlay = None,
+            Some('c') if is_shown && !self.draft.text().is_empty() => self.put_aside(),
+            Some('c') => {
+                self.begin_quitting();
+                self.outputs.push_back(Output::Interrupt);
+            }
+            Some('q') if !self.is_quitting => self.act(Action::Quit),
+            Some('z') => self.outputs.push_back(Output::Suspend),
+            Some('l') => self.outputs.push_back(Output::Redraw),
+            _ => return false,
+        }
+        true
+    }
+
+    fn handle_key(&mut self, key: KeyEvent) {
+        use KeyCode::{BackTab, Char, Down, Enter, Esc, F, PageDown, PageUp, Tab, Up};
+        let page = (self.areas.log.height as isize - 1).max(1);
+        let is_choosing = self.state.current().chosen.is_some();
+        match (key.code, key.modifiers) {
+            (F(1), _) => self.act(Action::Help),
+            (F(2), _) => self.act(Action::Order),
+            (F(3), _) | (Char('o'), CTRL) => self.act(Action::Menu),
+            // In the middle of a text, these two have the meanings of readline.
+            (Char('k'), CTRL) if self.draft.is_at_end() => self.act(Action::Switcher),
+            (Char('f'), CTRL) if self.draft.is_at_end() => self.act(Action::Search),
+            (PageUp, _) => self.scroll(-page),
+            (PageDown, _) => self.scroll(page),
+            _ if self.overlay.is_some() => self.handle_overlay_key(key),
+            (Up, ALT) => self.step_through_list(-1),
+            (Down, ALT) => self.step_through_list(1),
+            (BackTab, _) | (Up, SHIFT | CTRL) => self.move_choice(-1),
+            (Up, _) if is_choosing => self.move_choice(-1),
+            (Down, _) if is_choosing => self.move_choice(1),
+            (Enter, _) if is_choosing => self.move_choice(0),
+            (Tab, _) if self.draft.text().is_empty() => self.move_choice(-1),
+            (Esc, _) => self.escape(),
+            (Char('d'), CTRL) if self.draft.text().is_empty() => self.act(Action::Quit),
+            _ => {
+                self.drop_choice();
+                match (key.code, key.modifiers, typed(key)) {
+                    (Enter, ALT | SHIFT, _) | (Char('j'), CTRL, _) => self.insert("\n"),
+                    (Enter, ..) => self.enter(false),
+                    (Tab, ..) => self.complete(),
+                    (.., Some(text)) => self.insert(&text),
+                    _ => self.draft.edit(key),
+                }
+            }
+        }
+    }
+
+    fn handle_overlay_key(&mut self, key: KeyEvent) {
+        match (&mut self.overlay, key.code, typed(key)) {
+            (_, KeyCode::Esc, _) => self.overlay = None,
+            (_, KeyCode::Up | KeyCode::BackTab, _) => self.scroll(-1),
+            (_, KeyCode::Down | KeyCode::Tab, _) => self.scroll(1),
+            (Some(Overlay::Menu(menu)), KeyCode::Enter, _) => {
+                menu.items.get(menu.index).cloned().into_iter().for_each(|(_, action)| self.act(action));
+            }
+            (_, KeyCode::Enter, _) => self.overlay = None,
+            (Some(Overlay::Menu(menu)), code, text) if menu.takes_text() => {
+                let last = menu.query.grapheme_indices(true).next_back().map_or(0, |(at, _)| at);
+                match (code, text) {
+                    (_, Some(text)) => return self.paste(&text),
+                    (KeyCode::Backspace | KeyCode::Char('h'), _) => menu.query.truncate(last),
+                    (KeyCode::Char('u' | 'w'), _) => menu.query.clear(),
+                    _ => return,
+                }
+                self.refill();
+            }
+            (Some(Overlay::Code { shows_text, .. }), KeyCode::Char('t'), _) => *shows_text = !*shows_text,
+            (Some(Overlay::Code { text, .. }), KeyCode::Char('c'), _) => {
+                let copy = Action::Copy(text.clone());
+                self.act(copy);
+            }
+            (Some(Overlay::Sheet { .. }), KeyCode::Char('q'), _) => self.overlay = None,
+            (Some(Overlay::Menu(menu)), _, Some(text)) if menu.kind == Kind::Plain => {
+                let begins =
+                    |(label, _): &(String, Action)| label.to_lowercase().starts_with(&text.to_lowercase());
+                let mut after = (1..=menu.items.len()).map(|step| (menu.index + step) % menu.items.len());
+                menu.index = after.find(|at| begins(&menu.items[*at])).unwrap_or(menu.index);
+            }
+            // The user goes on typing.
+            (_, _, Some(text)) => {
+                self.overlay = None;
+                self.insert(&text);
+            }
+            _ => {}
+        }
+    }
+
+    fn handle_mouse(&mut self, mouse: MouseEvent) {
+        match mouse.kind {
+            MouseEventKind::ScrollUp => self.scroll(-WHEEL),
+            MouseEventKind::ScrollDown => self.scroll(WHEEL),
+            MouseEventKind::Down(MouseButton::Left) => {
+                let at = Position::new(mouse.column, mouse.row);
+                let clicked = self.areas.clicks.iter().rfind(|(area, _)| area.contains(at));
+                clicked.cloned().into_iter().for_each(|(_, action)| self.act(action));
+            }
+            _ => {}
+        }
+    }
+
+    fn insert(&mut self, text: &str) {
+        if !self.draft.insert(text) {
+            self.complain("a message has at most 65536 bytes");
+        }
+    }
+
+    fn paste(&mut self, text: &str) {
+        if let Some(Overlay::Menu(menu)) = &mut self.overlay
+            && menu.takes_text()
+        {
+            if menu.query.len() + text.len() <= QUERY_MAX {
+                menu.query += &sanitise(&text.replace(['\r', '\n', '\t'], " "));
+            }
+            return self.refill();
+        }
+        self.overlay = None;
+        self.drop_choice();
+        if !self.draft.paste(text) {
+            self.complain(
+                "nothing was pasted, because a message has at most 65536 bytes; send more as a file",
+            );
+        }
+    }
+
+    fn complete(&mut self) {
+        let typed = self.draft.before_cursor();
+        let completion =
+            complete_path(typed, self.list).unwrap_or_else(|| complete(typed, &self.state.model));
+        self.flash = None;
+        match completion {
+            Completion::Nothing => {}
+            Completion::Insert(text) => self.insert(&sanitise(&text)),
+            Completion::Choice(all) => self.say(all.join("  ")),
+        }
+    }
+
+    /// Ends the innermost thing that is going on.
+    fn escape(&mut self) {
+        let talk = self.state.current_mut();
+        if talk.chosen.is_some() {
+            self.drop_choice();
+        } else if talk.purpose.is_some() {
+            self.set_purpose(None);
+        } else if self.flash.take().is_none() && !std::mem::take(&mut self.shows_order) {
+            talk.follow();
+        }
+    }
+
+    fn scroll(&mut self, by: isize) {
+        match &mut self.overlay {
+            Some(Overlay::Sheet { top, .. }) => *top = top.saturating_add_signed(by),
+            Some(Overlay::Menu(menu)) => {
+                menu.index = menu.index.saturating_add_signed(by).min(menu.items.len().saturating_sub(1))
+            }
+            Some(Overlay::Code { .. }) => {}
+            None => {
+                let anchor = self.log().scrolled(by);
+                let talk = self.state.current_mut();
+                (talk.anchor, talk.chosen) = (anchor, None);
+            }
+        }
+    }
+
+    /// Chooses another message. The first choice is the lowest one on the screen.
+    fn move_choice(&mut self, by: isize) {
+        let talk = self.state.current();
+        let chosen = talk.chosen.and_then(|id| talk.position(id));
+        let Some(index) = chosen.map_or(talk.place().checked_sub(1), |at| at.checked_add_signed(by)) else {
+            return;
+        };
+        match talk.messages.get(index) {
+            Some(entry) => self.choose(entry.id),
+            None if talk.lacks_end => {}
+            None => self.state.current_mut().follow(),
+        }
+    }
+
+    fn step_through_list(&mut self, by: isize) {
+        let chats: Vec<_> = self.state.listed().map(|(chat, _)| chat).collect();
+        let next = |at: usize| (at as isize + by).rem_euclid(chats.len() as isize) as usize;
+        if let Some(chat) =
+            chats.get(chats.iter().position(|chat| Some(*chat) == self.state.open).map_or(0, next))
+        {
+            self.act(Action::Open(*chat));
+        }
+    }
+}

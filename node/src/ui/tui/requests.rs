@@ -1,0 +1,69 @@
+//! Numbers the lines for the node, and remembers what each answer is for.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use decury::base::id::GroupName;
+
+use crate::model::{Chat, Command, InputLine};
+
+/// The purpose of a line. One that has none here is a command of the user, whose answers are shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Asked {
+    /// The answer does not matter.
+    Quiet,
+    History(Chat),
+    Members(GroupName),
+    Held(GroupName),
+    Spread(GroupName),
+    Search,
+    /// A message of the user.
+    Text(Chat),
+    /// A join or a switch that has opened this conversation.
+    Change(Chat),
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    last: u64,
+    open: BTreeMap<u64, Asked>,
+    unsent: VecDeque<InputLine>,
+}
+
+impl Requests {
+    /// Queues a command of the user, and returns its number.
+    pub(super) fn run(&mut self, command: Command) -> u64 {
+        self.last += 1;
+        self.unsent.push_back(InputLine { re: Some(self.last), command });
+        self.last
+    }
+
+    pub(super) fn ask(&mut self, asked: Asked, command: Command) -> u64 {
+        let re = self.run(command);
+        self.open.insert(re, asked);
+        re
+    }
+
+    /// Asks, unless the same question has no answer yet. Returns whether it has asked.
+    pub(super) fn ask_once(&mut self, asked: Asked, command: Command) -> bool {
+        let is_new = !self.open.values().any(|open| *open == asked);
+        if is_new {
+            self.ask(asked, command);
+        }
+        is_new
+    }
+
+    /// Returns the number of unanswered requests for history.
+    pub(super) fn reading(&self) -> usize {
+        self.open.values().filter(|asked| matches!(asked, Asked::History(_))).count()
+    }
+
+    /// Returns the purpose of a line that has its answer. A notice may only explain why the answer takes long.
+    pub(super) fn answer(&mut self, re: u64, is_notice: bool) -> Option<Asked> {
+        let is_last = !is_notice || self.open.get(&re) == Some(&Asked::Quiet);
+        is_last.then(|| self.open.remove(&re))?
+    }
+
+    pub(super) fn poll(&mut self) -> Option<InputLine> {
+        self.unsent.pop_front()
+    }
+}

@@ -1,0 +1,166 @@
+//! Typing, and who gets what is typed.
+
+use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
+
+use super::*;
+use crate::model::{Change, ErrorCode, PeopleCommand, Response};
+
+fn to_camp(text: &str) -> Command {
+    Command::Send { group: "camp".parse().ok(), text: text.to_owned().into() }
+}
+
+fn has_sent(stage: &Stage) -> bool {
+    stage.lines.iter().any(|line| matches!(line.command, Command::Send { .. }))
+}
+
+#[test]
+fn the_keys_of_readline_edit_and_recall() {
+    let mut stage = Stage::after(0);
+    stage.types("one two e\u{301}");
+    stage.key(KeyCode::Backspace);
+    "way".chars().for_each(|key| stage.ctrl(key));
+    stage.ctrl('k');
+    stage.types("three\rfour\rfi");
+    assert!(stage.lines.iter().any(|line| line.command == to_camp("two three")));
+    stage.key(KeyCode::Up);
+    stage.shows("#camp> four▏");
+    stage.key(KeyCode::Down);
+    stage.shows("#camp> fi▏");
+    stage.ctrl('u');
+    stage.types("thr");
+    stage.ctrl('r');
+    stage.shows("#camp> two three▏");
+}
+
+#[test]
+fn tab_completes_commands_names_and_paths() {
+    let mut stage = Stage::after(0);
+    stage.types("!sen\tcl\t\t");
+    stage.shows("#camp> !send cleo map.pdf▏");
+}
+
+#[test]
+fn a_paste_is_one_message_and_waits_for_enter() {
+    let mut stage = Stage::after(0);
+    stage.input(Event::Paste("\u{feff}one\r\n\r\n!q\r\n".to_owned()));
+    assert!(!has_sent(&stage));
+    stage.ctrl('j');
+    stage.types("end\r");
+    assert_eq!(*stage.last_command(), to_camp("one\n\n!q\nend"));
+    stage.input(Event::Paste("x".repeat(70_000)));
+    stage.shows("nothing was pasted");
+    stage.input(Event::Paste("x".repeat(65_537)));
+    stage.types("\r");
+    assert_eq!(stage.app.draft.text().len(), 65_537, "a refused text stays");
+}
+
+#[test]
+fn what_may_not_be_meant_for_the_group_raises_a_question() {
+    let mut stage = Stage::after(0);
+    stage.input(Event::Paste("hello\n!p bob the code is 1234".to_owned()));
+    stage.types("\r");
+    stage.shows("This looks like a command.");
+    stage.types("\r");
+    stage.ctrl('c');
+    stage.input(Event::Paste(invitation()));
+    stage.types("\r\r");
+    assert!(stage.lines.iter().any(|line| matches!(line.command, Command::Accept { .. })));
+    assert!(!has_sent(&stage));
+}
+
+#[test]
+fn text_after_a_change_never_reaches_the_former_conversation() {
+    let mut stage = Stage::after(0);
+    stage.types("!j attic\rsecret\r");
+    assert_eq!(*stage.last_command(), Command::Send { group: "attic".parse().ok(), text: "secret".into() });
+    let re = stage.asked(|command| matches!(command, Command::Join { .. }));
+    stage.types("mo");
+    stage.hears(SessionEvent::Error {
+        re,
+        code: ErrorCode::GroupFull,
+        id: None,
+        text: "#attic is full".to_owned(),
+    });
+    stage.shows("#attic is full\n > mo▏");
+
+    let mut stage = Stage::after(0);
+    stage.types("!j no:name\rsecret\r");
+    stage.shows("no conversation is open");
+    assert!(!has_sent(&stage));
+}
+
+#[test]
+fn each_conversation_keeps_its_draft() {
+    let mut stage = Stage::after(0);
+    stage.types("for camp");
+    stage.ctrl('k');
+    stage.types("op\rfor ops");
+    stage.shows("#ops> for ops▏");
+    stage.input(Event::Key(KeyEvent::new(KeyCode::Up, KeyModifiers::ALT)));
+    stage.shows("#camp> for camp▏");
+    stage.ctrl('q');
+    assert_eq!(*stage.last_command(), Command::Quit);
+    assert_eq!(stage.outputs, ["for camp", "for ops"].map(|draft| Output::Typed(draft.to_owned())));
+}
+
+#[test]
+fn a_message_that_the_node_refuses_returns_to_the_input() {
+    let mut stage = Stage::after(0);
+    stage.types("hello\r");
+    let re = stage.asked(|command| *command == to_camp("hello"));
+    stage.hears(SessionEvent::Error {
+        re,
+        code: ErrorCode::Busy,
+        id: None,
+        text: "too many lines wait".to_owned(),
+    });
+    stage.shows("too many lines wait\n #camp> hello▏");
+    stage.lacks("ann   hello");
+}
+
+#[test]
+fn a_chosen_message_is_answered_edited_and_copied() {
+    let mut stage = Stage::after(0);
+    let (own, bobs) = (stage.says("ann", "at sevne"), stage.says("bob", "when?"));
+    let respond = |id, change| {
+        Command::People(PeopleCommand::Respond {
+            chat: Some(group("camp")),
+            message: Some(MessageRef::Id(id)),
+            response: Response::Amend(change),
+        })
+    };
+    stage.types("\t\rr\r\r");
+    assert_eq!(*stage.last_command(), respond(bobs, Change::React("👍".parse().ok())));
+    stage.types("\t\rc\r");
+    assert_eq!(stage.outputs.last(), Some(&Output::Copy("when?".to_owned())));
+    stage.types("draft");
+    (0..2).for_each(|_| stage.key(KeyCode::BackTab));
+    stage.types("\re\r");
+    stage.ctrl('t');
+    stage.types("\r");
+    assert_eq!(*stage.last_command(), respond(own, Change::Edit("at seven".into())));
+    stage.shows("#camp> draft▏");
+    stage.key(KeyCode::BackTab);
+    stage.types("\r\r");
+    stage.shows("Reply to bob: when?");
+    stage.types("\r");
+    assert_eq!(
+        *stage.last_command(),
+        Command::Reply { group: "camp".parse().ok(), to: MessageRef::Id(bobs), text: "draft".into() }
+    );
+}
+
+#[test]
+fn the_mouse_opens_conversations_and_messages() {
+    let mut stage = Stage::after(0);
+    stage.says_in(group("ops"), "bob", text("disk full"));
+    for words in ["#ops", "disk full", "disk full"] {
+        let screen = stage.screen();
+        let (row, before) =
+            (0..).zip(screen.lines()).find_map(|(y, row)| Some((y, row.split_once(words)?.0))).unwrap();
+        let (kind, column) = (MouseEventKind::Down(MouseButton::Left), wrap::width(before) as u16);
+        stage.input(Event::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }));
+    }
+    stage.shows("▸ Reply");
+    stage.shows("#ops>");
+}

@@ -1,0 +1,189 @@
+//! Runs the screen on three threads. One applies the node's events, one reads keys, and one draws.
+//!
+//! A key is drawn at once. Events are drawn together, so that a flood of them costs no more than a trickle.
+
+use std::io::{self, Write as _};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, Sender, bounded, never, select_biased};
+use decury::io::Waker;
+use decury_cli::platform::{signals, terminal};
+use ratatui::buffer::Buffer;
+use ratatui::crossterm::event::{self, Event, MouseEvent, MouseEventKind};
+use ratatui::layout::Rect;
+
+use super::display::{self, Display};
+use super::{App, Output};
+use crate::model::SessionEvent;
+use crate::ui::FrontEnd;
+use crate::ui::terminal::line_history::LineHistory;
+use crate::ui::threads::{InputThread, OutputThread, Requests};
+
+/// The least time between two pictures for events.
+const FRAME: Duration = Duration::from_millis(33);
+const TICK: Duration = Duration::from_secs(1);
+/// How long a signal to stop may take to arrive. Without a shell that could continue the process, it never does.
+const STOPS_WITHIN: Duration = Duration::from_millis(500);
+/// The number of keys that are read ahead.
+const KEYS_MAX: usize = 4_096;
+
+/// The running screen.
+#[derive(Clone, Debug)]
+pub(crate) struct FullScreen {
+    app: Arc<Mutex<App>>,
+    display: Arc<Display>,
+    changed: Sender<()>,
+}
+
+impl FullScreen {
+    /// Takes the terminal over, and starts the threads.
+    pub(crate) fn start(
+        app: App,
+        typed: LineHistory,
+        waker: Waker,
+    ) -> io::Result<(FullScreen, OutputThread, InputThread)> {
+        let ((changed, changes), (resumed, resumptions), (read, keys)) =
+            (bounded(1), bounded(1), bounded(KEYS_MAX));
+        terminal::after_stops(move || _ = resumed.try_send(()))?;
+        let screen = FullScreen { app: Arc::new(Mutex::new(app)), display: Display::take()?, changed };
+        let painter = Painter { screen: screen.clone(), typed, keys, changes, resumptions };
+        let output = Events(screen.clone());
+        std::thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&read))?;
+        let output = OutputThread::spawn(waker.clone(), output)?;
+        let input = InputThread::spawn_with(waker, move |mut requests| {
+            if let Err(error) = painter.run(&requests) {
+                requests.fail(&error);
+            }
+        })?;
+        Ok((screen, output, input))
+    }
+
+    /// Shows a line of the program itself. Returns false if the screen has ended.
+    pub(crate) fn note(&self, line: &str) -> bool {
+        self.app().note(line.to_owned());
+        _ = self.changed.try_send(());
+        !self.display.has_ended()
+    }
+
+    /// Restores the terminal.
+    pub(crate) fn end(&self) {
+        self.display.end();
+    }
+
+    fn app(&self) -> MutexGuard<'_, App> {
+        self.app.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn read_keys(keys: &Sender<io::Result<Event>>) {
+    loop {
+        let event = event::read();
+        let has_failed = event.is_err();
+        let is_noise = matches!(
+            event,
+            Ok(Event::Mouse(MouseEvent { kind: MouseEventKind::Moved | MouseEventKind::Drag(_), .. }))
+        );
+        if (!is_noise && keys.send(event).is_err()) || has_failed {
+            return;
+        }
+    }
+}
+
+/// The part that applies events.
+struct Events(FullScreen);
+
+impl FrontEnd for Events {
+    fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
+        self.0.app().handle_event(at, event);
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        _ = self.0.changed.try_send(());
+        Ok(())
+    }
+}
+
+impl Drop for Events {
+    /// Prints what the user could not read on the screen any more.
+    fn drop(&mut self) {
+        self.0.end();
+        let mut app = self.0.app();
+        let lines = app.flash.take().map(|flash| flash.text).into_iter().chain(app.last_words.drain(..));
+        _ = io::stderr().write_all(lines.map(|line| line + "\n").collect::<String>().as_bytes());
+    }
+}
+
+/// The part that handles keys and draws.
+struct Painter {
+    screen: FullScreen,
+    typed: LineHistory,
+    keys: Receiver<io::Result<Event>>,
+    changes: Receiver<()>,
+    resumptions: Receiver<()>,
+}
+
+impl Painter {
+    fn run(mut self, requests: &Requests) -> io::Result<()> {
+        let mut tick = Instant::now();
+        while !self.screen.display.has_ended() {
+            if Instant::now() >= tick {
+                tick = Instant::now() + TICK;
+                self.screen.app().tick(jiff::Timestamp::now().as_microsecond().try_into().unwrap_or(0));
+            }
+            self.paint(requests)?;
+            if !self.wait(Instant::now() + FRAME, &never())? {
+                self.wait(tick, &self.changes)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits for keys and handles them, or for one of these changes. Returns whether anything has come in time.
+    fn wait(&self, until: Instant, changes: &Receiver<()>) -> io::Result<bool> {
+        select_biased! {
+            recv(self.keys) -> first => {
+                let first = first.map_err(io::Error::other)?;
+                for event in [first].into_iter().chain(self.keys.try_iter().take(KEYS_MAX)) {
+                    match event? {
+                        Event::Resize(..) => self.screen.display.forget(),
+                        event => self.screen.app().handle_input(event),
+                    }
+                }
+            }
+            recv(self.resumptions) -> _ => self.screen.display.enter()?,
+            recv(changes) -> _ => {}
+            default(until.saturating_duration_since(Instant::now())) => return Ok(false),
+        }
+        Ok(true)
+    }
+
+    fn paint(&mut self, requests: &Requests) -> io::Result<()> {
+        let ((columns, rows), display) = (display::size(), &self.screen.display);
+        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
+        // The lock is not held while the terminal or the node make this thread wait.
+        let (cursor, outputs) = {
+            let mut app = self.screen.app();
+            app.settle();
+            (app.draw(&mut buffer), std::iter::from_fn(|| app.poll_output()).collect::<Vec<_>>())
+        };
+        for output in outputs {
+            match output {
+                Output::Line(line) => _ = requests.send(line),
+                Output::Typed(line) => self.typed.add(&line),
+                Output::Bell => display.ring()?,
+                Output::Copy(text) => display.copy(&text)?,
+                Output::Redraw => display.forget(),
+                Output::Interrupt => signals::interrupt(),
+                Output::Suspend => {
+                    display.leave();
+                    terminal::stop();
+                    _ = self.resumptions.recv_timeout(STOPS_WITHIN);
+                    display.enter()?;
+                }
+            }
+        }
+        display.show((buffer, cursor))
+    }
+}

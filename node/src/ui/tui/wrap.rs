@@ -1,0 +1,105 @@
+//! Fits styled text into rows of a terminal.
+
+use decury::base::id::UserName;
+use ratatui::buffer::CellWidth as _;
+use ratatui::style::{Color, Style, Stylize as _};
+use ratatui::text::{Line, Span};
+use unicode_segmentation::UnicodeSegmentation as _;
+
+use crate::ui::{colour, markup};
+
+/// The longest character with its accents, in bytes. Terminals draw more of them over other rows.
+const GRAPHEME_MAX: usize = 64;
+
+/// Returns what a terminal gets for one character.
+pub(super) fn cell(grapheme: &str) -> &str {
+    match grapheme {
+        "\t" => "    ",
+        _ if grapheme.contains(char::is_control) => "",
+        _ if grapheme.len() > GRAPHEME_MAX => "\u{fffd}",
+        _ => grapheme,
+    }
+}
+
+/// Returns the columns of a text without control characters.
+pub(super) fn width(text: &str) -> usize {
+    usize::from(text.cell_width())
+}
+
+/// Breaks text into rows, at spaces where it can. All but the first are indented, so that none looks like a new message.
+pub(super) fn wrap(spans: &[Span<'_>], columns: usize, indent: usize) -> Vec<Line<'static>> {
+    let (mut rows, mut row, mut x) = (Vec::new(), Vec::<(&str, Style)>::new(), 0);
+    let mut end_row = |cells: &[(&str, Style)]| {
+        let runs = cells.chunk_by(|a, b| a.1 == b.1);
+        let runs = runs.map(|run| Span::styled(run.iter().map(|cell| cell.0).collect::<String>(), run[0].1));
+        let margin = Span::raw(" ".repeat(if rows.is_empty() { 0 } else { indent }));
+        rows.push(Line::from_iter([margin].into_iter().chain(runs)));
+    };
+    // The number of cells before the last place for a break.
+    let mut word = 0;
+    for (grapheme, style) in
+        spans.iter().flat_map(|span| span.content.graphemes(true).map(|it| (it, span.style)))
+    {
+        let (shown, is_full) = (cell(grapheme), x + width(cell(grapheme)) > columns);
+        if grapheme == "\n" || is_full {
+            let is_whole = word == 0 || matches!(grapheme, "\n" | " ") || width(shown) > 1;
+            let rest = row.split_off(if is_whole { row.len() } else { word });
+            end_row(&row);
+            (x, word) = (indent + rest.iter().map(|cell| width(cell.0)).sum::<usize>(), 0);
+            row = rest;
+        }
+        if grapheme != "\n" && !(is_full && grapheme == " ") {
+            row.push((shown, style));
+            x += width(shown);
+            // Scripts with wide characters have no spaces.
+            if (grapheme == " " || width(shown) > 1) && x > indent {
+                word = row.len();
+            }
+        }
+    }
+    end_row(&row);
+    rows
+}
+
+/// Cuts a text to one row of this width.
+pub(super) fn cut(text: &str, columns: usize) -> String {
+    let mut cells = text.graphemes(true).map(|it| if it == "\n" { " " } else { cell(it) });
+    let (mut row, mut x, mut fits) = (String::new(), 0, 0);
+    let is_cut = cells.any(|cell| {
+        row.push_str(cell);
+        x += width(cell);
+        fits = if x < columns { row.len() } else { fits };
+        x > columns
+    });
+    if is_cut { format!("{}…", &row[..fits]) } else { row }
+}
+
+/// Returns a row with a text in the middle of a line.
+pub(super) fn rule(text: &str, columns: usize) -> Line<'static> {
+    let text = cut(text, columns.saturating_sub(4));
+    let rest = columns.saturating_sub(width(&text) + 2);
+    Line::raw(format!("{} {text} {}", "─".repeat(rest / 2), "─".repeat(rest - rest / 2)))
+}
+
+/// Returns a user's colour, which is one of the terminal's theme.
+pub(super) fn colour_of(user: UserName) -> Style {
+    Style::new().fg(Color::Indexed(match colour::code(user) {
+        code @ ..90 => code - 30,
+        code => code - 90 + 8,
+    }))
+}
+
+/// Applies a text's markup.
+pub(super) fn styled(text: &str) -> impl Iterator<Item = Span<'_>> {
+    markup::parts(text).into_iter().map(|part| {
+        part.styles.iter().fold(Span::raw(&text[part.range]), |span, style| match *style {
+            markup::Style::Bold => span.bold(),
+            markup::Style::Italic => span.italic(),
+            markup::Style::Code | markup::Style::Block => span.reversed(),
+            markup::Style::Language => span.dim(),
+            markup::Style::Link => span.underlined(),
+            markup::Style::Colour([red, green, blue]) => span.fg(Color::Rgb(red, green, blue)),
+            markup::Style::Size(_) => span,
+        })
+    })
+}

@@ -1,0 +1,86 @@
+//! Reads what a person has typed into an open conversation, in the page or on the full screen.
+
+use bytes::Bytes;
+use decury::base::id::MessageId;
+
+use super::input;
+use super::line_reader::InputText;
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response};
+
+/// An entry of one or more lines.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Typed<'a> {
+    pub(crate) text: &'a str,
+    /// The open conversation.
+    pub(crate) chat: Option<Chat>,
+    pub(crate) reply_to: Option<MessageId>,
+    /// Whether the entry begins with a paste.
+    pub(crate) is_pasted: bool,
+    /// Whether the user has said that it is text, whatever it looks like.
+    pub(crate) is_text: bool,
+}
+
+impl Typed<'_> {
+    /// Returns the entry's command. An empty entry has none.
+    pub(crate) fn command(self) -> Option<Command> {
+        let Typed { text, chat, reply_to, is_pasted, is_text } = self;
+        let Some(chat) = chat else {
+            return Some(match input::parse(InputText::Whole(text.as_bytes()))? {
+                Command::Send { group: None, .. } => Command::Refuse {
+                    code: ErrorCode::NoCurrentGroup,
+                    text: "no conversation is open, so this was not sent; choose one first".to_owned(),
+                },
+                command => command,
+            });
+        };
+        let mut command = input::parse_in(text, chat, reply_to)?;
+        if is_text || is_unchanged_text(&command, chat, text, is_pasted) {
+            command = message_to(chat, reply_to, text);
+        }
+        let is_doubtful = !is_text && text_for(&command, chat).is_some();
+        Some(input::held_command(text).filter(|_| is_doubtful).unwrap_or(command))
+    }
+}
+
+/// Whether a line is a text that must arrive exactly as it is.
+///
+/// The parser drops a last line break, and takes a doubled sign for an escape. A paste that begins with `//`, `/*` or
+/// `>>>` is code, though, and no attempt at a command.
+fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool) -> bool {
+    let is_code = match typed.as_bytes() {
+        [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
+        _ => false,
+    };
+    let is_unknown = matches!(
+        command,
+        Command::Refuse { code: ErrorCode::BadCommand, .. }
+            | Command::RefuseJoin { code: ErrorCode::BadCommand, .. }
+    );
+    match text_for(command, chat) {
+        Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),
+        None => is_code && is_unknown && Invitation::find_all(typed).next().is_none(),
+    }
+}
+
+/// Returns the text that a command sends to this conversation, if it does.
+pub(crate) fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
+    match command {
+        Command::Send { group, text } | Command::Reply { group, text, .. } => {
+            (group.map(Chat::Group) == Some(chat)).then_some(text)
+        }
+        Command::Private { to, text } => (Chat::User(*to) == chat).then_some(text),
+        Command::People(PeopleCommand::Respond { chat: its, response: Response::Reply(text), .. }) => {
+            (*its == Some(chat)).then_some(text)
+        }
+        _ => None,
+    }
+}
+
+fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
+    // The parser drops this line break, and so keeps the text's own.
+    match (input::as_text(&format!("{typed}\n"), Some(chat)), reply_to) {
+        (Command::Send { group, text }, Some(id)) => Command::Reply { group, to: MessageRef::Id(id), text },
+        (Command::Private { text, .. }, Some(id)) => input::private_reply(chat, MessageRef::Id(id), text),
+        (command, _) => command,
+    }
+}

@@ -1,0 +1,202 @@
+//! The full screen of the real program, at a pseudo terminal.
+
+use decury_node::ui::tui::display::Display;
+use portable_pty::CommandBuilder;
+
+use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use crate::pseudo_terminal::{PseudoTerminal, is_usual};
+
+const CTRL_K: &str = "\x0b";
+const CTRL_Q: &str = "\x11";
+const F2: &str = "\x1bOQ";
+const PAGE_UP: &str = "\x1b[5~";
+
+fn screen_of(world: &TestWorld, tracker: &RunningTracker, variables: &[(&str, &str)]) -> PseudoTerminal {
+    let arguments = ["--ui", "tui", "--tracker", &tracker.address, "--join", "lobby"];
+    PseudoTerminal::start(world, "ann", &arguments, variables)
+}
+
+/// Returns ann's screen and bob's node, both in #lobby.
+fn pair(
+    world: &TestWorld,
+    tracker: &RunningTracker,
+    variables: &[(&str, &str)],
+) -> (PseudoTerminal, RunningNode) {
+    let [bob] = world.lobby(tracker, "causal", ["bob"]);
+    let ann = screen_of(world, tracker, variables);
+    ann.shows("#lobby · 2 here");
+    (ann, bob)
+}
+
+#[test]
+fn two_people_talk_react_and_exchange_a_file() {
+    let world = TestWorld::new();
+    let (tracker, downloads, file) = (world.tracker(), world.data("downloads"), world.data("map.txt"));
+    let home = world.data("home");
+    std::fs::create_dir(&home).unwrap();
+    let variables = [("HOME", home.to_str().unwrap()), ("XDG_DOWNLOAD_DIR", downloads.to_str().unwrap())];
+    let (mut ann, mut bob) = pair(&world, &tracker, &variables);
+    ann.press("grüß dich 日本\r");
+    bob.hears("lobby", "ann", "grüß dich 日本");
+    ann.shows("✓✓");
+    bob.types("hello");
+    ann.shows("bob  hello");
+    ann.press("\t\rr\r\r");
+    bob.event("her reaction", |event| event["event"] == "reaction" && event["emoji"] == "👍");
+    ann.shows("hello  👍");
+
+    std::fs::write(&file, "north").unwrap();
+    bob.types(&format!("!send lobby {}", file.display()));
+    ann.shows("Enter: get");
+    ann.press("\t\r\r");
+    ann.shows("saved as");
+    assert_eq!(std::fs::read_to_string(downloads.join("map.txt")).unwrap(), "north");
+    ann.press(F2);
+    ann.shows("bob-");
+
+    bob.types("!p ann psst");
+    ann.shows("@1");
+    ann.press(&format!("{CTRL_K}\ronly for you\r"));
+    bob.event("her answer", |event| event["event"] == "private" && event["text"] == "only for you");
+    ann.shows("✓✓");
+    ann.press(CTRL_Q);
+    assert_eq!(ann.ended(), 0);
+}
+
+#[test]
+fn a_paste_and_a_draft_survive_any_size() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, bob) = pair(&world, &tracker, &[]);
+    ann.press("\x1b[200~one\rtwo\x1b[201~");
+    ann.shows("#lobby> one");
+    for (columns, words) in [(200, "│ Here"), (30, "Decury needs 40 columns"), (40, "#lobby> one")] {
+        ann.resize(columns);
+        ann.shows(words);
+    }
+    ann.press("\r");
+    bob.hears("lobby", "ann", "one\ntwo");
+}
+
+#[test]
+fn after_a_kill_the_next_start_has_the_history_and_knows_what_was_read() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = pair(&world, &tracker, &[]);
+    (1..=150).for_each(|number| _ = bob.types(&format!("line {number}.")));
+    ann.shows("line 150.");
+    // A private message is on the disk before it is confirmed, and with it all that came before.
+    ann.press("!w @bob\rmark\r");
+    ann.shows("✓✓");
+    bob.types("unread");
+    ann.shows("#lobby        1");
+    bob.types("!p ann last");
+    bob.event("her receipt", |event| event["event"] == "receipt");
+    ann.signal("KILL");
+    drop(ann);
+
+    let mut ann = screen_of(&world, &tracker, &[]);
+    ann.until_screen("the line above what is new", |screen| {
+        let text = screen.contents();
+        text.find("line 150.").zip(text.find("─ new ─")).is_some_and(|(read, line)| read < line)
+            && text.contains("unread")
+    });
+    for number in (1..150).rev().step_by(10).chain([1]) {
+        let line = format!("line {number}.");
+        while !ann.screen(|screen| screen.contents().contains(&line)) {
+            let before = ann.screen(|screen| screen.contents());
+            ann.press(PAGE_UP);
+            ann.until_screen("earlier messages", |screen| screen.contents() != before);
+        }
+    }
+}
+
+#[test]
+fn the_shell_gets_its_terminal_back_at_a_stop_and_at_the_end() {
+    let world = TestWorld::new();
+    let mut ann = PseudoTerminal::shell(&world, "ann", &[]);
+    ann.press("decury --name ann --join camp\r");
+    ann.shows("#camp · 1 here");
+    ann.press("half a\x1a");
+    ann.until_screen("the shell", |screen| {
+        !screen.alternate_screen() && screen.contents().contains("Stopped")
+    });
+    ann.until_line("$");
+    ann.press("fg\r");
+    ann.shows("#camp> half a");
+    ann.press(" line\r");
+    ann.shows("ann  half a line");
+    ann.press("\x03");
+    ann.until_row("bye");
+    ann.until_line("$");
+    ann.press("exit\r");
+    assert_eq!(ann.ended(), 0);
+}
+
+#[test]
+fn a_signal_restores_the_terminal_and_the_end_says_what_was_not_confirmed() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, bob) = pair(&world, &tracker, &[]);
+    bob.signal("STOP");
+    tracker.kill();
+    ann.press("!w @bob\rare you there?\r");
+    ann.until_screen("the message with its time", |screen| {
+        screen.contents().lines().any(|row| row.contains(':') && row.contains("ann  are you there?"))
+    });
+    ann.signal("TERM");
+    assert_eq!(ann.ended(), 0);
+    ann.shows("bob has not confirmed \"are you there?\"");
+    ann.shows("ended by SIGTERM");
+}
+
+#[test]
+fn a_panic_restores_the_terminal_before_it_is_reported() {
+    const IS_CHILD: &str = "DECURY_TEST_PANICS";
+    if std::env::var_os(IS_CHILD).is_some() {
+        let _display = Display::take().unwrap();
+        panic!("a defect");
+    }
+    let mut again = CommandBuilder::new(std::env::current_exe().unwrap());
+    again.args(["full_screen::a_panic_restores", "--nocapture"]);
+    let mut terminal = PseudoTerminal::spawn_as(again, &[(IS_CHILD, "1"), ("RUST_BACKTRACE", "0")]);
+    assert_ne!(terminal.ended(), 0);
+    terminal.shows("a defect");
+    assert!(terminal.bytes().contains("\x1b[?1049h") && terminal.screen(is_usual));
+}
+
+#[test]
+fn what_changes_nothing_on_the_screen_writes_nothing() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = pair(&world, &tracker, &[("NO_COLOR", "1")]);
+    bob.types("hello");
+    ann.shows("bob  hello");
+    ann.press("x");
+    ann.until_screen("the cursor", |screen| screen.contents().contains("#lobby> x") && !screen.hide_cursor());
+    let before = ann.bytes();
+    // These keys do nothing here. The last one shows that the screen has seen them.
+    ann.press("\x1b[C\x05\x1b[6~y");
+    ann.until_screen("the cursor", |screen| {
+        screen.contents().contains("#lobby> xy") && !screen.hide_cursor()
+    });
+    assert_eq!(ann.bytes()[before.len()..].matches("\x1b[?25l").count(), 1, "pictures");
+    assert!(!before.contains("38;5;"), "a colour");
+}
+
+#[test]
+fn a_terminal_that_cannot_show_the_screen_gets_line_mode() {
+    let world = TestWorld::new();
+    let mut ann = PseudoTerminal::start(&world, "ann", &["--ui", "tui", "--no-tracker"], &[("TERM", "dumb")]);
+    ann.until_row("the full screen needs a terminal that can move its cursor, so this is line mode");
+    ann.press("!q\r");
+    assert_eq!(ann.ended(), 0);
+    assert!(!ann.bytes().contains('\x1b'));
+
+    let mut bob = PseudoTerminal::shell(&world, "bob", &[]);
+    bob.press("stty rows 9; decury --name bob\r");
+    bob.until_row("the full screen needs 40 columns and 10 rows, so this is line mode");
+    bob.until_line(">");
+    bob.press("!q\r");
+    bob.until_row("bye");
+}
