@@ -1,5 +1,7 @@
 //! Puts all that is no message into words, for line mode and for the full screen.
 
+use std::collections::BTreeMap;
+
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, Message};
 use decury_tracker::protocol::figures::Figures;
@@ -43,13 +45,21 @@ pub(super) struct StatusLines {
     pub(super) settings: LineSettings,
     files: FileLines,
     nearby: NearbyLines,
+    /// The members that have not followed a group to its new key yet.
+    following: BTreeMap<GroupName, Vec<UserName>>,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
 }
 
 impl StatusLines {
     pub(super) fn new(settings: LineSettings) -> StatusLines {
-        StatusLines { settings, files: FileLines::default(), nearby: NearbyLines::default(), absence: None }
+        StatusLines {
+            settings,
+            files: FileLines::default(),
+            nearby: NearbyLines::default(),
+            following: BTreeMap::new(),
+            absence: None,
+        }
     }
 
     /// Updates the model. Returns the summary of a pause that ends with this event, and the event's own words.
@@ -61,6 +71,11 @@ impl StatusLines {
     ) -> (Option<String>, Option<String>) {
         if self.absence.is_none() {
             self.absence = AbsenceSummary::begin(event, model);
+        }
+        if let SessionEvent::Joined { group, view, .. } = event {
+            let before = model.group(*group).into_iter().flat_map(|group| group.members.iter().copied());
+            self.following
+                .insert(*group, before.filter(|user| view.names().all(|name| name != *user)).collect());
         }
         model.apply(event);
         if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
@@ -121,7 +136,7 @@ impl StatusLines {
                 Some(joined(model, *group, *current, *is_open))
             }
             SessionEvent::View { group, joined, left, cause, .. } => {
-                Some(changes(model, *group, joined, left, *cause))
+                Some(self.changes(model, *group, joined, left, *cause))
             }
             // Only a command leaves a group for good.
             SessionEvent::Left { re: None, group } => {
@@ -175,6 +190,37 @@ impl StatusLines {
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), file),
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups),
         }
+    }
+
+    fn changes(
+        &mut self,
+        model: &Model,
+        group: GroupName,
+        joined: &[UserName],
+        left: &[UserName],
+        cause: Cause,
+    ) -> String {
+        let was_here = |name: &UserName| {
+            cause == Cause::Merge && model.group(group).is_some_and(|group| group.former.contains(name))
+        };
+        let following = self.following.entry(group).or_default();
+        let followed: Vec<UserName> = following.extract_if(.., |user| joined.contains(user)).collect();
+        let joined = joined.iter().filter(|user| !followed.contains(user));
+        let (back, new): (Vec<UserName>, Vec<UserName>) = joined.partition(|name| was_here(name));
+        let went = if cause <= Cause::Suspected { "disconnected from" } else { "left" };
+        let mut parts = Vec::new();
+        for (names, what) in
+            [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (left, went)]
+        {
+            if !names.is_empty() {
+                let names = names.iter().map(|name| model.name(*name)).collect::<Vec<_>>();
+                parts.push(format!("{} {what} #{group}", listed(&names)));
+            }
+        }
+        if parts.is_empty() {
+            parts.push(format!("#{group} has a new view"));
+        }
+        format!("{} ({} here)", parts.join(", "), here(model, group))
     }
 
     /// Formats a list of users, one per line.
@@ -257,25 +303,6 @@ fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> S
         false if model.is_pending(group) => access,
         false => format!("{access}\nyou are in #{group} ({} here)", here(model, group)),
     }
-}
-
-fn changes(model: &Model, group: GroupName, joined: &[UserName], left: &[UserName], cause: Cause) -> String {
-    let was_here = |name: &UserName| {
-        cause == Cause::Merge && model.group(group).is_some_and(|group| group.former.contains(name))
-    };
-    let (back, new): (Vec<UserName>, Vec<UserName>) = joined.iter().partition(|name| was_here(name));
-    let went = if cause <= Cause::Suspected { "disconnected from" } else { "left" };
-    let mut parts = Vec::new();
-    for (names, what) in [(&back[..], "rejoined"), (&new, "joined"), (left, went)] {
-        if !names.is_empty() {
-            let names = names.iter().map(|name| model.name(*name)).collect::<Vec<_>>();
-            parts.push(format!("{} {what} #{group}", listed(&names)));
-        }
-    }
-    if parts.is_empty() {
-        parts.push(format!("#{group} has a new view"));
-    }
-    format!("{} ({} here)", parts.join(", "), here(model, group))
 }
 
 fn here(model: &Model, group: GroupName) -> usize {

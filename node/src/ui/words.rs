@@ -3,7 +3,7 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::model::{Chat, DisplayName, ErrorCode, is_invisible};
+use crate::model::{Chat, DisplayName, ErrorCode, fold, is_invisible};
 
 /// The error for an invalid line: a code, and a sentence for the user.
 pub(super) type CommandError = (ErrorCode, String);
@@ -42,13 +42,17 @@ pub(super) fn user_name(word: &str) -> Result<UserName, CommandError> {
     let name = bare(word).strip_prefix('@').unwrap_or(bare(word));
     name.parse().map_err(|_| match name.parse().ok().as_ref().and_then(DisplayName::login) {
         // Anyone can show any name, so only the user knows whether this login name is meant.
-        Some(login) if !name.is_ascii() => (
-            ErrorCode::BadName,
-            format!(
-                "invalid user name {}: commands take the login name; did you mean {login}?",
-                shortened(word)
-            ),
-        ),
+        Some(login) if !name.is_ascii() => {
+            let hint = if fold(name).is_ascii() {
+                format!("; did you mean {login}?")
+            } else {
+                ", which !lm shows".to_owned()
+            };
+            (
+                ErrorCode::BadName,
+                format!("invalid user name {}: commands take the login name{hint}", shortened(word)),
+            )
+        }
         _ => bad_name("user", word, name),
     })
 }

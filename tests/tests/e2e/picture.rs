@@ -13,6 +13,7 @@ const COLOURS: [&str; 16] = [
     "#484f58", "#ff7b72", "#56d364", "#e3b341", "#79c0ff", "#d2a8ff", "#56d4dd", "#e6edf3", "#6e7681",
     "#ffa198", "#aff5b4", "#f2cc60", "#a5d6ff", "#ffb3d9", "#b3f0ff", "#ffffff",
 ];
+const DIM: &str = "#8b949e";
 const BACKGROUND: &str = "#0d1117";
 /// The size of a cell, and the room to the left of and above the first one.
 const CELL: (usize, usize) = (9, 20);
@@ -26,9 +27,9 @@ struct Run {
     text: String,
 }
 
-/// Plays the conversation of the README's picture, and checks that the program still shows each word of it.
+/// Plays the conversation of the README's picture, and checks that the program still shows its words.
 ///
-/// Rows may move, because a busy machine may cause further notices.
+/// Dim notices do not count, because a busy machine may cause further ones, which push the first ones out.
 #[test]
 fn the_picture_in_the_readme_shows_a_real_session() {
     let runs = conversation();
@@ -37,7 +38,10 @@ fn the_picture_in_the_readme_shows_a_real_session() {
     }
     let drawn = svg(&runs);
     let picture = std::fs::read_to_string(PICTURE).unwrap();
-    let texts = picture.lines().filter_map(|line| Some(line.strip_suffix("</text>")?.split_once('>')?.1));
+    let texts = picture
+        .lines()
+        .filter(|line| !line.contains(DIM))
+        .filter_map(|line| Some(line.strip_suffix("</text>")?.split_once('>')?.1));
     // Times and ports differ each time.
     for word in
         texts.flat_map(str::split_whitespace).filter(|word| !word.contains(|c: char| c.is_ascii_digit()))
@@ -99,7 +103,8 @@ fn runs(screen: &Screen) -> Vec<Run> {
         let Some(cell) = screen.cell(y, x).filter(|cell| !cell.is_wide_continuation()) else { continue };
         let text = match cell.contents() {
             _ if screen.cursor_position() == (y, x) => "█",
-            "" => " ",
+            // SVG would drop other spaces.
+            "" | " " => "\u{a0}",
             text => text,
         };
         // The width of an emoji depends on the reader's fonts.
@@ -121,7 +126,7 @@ fn element(Run { place, columns, cell, text }: &Run) -> String {
     let (x, y, width) = (ORIGIN.0 + place.0 * CELL.0, ORIGIN.1 + place.1 * CELL.1, columns * CELL.0);
     let colour = match cell.fgcolor() {
         Color::Idx(colour @ 0..16) => COLOURS[usize::from(colour)],
-        _ if cell.dim() => "#8b949e",
+        _ if cell.dim() => DIM,
         _ => COLOURS[7],
     };
     let (ground, colour) = match cell.inverse() {
@@ -153,7 +158,7 @@ fn svg(runs: &[Run]) -> String {
     let (width, height) = (usize::from(COLUMNS) * CELL.0 + 2 * ORIGIN.0, rows * CELL.1 + ORIGIN.1 + ORIGIN.0);
     format!(
         r##"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" width="{width}" height="{height}" role="img"
- font-size="15" font-family="ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace" xml:space="preserve">
+ font-size="15" font-family="ui-monospace, SFMono-Regular, Menlo, Consolas, 'DejaVu Sans Mono', monospace">
 <title>Ann's terminal: three people talk, one crashes, returns, and has missed nothing</title>
 <rect width="{width}" height="{height}" rx="9" fill="{BACKGROUND}" stroke="#444c56"/>
 <circle cx="22" cy="19" r="6" fill="#ff5f57"/>

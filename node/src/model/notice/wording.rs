@@ -195,7 +195,8 @@ impl Notice {
             Notice::InvitationPending { group } => write!(
                 f,
                 "your invitation to #{group} is pending: no member has answered yet; still trying. What you write \
-                 reaches them when one does. Check that the inviter's program runs, in a network that reaches yours"
+                 reaches them when one does. Check that the inviter's program runs, in a network that reaches yours; \
+                 after a removal from the group, only new invitations work"
             ),
             Notice::Stranger { address, version: Some(version) } => write!(f, "{address} {version}"),
             Notice::Stranger { address, version: None } => {

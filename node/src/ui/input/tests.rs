@@ -256,6 +256,7 @@ fn a_wrong_argument_is_answered_with_what_was_expected() {
         ("!delete", ErrorCode::BadCommand, "no user given; usage: !delete NAME [NAME]"),
         ("!delete ann bob", ErrorCode::BadCommand, "the two names differ"),
         ("!j my team", ErrorCode::BadCommand, "a group's name has no spaces"),
+        ("!p 李 hi", ErrorCode::BadName, "which !lm shows"),
         ("!p José hi", ErrorCode::BadName, "did you mean jose?"),
         ("!re José hi", ErrorCode::BadCommand, "did you mean jose?"),
         ("!send José a.txt", ErrorCode::BadName, "did you mean jose?"),

@@ -11,7 +11,7 @@ use crate::model::sanitise;
 /// Largest number of lines to keep.
 pub const LINES_MAX: usize = 1_000;
 /// Longest line to keep, in bytes.
-const LINE_MAX: usize = 4 * 1024;
+pub const LINE_MAX: usize = 4 * 1024;
 /// Number of bytes to read from the end of the file.
 const READ_MAX: u64 = 512 * 1024;
 

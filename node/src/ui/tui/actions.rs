@@ -9,6 +9,7 @@ use super::requests::Asked;
 use super::{App, Output, menus};
 use crate::model::{Chat, Command, ErrorCode, MessageRef, PeopleCommand, Text};
 use crate::ui::suggest::meant;
+use crate::ui::terminal::line_history::LINE_MAX;
 use crate::ui::typed::{Typed, text_for};
 
 impl App {
@@ -206,6 +207,14 @@ impl App {
             {
                 self.complain(text);
             }
+            Command::Switch { group } if self.state.listed().all(|(chat, _)| chat != Chat::Group(group)) => {
+                self.complain(format!(
+                    "you are not in #{group}; !j {group} joins a group, and !w @{group} goes to a person"
+                ));
+            }
+            _ if is_message && self.state.current().is_removed => {
+                self.complain("not sent, because you have been removed from this group")
+            }
             _ if is_pasted && !is_message && !is_edit && draft.contains('\n') => {
                 self.show(menus::doubt(&self.state, false))
             }
@@ -239,6 +248,12 @@ impl App {
             self.open(opened);
         }
         if let Some(chat) = opened {
+            if let Chat::User(user) = chat
+                && self.state.chat(chat).messages.is_empty()
+                && self.state.model.known_users().all(|known| known != user)
+            {
+                self.say(format!("no one here is known as {user} yet; Ctrl-K lists who is"));
+            }
             self.state.chat(chat).is_joining = true;
             self.requests.ask(Asked::Change(chat), command);
         } else if let Some((chat, text)) =
@@ -266,10 +281,18 @@ impl App {
     /// Saves what is read and what is typed.
     pub(super) fn begin_quitting(&mut self) {
         self.tell_read();
-        self.put_aside();
-        let drafts: Vec<_> =
-            self.state.chats.values_mut().map(|talk| std::mem::take(&mut talk.draft)).collect();
-        drafts.into_iter().for_each(|draft| self.remember(draft));
+        match self.state.open {
+            Some(chat) => self.state.chat(chat).draft = self.draft.replace(""),
+            None => self.put_aside(),
+        }
+        let talks = self.state.chats.iter_mut().map(|(chat, talk)| (*chat, std::mem::take(&mut talk.draft)));
+        for (chat, draft) in talks.collect::<Vec<_>>() {
+            // The file of typed lines takes no others.
+            if draft.contains('\n') || draft.len() > LINE_MAX {
+                self.last_words.push(format!("not sent to {}:\n{draft}", self.state.label(chat)));
+            }
+            self.remember(draft);
+        }
         (self.is_quitting, self.flash) = (true, None);
     }
 }

@@ -96,6 +96,10 @@ pub(super) struct Conversation {
     pub(super) title: Option<Title>,
     pub(super) is_secret: bool,
     pub(super) is_joining: bool,
+    /// Whether the user has been told who can read along.
+    pub(super) is_introduced: bool,
+    pub(super) is_removed: bool,
+    pub(super) has_visitors: bool,
     pub(super) members: Vec<MemberSummary>,
     /// The members that are cut off.
     pub(super) absent: BTreeSet<UserName>,
@@ -143,7 +147,9 @@ impl Conversation {
     }
 
     pub(super) fn note(&mut self, text: String) {
-        push_bounded(&mut self.notes, Note { after: self.latest, text });
+        if self.notes.back().is_none_or(|last| last.text != text) {
+            push_bounded(&mut self.notes, Note { after: self.latest, text });
+        }
     }
 
     /// Adds a message that has just come.
@@ -253,16 +259,14 @@ impl Conversation {
         }
     }
 
-    /// Counts the messages after the last one that was read, or else after the user's own last one.
+    /// Counts the messages after the last one that was read.
     fn count_unread(&mut self, me: Option<UserName>) {
-        let is_read = |entry: &HistoryEntry| self.read.map_or(Some(entry.from) == me, |id| id == entry.id);
-        let last_read = self.messages.iter().rposition(is_read);
+        let last_read = self.read.and_then(|id| self.position(id));
         let after = self.messages.range(last_read.map_or(0, |at| at + 1)..);
         let unread: Vec<_> = after.filter(|entry| Some(entry.from) != me).collect();
         let mentions = unread.iter().filter(|entry| is_mention(me, entry.from, &entry.text)).count();
-        let place = last_read.map(|at| self.messages[at].id).or(self.read);
         (self.unread, self.mentions, self.new_after) =
-            (unread.len(), mentions, unread.first().map(|_| place));
+            (unread.len(), mentions, unread.first().map(|_| self.read));
     }
 
     /// Notes that the user has read up to a message in another front end, or in a former run.
@@ -299,6 +303,7 @@ impl Conversation {
     /// Reads the latest messages again, and counts them again.
     pub(super) fn read_again(&mut self) {
         self.forget();
+        self.notes.retain(|note| note.after.is_some());
         self.is_loaded = false;
     }
 

@@ -101,13 +101,16 @@ impl App {
         match *event {
             SessionEvent::Joined { group, is_open, current, .. } => {
                 let talk = self.state.chat(Chat::Group(group));
-                (talk.is_secret, talk.is_joining) = (!is_open, false);
+                (talk.is_secret, talk.is_joining, talk.is_removed) = (!is_open, false, false);
                 if current && self.state.open.is_none() && self.draft.text().is_empty() {
                     self.open(Some(Chat::Group(group)));
+                } else if !current && self.state.open == Some(Chat::Group(group)) {
+                    self.switch(Chat::Group(group));
                 }
                 self.ask_about_group();
             }
-            SessionEvent::View { group, ref joined, ref left, cause, .. } => {
+            SessionEvent::View { group, ref view, ref joined, ref left, cause } => {
+                self.state.note_view(group, view);
                 let talk = self.state.chat(Chat::Group(group));
                 talk.absent.retain(|user| !joined.contains(user));
                 talk.absent.extend(left.iter().filter(|_| cause <= Cause::Suspected));
@@ -116,13 +119,16 @@ impl App {
             SessionEvent::Left { re, group } => {
                 let talk = self.state.chat(Chat::Group(group));
                 talk.pending.retain(|pending| pending.id.is_none());
-                (talk.is_joining, talk.held) = (false, Vec::new());
+                (talk.is_joining, talk.is_introduced, talk.has_visitors, talk.held) = Default::default();
                 if re.is_some() && self.state.open == Some(Chat::Group(group)) {
                     self.open(None);
                 }
             }
             SessionEvent::Titled { group, ref title, .. } => {
                 self.state.chat(Chat::Group(group)).title.clone_from(title)
+            }
+            SessionEvent::Entrance { group: Some(group), ref url, .. } => {
+                self.state.chat(Chat::Group(group)).has_visitors = url.is_some()
             }
             SessionEvent::Nearby { ref groups, .. } => self.state.nearby.clone_from(groups),
             SessionEvent::Notice { notice: Notice::People(ref notice), .. } => self.apply_to_people(notice),
@@ -151,6 +157,7 @@ impl App {
                 // The node leaves a blocked user out of the history.
                 self.state.chats.values_mut().for_each(|talk| talk.read_again());
             }
+            PeopleNotice::Expelled(group, _) => self.state.chat(Chat::Group(group)).is_removed = true,
             PeopleNotice::Removed(group, user) => {
                 _ = self.state.chat(Chat::Group(group)).absent.remove(&user)
             }
@@ -241,11 +248,15 @@ impl App {
             (_, None) | (SessionEvent::Current { .. } | SessionEvent::Talking { .. }, _) => {}
             (SessionEvent::Titled { from: None, .. }, _) => {}
             // The first screen says how to begin.
-            (SessionEvent::Ready { user, .. }, _)
-                if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers =>
-            {
-                self.note(format!("you are {user}"));
-            }
+            (SessionEvent::Ready { .. }, _)
+                if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
+            // The marks say the rest. These words would quote a text that the user may withdraw.
+            (SessionEvent::Receipt { .. }, _) => {}
+            (
+                SessionEvent::Stored { id, .. }
+                | SessionEvent::Error { code: ErrorCode::NotHere, id: Some(id), .. },
+                _,
+            ) => self.note_absence(*id),
             (SessionEvent::File { file, .. }, _) if !is_answer || file.state == FileState::Running => {}
             (SessionEvent::Help { topic: None, .. }, Some(words)) => {
                 self.overlay = Some(Overlay::sheet("Help", format!("{}\n{words}", menus::KEYS)));
@@ -261,12 +272,14 @@ impl App {
                 self.last_words.push(words);
             }
             (SessionEvent::Error { id: None, .. }, Some(words)) => self.complain(words),
-            // The header says the rest.
             (SessionEvent::Joined { group, .. }, Some(words)) => {
-                self.flash.take_if(|flash| !flash.is_error);
-                self.state.chat(Chat::Group(*group)).note(words.lines().take(1).collect());
+                let talk = self.state.chat(Chat::Group(*group));
+                if !std::mem::replace(&mut talk.is_introduced, true) {
+                    // The header says the rest.
+                    talk.note(words.lines().take(1).collect());
+                }
             }
-            (_, Some(words)) if !is_answer || matches!(event, SessionEvent::Error { .. }) => {
+            (_, Some(words)) if !is_answer || lasts(event) => {
                 match concerned(event).filter(|chat| self.state.listed().any(|(listed, _)| listed == *chat)) {
                     Some(chat) => self.state.chat(chat).note(words),
                     None => self.note(words),
@@ -279,8 +292,27 @@ impl App {
         }
     }
 
+    fn note_absence(&mut self, id: MessageId) {
+        let Some(user) = self.state.receiver(id) else { return };
+        let words =
+            format!("{} is away; your messages wait until they are back", self.state.model.short_name(user));
+        if self.state.open != Some(Chat::User(user)) {
+            self.say(&words);
+        }
+        self.state.chat(Chat::User(user)).note(words);
+    }
+
     fn show_code(&mut self, words: String, text: &str) {
         self.overlay = Some(Overlay::Code { words, text: text.to_owned(), shows_text: false });
+    }
+}
+
+/// Whether an answer is worth more than a glance.
+fn lasts(event: &SessionEvent) -> bool {
+    match event {
+        SessionEvent::Notice { notice: notice @ Notice::People(_), .. } => notice.group().is_some(),
+        SessionEvent::Notice { notice, .. } => matches!(notice, Notice::InvitationPending { .. }),
+        event => matches!(event, SessionEvent::Error { .. }),
     }
 }
 
@@ -290,9 +322,6 @@ fn concerned(event: &SessionEvent) -> Option<Chat> {
         SessionEvent::View { group, .. }
         | SessionEvent::Left { group, .. }
         | SessionEvent::Titled { group, .. } => Some(Chat::Group(*group)),
-        SessionEvent::Stored { to: user, .. } | SessionEvent::Receipt { by: user, .. } => {
-            Some(Chat::User(*user))
-        }
         SessionEvent::Notice { notice, .. } => notice.group().map(Chat::Group),
         _ => None,
     }

@@ -72,7 +72,7 @@ impl App {
         let name = match self.state.open {
             None => String::new(),
             Some(Chat::Group(group)) => format!("#{group}"),
-            Some(Chat::User(user)) => format!("@{user}"),
+            Some(Chat::User(user)) => format!("@{}", self.state.model.short_name(user)),
         };
         format!(" {}> ", cut(&name, usize::from(columns / 3)))
     }
@@ -190,7 +190,10 @@ impl App {
         let (state, talk) = (&self.state, self.state.current());
         let mut facts: Vec<String> = Vec::new();
         let name = match state.open {
-            None => "Decury".to_owned(),
+            None => {
+                facts.extend(state.model.me().map(|me| format!("you are {}", state.model.name(me))));
+                "Decury".to_owned()
+            }
             Some(Chat::User(user)) => {
                 facts.push("private".to_owned());
                 facts.extend(state.blocked.contains(&user).then(|| "blocked".to_owned()));
@@ -199,6 +202,7 @@ impl App {
             Some(Chat::Group(name)) => {
                 match state.model.group(name) {
                     None if talk.is_joining => facts.push("joining…".to_owned()),
+                    None if talk.is_removed => facts.push("you have been removed".to_owned()),
                     None => facts.push("you are not in this group".to_owned()),
                     Some(_) if state.model.is_pending(name) => {
                         facts.push("waiting for a member to answer".to_owned())
@@ -206,6 +210,7 @@ impl App {
                     Some(group) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
                         facts.push(if talk.is_secret { "by invitation" } else { "open to all" }.to_owned());
+                        facts.extend(talk.has_visitors.then(|| "visitors may ask".to_owned()));
                         facts.push(group.order.to_string());
                     }
                 }

@@ -218,6 +218,7 @@ impl<'a> Log<'a> {
                 Some(Spread::Delivered) => "✓✓",
                 Some(Spread::Stored | Spread::Held) | None => "✓",
             },
+            Some(Chat::Group(group)) if self.state.model.is_pending(group) => "…",
             _ if self.talk.is_everywhere(entry.id) => "✓✓",
             _ => "✓",
         }

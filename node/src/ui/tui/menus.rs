@@ -177,6 +177,12 @@ pub(super) fn main(state: &State) -> Menu {
                 begin("Send a file", &format!("!send #{group} ")),
                 begin("Set the title", "!topic "),
             ]);
+            items.extend(
+                state
+                    .current()
+                    .has_visitors
+                    .then(|| run("Let no more visitors in", "!visitors off".to_owned())),
+            );
             let members = state.model.group(group).into_iter().flat_map(|group| &group.members);
             let others =
                 members.chain(&state.current().absent).filter(|user| Some(**user) != state.model.me());

@@ -88,8 +88,8 @@ impl Diagram<'_> {
             }
             let end = |user| match self.state.spread(entry.id, user) {
                 _ if late.iter().any(|(_, its, at)| (its.id, *at) == (entry.id, user)) => None,
-                _ if !entry.clock.is_empty() && entry.clock.iter().all(|(member, _)| member != user) => None,
                 _ if me == Some(user) => Some('▶'),
+                _ if !entry.clock.is_empty() && entry.clock.iter().all(|(member, _)| member != user) => None,
                 Some(Spread::Held) => Some('○'),
                 Some(Spread::Sent | Spread::Stored) => Some('·'),
                 None if self.state.current().absent.contains(&user) => Some('·'),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::Spread;
+use decury::endpoint::{Spread, ViewInfo};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
@@ -47,6 +47,7 @@ pub(super) struct State {
 
 impl State {
     pub(super) fn new(restored: &Restored, open: Option<Chat>, zone: TimeZone) -> State {
+        let open = open.or(restored.groups.last().map(|place| Chat::Group(place.group)));
         let mut state = State {
             model: Model::default(),
             chats: BTreeMap::new(),
@@ -67,6 +68,7 @@ impl State {
             now: 0,
         };
         let groups = restored.groups.iter().map(|place| Chat::Group(place.group));
+        groups.clone().for_each(|chat| state.chat(chat).is_introduced = true);
         groups.chain(open).for_each(|chat| state.chat(chat).is_joining = true);
         restored.correspondents().for_each(|user| _ = state.chat(Chat::User(user)));
         restored.read.iter().for_each(|(chat, id)| state.chat(*chat).note_read(*id, None));
@@ -143,6 +145,21 @@ impl State {
         if self.spread_order.len() > REMEMBERED_MAX {
             self.spread_order.pop_front().map(|oldest| self.spreads.remove(&oldest));
         }
+    }
+
+    /// Notes a new view of a group. Its members have all earlier messages, and the node no longer reports on those.
+    pub(super) fn note_view(&mut self, group: GroupName, view: &ViewInfo) {
+        for entry in self.chats.get(&Chat::Group(group)).into_iter().flat_map(|talk| &talk.messages) {
+            let known = self.spreads.get_mut(&entry.id).into_iter().flatten();
+            known
+                .filter(|(user, _)| view.names().any(|name| name == **user))
+                .for_each(|(_, spread)| *spread = Spread::Delivered);
+        }
+    }
+
+    /// Returns the receiver of a private message of the user.
+    pub(super) fn receiver(&self, id: MessageId) -> Option<UserName> {
+        self.spreads.get(&id)?.keys().next().copied()
     }
 
     /// Returns how far a message has come at a user, if that is known.

@@ -1,9 +1,10 @@
 //! Typing, and who gets what is typed.
 
+use decury::endpoint::Cause;
 use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 
 use super::*;
-use crate::model::{Change, ErrorCode, PeopleCommand, Response};
+use crate::model::{Change, ErrorCode, Notice, PeopleCommand, PeopleNotice, Response};
 
 fn to_camp(text: &str) -> Command {
     Command::Send { group: "camp".parse().ok(), text: text.to_owned().into() }
@@ -163,4 +164,69 @@ fn the_mouse_opens_conversations_and_messages() {
     }
     stage.shows("▸ Reply");
     stage.shows("#ops>");
+}
+
+#[test]
+fn a_mistyped_switch_stays_in_the_input() {
+    let mut stage = Stage::after(0);
+    stage.types("!w bob\r");
+    stage.shows("!w @bob goes to a person\n #camp> !w bob▏");
+}
+
+#[test]
+fn a_draft_of_several_lines_outlasts_the_screen() {
+    let mut stage = Stage::after(0);
+    stage.input(Event::Paste("one\ntwo".to_owned()));
+    stage.ctrl('q');
+    assert_eq!(stage.app.last_words, ["not sent to #camp:\none\ntwo"]);
+}
+
+#[test]
+fn both_sides_of_a_removal_are_told_the_truth() {
+    let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
+    stage.types("!remove dev\r");
+    let re = stage.asked(|command| matches!(command, Command::People(_)));
+    for notice in [PeopleNotice::Removed(camp, user("dev")), PeopleNotice::NewKey(camp, vec![user("bob")])] {
+        stage.hears(SessionEvent::Notice { re, notice: Notice::People(notice) });
+    }
+    stage.joins("camp", &["ann"]);
+    let (view, joined) = (view(&["ann", "bob"]), vec![user("bob")]);
+    stage.hears(SessionEvent::View { group: camp, view, joined, left: vec![], cause: Cause::Join });
+    ["dev has been removed", "goes to bob", "bob got the new key of #camp"]
+        .into_iter()
+        .for_each(|words| stage.shows(words));
+
+    stage.hears(SessionEvent::Notice {
+        re: None,
+        notice: Notice::People(PeopleNotice::Expelled(camp, user("ann"))),
+    });
+    stage.hears(SessionEvent::Left { re: None, group: camp });
+    stage.types("hello?\r");
+    stage.shows("not sent, because you have been removed from this group\n #camp> hello?");
+}
+
+#[test]
+fn no_note_quotes_a_private_message_that_waits() {
+    let (mut stage, bob) = (Stage::after(0), user("bob"));
+    stage.types("!w @bob\roops\r");
+    let (re, id) = (
+        stage.asked(|it| matches!(it, Command::Private { .. })),
+        MessageId { sender: member("ann"), count: 1 },
+    );
+    stage.hears(SessionEvent::PrivateSent { re, to: bob, id });
+    stage.hears(SessionEvent::Error {
+        re,
+        code: ErrorCode::NotHere,
+        id: Some(id),
+        text: "\"oops\" waits".to_owned(),
+    });
+    stage.hears(SessionEvent::Amended {
+        chat: Chat::User(bob),
+        id,
+        from: user("ann"),
+        change: Change::Unsend,
+    });
+    stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(text("oops")) });
+    stage.shows("bob is away");
+    stage.lacks("oops");
 }

@@ -79,6 +79,16 @@ fn a_start_shows_what_is_new_since_the_last_run() {
 }
 
 #[test]
+fn an_own_message_from_elsewhere_reads_nothing() {
+    let stage = Stage::new(None, |stage, restored| {
+        let id = stage.stores(Chat::User(user("bob")), "bob", text("unseen")).id;
+        stage.stores(Chat::User(user("bob")), "ann", text("with !p"));
+        restored.last_private.push((user("bob"), id));
+    });
+    stage.shows("bob          @1");
+}
+
+#[test]
 fn a_search_leads_to_the_message_among_its_neighbours() {
     let mut stage = Stage::after(1_000);
     stage.ctrl('f');
