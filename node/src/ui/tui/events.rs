@@ -157,7 +157,12 @@ impl App {
                 // The node leaves a blocked user out of the history.
                 self.state.chats.values_mut().for_each(|talk| talk.read_again());
             }
-            PeopleNotice::Expelled(group, _) => self.state.chat(Chat::Group(group)).is_removed = true,
+            PeopleNotice::Expelled(group, _) => {
+                self.state.chat(Chat::Group(group)).is_removed = true;
+                if self.state.open != Some(Chat::Group(group)) {
+                    self.complain(notice.to_string());
+                }
+            }
             PeopleNotice::Removed(group, user) => {
                 _ = self.state.chat(Chat::Group(group)).absent.remove(&user)
             }

@@ -180,7 +180,7 @@ impl App {
         match completion {
             Completion::Nothing => {}
             Completion::Insert(text) => self.insert(&sanitise(&text)),
-            Completion::Choice(all) => self.say(all.join("  ")),
+            Completion::Choice(all) => self.say(sanitise(&all.join("  "))),
         }
     }
 

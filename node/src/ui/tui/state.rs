@@ -102,7 +102,9 @@ impl State {
     pub(super) fn listed(&self) -> impl Iterator<Item = (Chat, &Conversation)> {
         self.chats.iter().map(|(chat, talk)| (*chat, talk)).filter(|(chat, talk)| {
             let is_used = match chat {
-                Chat::Group(group) => talk.is_joining || self.model.group(*group).is_some(),
+                Chat::Group(group) => {
+                    talk.is_joining || talk.is_removed || self.model.group(*group).is_some()
+                }
                 Chat::User(_) => {
                     !talk.messages.is_empty() || !talk.pending.is_empty() || !talk.draft.is_empty()
                 }

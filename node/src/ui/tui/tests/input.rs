@@ -203,6 +203,15 @@ fn both_sides_of_a_removal_are_told_the_truth() {
     stage.hears(SessionEvent::Left { re: None, group: camp });
     stage.types("hello?\r");
     stage.shows("not sent, because you have been removed from this group\n #camp> hello?");
+
+    let ops = "ops".parse().unwrap();
+    stage.hears(SessionEvent::Notice {
+        re: None,
+        notice: Notice::People(PeopleNotice::Expelled(ops, user("ann"))),
+    });
+    stage.hears(SessionEvent::Left { re: None, group: ops });
+    stage.shows("you have been removed from #ops");
+    stage.shows("\n #ops ");
 }
 
 #[test]
