@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use crate::harness::TestWorld;
 
-/// The length of the measurement. The processor time used depends only on this, not on how busy the machine is.
-const MEASURED: Duration = Duration::from_secs(3);
+/// The length of the measurement. It is long beside what the last message leaves to do, and beside a tick.
+const MEASURED: Duration = Duration::from_secs(15);
 /// Each process may use one in this many ticks of a core. A loop that spins uses nearly all.
 const ONE_IN: u64 = 30;
 
