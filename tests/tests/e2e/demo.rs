@@ -7,9 +7,10 @@ use crate::process::program;
 use crate::tmux::Tmux;
 
 #[test]
+#[cfg_attr(not(has_tmux), ignore = "needs tmux")]
 fn the_demo_shows_three_users_side_by_side() {
     let world = TestWorld::new();
-    let Some(mut tmux) = Tmux::find(&world) else { return };
+    let mut tmux = Tmux::new(&world);
     let mut demo = tmux.command(concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/demo"));
     let node = program("node");
     demo.arg("--programs").arg(Path::new(node.get_program()).parent().unwrap()).arg("total");

@@ -27,6 +27,8 @@ mod people;
 mod picture;
 mod private;
 mod relays;
+#[path = "../release/mod.rs"]
+mod release;
 mod remembered;
 mod resize;
 mod store;

@@ -24,7 +24,7 @@ pub(crate) fn program(name: &str) -> Command {
     assert!(
         path.exists(),
         "{} is missing: the command that builds the programs and runs these tests is \
-         `cargo test --release --workspace --locked`",
+         `cargo test --workspace --locked`",
         path.display()
     );
     let mut command = Command::new(path);

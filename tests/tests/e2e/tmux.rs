@@ -21,9 +21,13 @@ impl Tmux {
             eprintln!("skipped: tmux is missing (for example: apt-get install tmux)");
             return None;
         }
+        Some(Tmux::new(world))
+    }
+
+    pub(crate) fn new(world: &TestWorld) -> Tmux {
         let directory = world.data("tmux");
         std::fs::create_dir_all(&directory).unwrap();
-        Some(Tmux { directory, session: String::new() })
+        Tmux { directory, session: String::new() }
     }
 
     /// Returns a command that uses this server, without Decury's environment variables.

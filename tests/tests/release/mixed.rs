@@ -1,34 +1,41 @@
-//! Runs the programs of the release together with today's.
+//! Runs the programs of the releases together with today's.
 
 use std::fs;
+use std::net::UdpSocket;
 use std::path::PathBuf;
 use std::process::Command;
 
 use serde_json::Value;
 
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use crate::people::ask;
 use crate::process::{Process, program};
 
-/// The variable that names the directory with the release's `node` and `tracker`.
+/// The variable that names a directory with the programs of each release, by commit.
 const PROGRAMS: &str = "RELEASED_PROGRAMS";
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
 #[derive(Clone, Copy, Debug)]
 enum Build {
-    Released,
+    V0_1,
+    V0_2,
     Current,
 }
-use Build::{Current, Released};
+use Build::{Current, V0_1, V0_2};
 
-/// Each build in each role.
-const BOTH_WAYS: [(Build, Build); 2] = [(Released, Current), (Current, Released)];
+/// Each release with today's build, in both roles.
+const BOTH_WAYS: [(Build, Build); 4] = [(V0_1, Current), (Current, V0_1), (V0_2, Current), (Current, V0_2)];
 
 impl Build {
     fn program(self, name: &str) -> Command {
         let current = program(name);
-        let Released = self else { return current };
+        let commit = match self {
+            V0_1 => "b024a02",
+            V0_2 => "3ca1add",
+            Current => return current,
+        };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");
-        let mut released = Command::new(PathBuf::from(directory).join(name));
+        let mut released = Command::new(PathBuf::from(directory).join(commit).join(name));
         for (variable, value) in current.get_envs() {
             match value {
                 Some(value) => released.env(variable, value),
@@ -110,20 +117,39 @@ fn whisper(node: &mut RunningNode, to: &str, text: &str) -> Value {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_survive_a_merge_and_a_crash_in_every_order() {
-    for (order, (one, other)) in ORDERS.into_iter().flat_map(|order| BOTH_WAYS.map(|builds| (order, builds)))
-    {
-        eprintln!("{order}, with a tracker and a founder of the build {one:?}");
+fn groups_with_0_1_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_1, Current, Current, V0_1]);
+    merge_and_crash([Current, V0_1, V0_1, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_0_2_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_2, Current, Current, V0_2]);
+    merge_and_crash([Current, V0_2, V0_2, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_both_releases_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([Current, V0_1, V0_2, Current]);
+    merge_and_crash([V0_2, Current, V0_1, V0_2]);
+}
+
+/// The first build also runs the tracker.
+fn merge_and_crash(builds: [Build; 4]) {
+    for order in ORDERS {
+        eprintln!("{order}, with {builds:?}");
         let world = TestWorld::new();
-        let tracker = one.tracker(&world, &[]);
+        let tracker = builds[0].tracker(&world, &[]);
         let mut nodes = Vec::new();
-        for (name, build) in [("ann", one), ("bob", other), ("cid", other), ("dan", one)] {
+        for (name, build) in ["ann", "bob", "cid", "dan"].into_iter().zip(builds) {
             nodes.push(build.node(&world, name, &tracker, order));
             all_see(&nodes);
         }
         all_talk(&mut nodes, order, 100);
 
-        // Each side has both builds.
+        // Each side has two builds.
         for (node, others) in
             nodes.iter_mut().zip([["cid", "dan"], ["cid", "dan"], ["ann", "bob"], ["ann", "bob"]])
         {
@@ -157,7 +183,7 @@ fn groups_survive_a_merge_and_a_crash_in_every_order() {
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
     for (at, (one, other)) in
-        [Released, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+        [V0_1, V0_2, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
         eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
         let world = TestWorld::new();
@@ -213,7 +239,7 @@ fn invitations_and_files_work_between_the_builds() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn tokens_and_bans_meet_the_release_in_both_directions() {
+fn tokens_and_bans_meet_0_1_in_both_directions() {
     let world = TestWorld::new();
     let operate = |at: Build, tracker: &RunningTracker, words: &[&str]| {
         let mut operator = Current.program("tracker");
@@ -222,7 +248,7 @@ fn tokens_and_bans_meet_the_release_in_both_directions() {
     };
     let is_refused = |tracker: &RunningTracker| {
         let arguments = ["--ui", "json", "--tracker", &tracker.address];
-        let mut node = world.start_as(Released.program("node"), "bob", "bob", &arguments);
+        let mut node = world.start_as(V0_1.program("node"), "bob", "bob", &arguments);
         node.says("the tracker refused the sign-in");
         assert_eq!(node.ended().code, Some(1));
     };
@@ -230,18 +256,18 @@ fn tokens_and_bans_meet_the_release_in_both_directions() {
     fs::write(&token, "sesame").unwrap();
     let token = ["--token-file", token.to_str().unwrap()];
 
-    let old = Released.tracker(&world, &[]);
+    let old = V0_1.tracker(&world, &[]);
     let ann = Current.start(&world, "ann", &["--tracker", &old.address, "--tracker-token", "sesame"]);
     assert_eq!(ann.signs_in(), old.address);
-    assert!(operate(Released, &old, &["status", token[0], token[1]]).status.success());
-    let refused = operate(Released, &old, &["ban", "ann"]);
+    assert!(operate(V0_1, &old, &["status", token[0], token[1]]).status.success());
+    let refused = operate(V0_1, &old, &["ban", "ann"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("it must be updated"), "{refused:?}");
 
     let closed = Current.tracker(&world, &token);
     is_refused(&closed);
     closed.kill();
     let open = Current.tracker(&world, &[]);
-    let mut bob = Released.start(&world, "bob", &["--tracker", &open.address]);
+    let mut bob = V0_1.start(&world, "bob", &["--tracker", &open.address]);
     assert_eq!(bob.signs_in(), open.address);
     assert!(operate(Current, &open, &["ban", "bob"]).status.success());
     bob.notice("tracker_lost");
@@ -264,11 +290,16 @@ fn etcd(world: &TestWorld) -> (Process, String) {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_cluster_is_updated_one_tracker_at_a_time() {
+    update_cluster(V0_1);
+    update_cluster(V0_2);
+}
+
+fn update_cluster(release: Build) {
     let world = TestWorld::new();
     let (_etcd, url) = etcd(&world);
-    let old = Released.tracker(&world, &["--etcd", &url]);
-    let mut bob = Released.node(&world, "bob", &old, "total");
-    let mut ann = Released.node(&world, "ann", &old, "total");
+    let old = release.tracker(&world, &["--etcd", &url]);
+    let mut bob = release.node(&world, "bob", &old, "total");
+    let mut ann = release.node(&world, "ann", &old, "total");
     bob.sees("lobby", &["ann", "bob"]);
     bob.types("!keep lobby on");
     bob.notice("keep_on");
@@ -287,30 +318,30 @@ fn a_cluster_is_updated_one_tracker_at_a_time() {
 
     // A tracker of the release still starts on these keys, and works beside the new one.
     old.kill();
-    let old = Released.tracker(&world, &["--etcd", &url]);
-    let mut nodes = vec![Released.node(&world, "ann", &old, "total"), bob];
+    let old = release.tracker(&world, &["--etcd", &url]);
+    let mut nodes = vec![release.node(&world, "ann", &old, "total"), bob];
     gets_receipt(&nodes[0], &id, "delivered");
     all_see(&nodes);
     all_talk(&mut nodes, "total", 100);
     quit(nodes.remove(0));
     let id = whisper(&mut nodes[0], "ann", "after the update");
     gets_receipt(&nodes[0], &id, "stored");
-    gets_private(&Released.node(&world, "ann", &old, "total"), "after the update");
+    gets_private(&release.node(&world, "ann", &old, "total"), "after the update");
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn the_release_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_in_letters() {
+fn release_0_1_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_in_letters() {
     let world = TestWorld::new();
-    let tracker = Released.tracker(&world, &[]);
-    let [mut ann, mut bob] = [(Current, "ann"), (Released, "bob")]
-        .map(|(build, name)| build.node(&world, name, &tracker, "causal"));
+    let tracker = V0_1.tracker(&world, &[]);
+    let [mut ann, mut bob] =
+        [(Current, "ann"), (V0_1, "bob")].map(|(build, name)| build.node(&world, name, &tracker, "causal"));
     ann.sees("lobby", &["ann", "bob"]);
     for line in ["!nick José", "live", "!react ann +1", "!topic Camp"] {
         ann.types(line);
     }
     bob.hears("lobby", "ann", "live");
-    let cid = Released.node(&world, "cid", &tracker, "causal");
+    let cid = V0_1.node(&world, "cid", &tracker, "causal");
     assert!(cid.hears("lobby", "ann", "live")["proven"].is_null());
     assert_eq!(cid.messages("lobby", 3).len(), 3, "labels are no messages");
     quit(cid);
@@ -321,7 +352,7 @@ fn the_release_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_i
     let id = whisper(&mut ann, "bob", "sealed");
     gets_receipt(&ann, &id, "stored");
     quit(ann);
-    let bob = Released.node(&world, "bob", &tracker, "causal");
+    let bob = V0_1.node(&world, "bob", &tracker, "causal");
     gets_private(&bob, "sealed");
     assert_eq!(bob.messages("lobby", 1)[0]["text"], "mailed");
     assert!(bob.until("no complaint", |said| Some(
@@ -331,9 +362,9 @@ fn the_release_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_i
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn the_release_follows_a_removal_with_the_invitation_that_it_gets() {
+fn release_0_1_follows_a_removal_with_the_invitation_that_it_gets() {
     let world = TestWorld::new();
-    let [mut ann, mut bob, mut eve] = [(Current, "ann"), (Released, "bob"), (Released, "eve")]
+    let [mut ann, mut bob, mut eve] = [(Current, "ann"), (V0_1, "bob"), (V0_1, "eve")]
         .map(|(build, name)| build.start(&world, name, &["--no-tracker"]));
     ann.types("!j camp --secret");
     let line = ann.types("!invite");
@@ -348,4 +379,102 @@ fn the_release_follows_a_removal_with_the_invitation_that_it_gets() {
     bob.hears("camp", "ann", "after");
     eve.sees("camp", &["eve"]);
     assert!(eve.until("nothing new", |said| Some(said.lines.iter().all(|event| event["text"] != "after"))));
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn amendments_removals_tokens_and_bans_work_with_0_2() {
+    for (one, other) in [(V0_2, Current), (Current, V0_2)] {
+        let world = TestWorld::new();
+        let token = world.data("token");
+        fs::write(&token, "sesame").unwrap();
+        let tracker = one.tracker(&world, &["--token-file", token.to_str().unwrap()]);
+        let arguments = ["--tracker", &tracker.address, "--tracker-token", "sesame"];
+        let mut ann = one.start(&world, "ann", &arguments);
+        ask(&mut ann, "!nick Änne");
+        ask(&mut ann, "!j camp --secret");
+        let enter = |ann: &mut RunningNode, name| {
+            let mut node = other.start(&world, name, &arguments);
+            node.types(&format!("!j {}", ask(ann, "!invite")["text"].as_str().unwrap()));
+            node
+        };
+        let mut bob = enter(&mut ann, "bob");
+        let eve = enter(&mut ann, "eve");
+        ann.sees("camp", &["ann", "bob", "eve"]);
+        bob.event("the name", |event| event["display_name"] == "Änne");
+        for (text, change, kind) in [
+            ("helo", "!edit ID hello", "edited"),
+            ("oops", "!unsend ID", "unsent"),
+            ("tea?", "!react ID +1", "reaction"),
+        ] {
+            ann.types(text);
+            let id = bob.hears("camp", "ann", text)["id"].clone();
+            ann.types(&change.replace("ID", id.as_str().unwrap()));
+            bob.event(kind, |event| event["event"] == kind && event["id"] == id);
+        }
+        ann.types("!topic Summer");
+        bob.event("the title", |event| event["event"] == "topic" && event["text"] == "Summer");
+
+        ann.types("!remove eve");
+        assert_eq!(bob.notice("removed")["user"], "eve");
+        bob.types("after");
+        ann.hears("camp", "bob", "after");
+        let cid = enter(&mut ann, "cid");
+        cid.hears("camp", "bob", "after");
+        cid.event("the edit", |event| event["text"] == "hello");
+
+        let mut operator = other.program("tracker");
+        operator.args(["ban", "eve", "--tracker", &tracker.address, "--data"]);
+        assert!(operator.arg(world.data(&format!("tracker-{one:?}"))).output().unwrap().status.success());
+        eve.event("the ban", |event| event["code"] == "banned");
+        assert!(
+            eve.until("its events", |said| Some(said.lines.iter().all(|event| event["text"] != "after")))
+        );
+    }
+}
+
+/// Types a line at the example `replicated_map`, again while that has no quorum, and returns its answer.
+fn ask_map(map: &Process, line: &str) -> String {
+    for _ in 0..10 {
+        let count = map.until("its lines", |said| Some(said.lines.len()));
+        map.types(format!("{line}\n").into_bytes());
+        let answer = map.until("an answer", |said| said.lines.get(count).cloned());
+        if let Some(result) = answer.as_str().unwrap().strip_prefix(&format!("{line} ")) {
+            return result.to_owned();
+        }
+    }
+    panic!("the replica keeps refusing");
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn replicas_are_updated_and_rolled_back_one_at_a_time() {
+    let world = TestWorld::new();
+    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+    let addresses = sockets.map(|socket| socket.local_addr().unwrap().to_string());
+    let start = |build: Build, n: usize| {
+        let name = ["ann", "bob", "cid"][n];
+        let mut command = build.program("examples/replicated_map");
+        world.spawn(name, command.arg(name).args(&addresses[n..]).args(&addresses[..n]))
+    };
+    let mut maps = [start(V0_2, 0), start(V0_2, 1), start(Current, 2)];
+    // The state needs many messages.
+    let large = "x".repeat(50_000);
+    for key in 0..10 {
+        ask_map(&maps[key % 3], &format!("large{key}={large}"));
+    }
+    // Each build has to load the state once while only the other one holds it.
+    for (round, (build, n)) in
+        [(Current, 2), (Current, 0), (Current, 1), (V0_2, 0), (V0_2, 2)].into_iter().enumerate()
+    {
+        maps[n].kill();
+        ask_map(&maps[(n + 1) % 3], &format!("missed={round}"));
+        maps[n] = start(build, n);
+        assert_eq!(ask_map(&maps[n], "missed"), format!("is {round}"));
+        assert!(ask_map(&maps[n], "large9") == format!("is {large}"));
+        ask_map(&maps[n], &format!("back={round}"));
+        for map in &maps {
+            assert_eq!(ask_map(map, "back"), format!("is {round}"));
+        }
+    }
 }

@@ -1,0 +1,9 @@
+//! Guards the promises to users of each release: their programs keep working, and their data opens whole.
+//!
+//! The tests in `mixed` need the releases' programs. `scripts/release-check` builds those, and runs them.
+
+mod library;
+mod library_0_2;
+mod mixed;
+mod stored;
+mod versions;
