@@ -1,10 +1,12 @@
-//! Registers as a replicated state machine, and the verdict of `porcupine-rs` on a history of their use.
+//! Registers as a replicated state machine, and the verdict on a history of their use.
+
+#[cfg(feature = "porcupine")]
+mod porcupine;
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 use decury::StateMachine;
-use porcupine_rs::{Model, Operation, check_operations};
 use serde::{Deserialize, Serialize};
 
 /// Writes a value that no other command writes, and returns the register's former one. Registers begin with 0.
@@ -83,22 +85,37 @@ pub struct Called {
     pub seen: Seen,
 }
 
-#[derive(Clone, Debug)]
-struct Register;
+/// A call that has taken effect on a register.
+#[derive(Clone, Copy, Debug)]
+struct Access {
+    called: i64,
+    returned: i64,
+    seen: u64,
+    written: Option<u64>,
+}
 
-impl Model for Register {
-    type State = u64;
-    /// The value that the call saw, and the one that it wrote.
-    type Op = (u64, Option<u64>);
-    type Metadata = ();
-
-    fn init() -> u64 {
-        0
+/// Whether the calls of one register are linearizable.
+///
+/// Values are unique and each swap returns the former one, so only one order can fit: for each value its reads, then
+/// the swap that replaces it. In that order, no call may have returned before an earlier one began.
+fn is_linearizable(accesses: &[Access]) -> bool {
+    let mut by_value: BTreeMap<u64, Vec<Access>> = BTreeMap::new();
+    for &access in accesses {
+        by_value.entry(access.seen).or_default().push(access);
     }
-
-    fn step(state: &u64, &(seen, written): &Self::Op) -> (bool, u64) {
-        (seen == *state, written.unwrap_or(*state))
+    let mut value = 0;
+    let mut now = i64::MIN;
+    while let Some(mut seeing) = by_value.remove(&value) {
+        seeing.sort_by_key(|access| (access.written.is_some(), access.called));
+        for access in seeing {
+            if access.seen != value || access.returned < now {
+                return false;
+            }
+            now = now.max(access.called);
+            value = access.written.unwrap_or(value);
+        }
     }
+    by_value.is_empty()
 }
 
 /// Checks that the calls are linearizable, and that `writes` has every acknowledged swap once and no refused one.
@@ -107,19 +124,22 @@ impl Model for Register {
 /// not try all combinations. A wrong hint can only make it refuse a history.
 pub fn judge(calls: &[Called], writes: &[(u8, u64)]) -> Result<(), String> {
     let places: BTreeMap<u64, usize> = writes.iter().enumerate().map(|(at, write)| (write.1, at)).collect();
-    let mut registers: BTreeMap<u8, Vec<Operation<Register>>> = BTreeMap::new();
+    let mut registers: BTreeMap<u8, Vec<Access>> = BTreeMap::new();
     for &Called { register, written, at, seen } in calls {
-        let (return_time, seen) = match (seen, written.and_then(|value| places.get(&value))) {
+        let (returned, seen) = match (seen, written.and_then(|value| places.get(&value))) {
             (Seen::Value(at, value), _) => (at, value),
             (Seen::Unknown, Some(&place)) => (i64::MAX, value_after(&writes[..place], register)),
             (Seen::Unknown | Seen::Refused, _) => continue,
         };
-        let call =
-            Operation { client_id: None, call_time: at, return_time, op: (seen, written), metadata: None };
-        registers.entry(register).or_default().push(call);
+        registers.entry(register).or_default().push(Access { called: at, returned, seen, written });
     }
-    if let Some((register, calls)) = registers.iter().find(|(_, calls)| !check_operations(calls)) {
-        return Err(format!("the {} calls of register {register} are not linearizable", calls.len()));
+    for (register, accesses) in &registers {
+        let verdict = is_linearizable(accesses);
+        #[cfg(feature = "porcupine")]
+        assert_eq!(verdict, porcupine::accepts(accesses), "the checkers disagree on {accesses:?}");
+        if !verdict {
+            return Err(format!("the {} calls of register {register} are not linearizable", accesses.len()));
+        }
     }
     let is_wrong = |call: &&Called| match (call.seen, call.written.map(|value| places.contains_key(&value))) {
         (Seen::Value(..), Some(is_there)) => !is_there,
@@ -139,6 +159,29 @@ mod tests {
 
     fn call(written: Option<u64>, at: i64, seen: Seen) -> Called {
         Called { register: 0, written, at, seen }
+    }
+
+    #[test]
+    #[cfg(feature = "porcupine")]
+    fn porcupine_agrees_on_random_histories() {
+        let mut rng = decury::base::rng::Rng::from_seed(1);
+        let mut accepted = 0;
+        for _ in 0..20_000 {
+            let draw = |value| {
+                let called = rng.below(8) as i64;
+                let returned = called + 1 + rng.below(6) as i64;
+                Access {
+                    called,
+                    returned,
+                    seen: rng.below(value),
+                    written: rng.chance(1, 2).then_some(value),
+                }
+            };
+            let accesses: Vec<Access> = (1..=4).map(draw).collect();
+            assert_eq!(is_linearizable(&accesses), porcupine::accepts(&accesses), "{accesses:?}");
+            accepted += u32::from(is_linearizable(&accesses));
+        }
+        assert!(accepted > 500, "{accepted}");
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! Known difficult schedules, as scripts for the simulator.
 //!
 //! In a model, each of them broke the protocol or a plausible simplification of it. The tests have the names under
-//! which the schedules are known.
+//! which the schedules are known. The other tests in virtual time share this binary: `swarm`, `explore` and `corpora`.
 
 mod change;
+mod corpora;
+mod explore;
 mod introductions;
 mod latency;
 mod load;
@@ -16,6 +18,7 @@ mod reachability;
 mod relays;
 mod returning;
 mod safe;
+mod swarm;
 mod time_limits;
 mod total;
 mod worst_network;

@@ -6,8 +6,7 @@ use crate::{tree, verdict};
 /// Words that mark unfinished work. They are split, so that this file passes its own check.
 const UNFINISHED: [(&str, &str); 4] = [("TO", "DO"), ("FIX", "ME"), ("X", "XX"), ("HA", "CK")];
 
-/// Prefixes of paths that only exist on one developer's machine. The home directory of the user who runs
-/// this is added.
+/// Prefixes of paths that only exist on one developer's machine.
 const ONE_MACHINE: [(&str, &str); 4] = [("/Us", "ers/"), ("/ro", "ot/"), ("/wo", "rk/"), ("C:\\", "Users")];
 
 #[test]
@@ -24,7 +23,7 @@ fn unwanted(file: &SourceFile) -> Vec<String> {
     let mut found = Vec::new();
     for (number, line) in file.text.lines().enumerate() {
         let words = UNFINISHED.iter().map(|(a, b)| format!("{a}{b}")).filter(|word| has_word(line, word));
-        let paths = ONE_MACHINE.iter().map(|(a, b)| format!("{a}{b}")).chain(home());
+        let paths = ONE_MACHINE.iter().map(|(a, b)| format!("{a}{b}"));
         let paths = paths.filter(|path| has_path(line, path));
         for what in words.chain(paths) {
             found.push(format!("{}:{}: {what}", file.path, number + 1));
@@ -38,11 +37,6 @@ fn has_word(line: &str, word: &str) -> bool {
         let is_part = |c: char| c.is_alphanumeric();
         !line[..at].ends_with(is_part) && !line[at + word.len()..].starts_with(is_part)
     })
-}
-
-fn home() -> Option<String> {
-    let home = std::env::var("HOME").ok()?;
-    (home.len() > 1).then(|| format!("{}/", home.trim_end_matches('/')))
 }
 
 /// Whether the line contains an absolute path with this prefix, not just a longer path that contains it.

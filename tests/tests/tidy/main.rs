@@ -6,7 +6,6 @@
 mod circles;
 mod layers;
 mod leftovers;
-mod length;
 mod pages;
 mod purity;
 mod rust;

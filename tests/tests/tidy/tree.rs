@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use crate::rust;
 
@@ -27,18 +28,14 @@ impl SourceFile {
 
 /// Returns every Rust file of every crate, including tests.
 pub(crate) fn rust_files() -> Vec<SourceFile> {
-    let mut paths = Vec::new();
-    for name in CRATES {
-        walk(&root().join(name), &mut paths);
-    }
+    let mut paths = files();
+    paths.retain(|path| CRATES.iter().any(|name| path.starts_with(root().join(name))));
     read(paths, &["rs"])
 }
 
 /// Returns every text file that the project's authors have written.
 pub(crate) fn text_files() -> Vec<SourceFile> {
-    let mut paths = Vec::new();
-    walk(&root(), &mut paths);
-    read(paths, &["rs", "md", "toml", "sh", "yml", "yaml", "html", "css", "js", "txt", ""])
+    read(files(), &["rs", "md", "toml", "sh", "yml", "yaml", "html", "css", "js", "txt", ""])
 }
 
 /// Whether a file belongs to a state machine.
@@ -85,11 +82,24 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_path_buf()
 }
 
+/// Returns the files that git tracks, so that a contributor's own do not count. A copy without git is walked.
+fn files() -> Vec<PathBuf> {
+    let listed = Command::new("git").args(["ls-files", "-z", ":!fuzz/corpus"]).current_dir(root()).output();
+    let listed = listed.map(|output| output.stdout).unwrap_or_default();
+    let mut paths: Vec<PathBuf> =
+        String::from_utf8_lossy(&listed).split_terminator('\0').map(|path| root().join(path)).collect();
+    if paths.is_empty() {
+        walk(&root(), &mut paths);
+    }
+    paths
+}
+
 fn walk(directory: &Path, paths: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
-        let is_ours = !matches!(name.as_str(), "target" | ".git" | "corpus" | "node_modules");
+        let is_ours =
+            !name.starts_with('.') && !matches!(name.as_str(), "target" | "corpus" | "node_modules");
         if path.is_dir() && is_ours {
             walk(&path, paths);
         } else if path.is_file() && is_ours {

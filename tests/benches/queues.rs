@@ -1,7 +1,7 @@
 //! Measures what a message costs between arrival and delivery, without sockets.
 //!
 //! It measures the message order alone, and whole endpoints that are connected by hand. Figures are per delivery at
-//! one member. Run it with `cargo bench -p decury --bench queues`.
+//! one member. Run it with `cargo bench -p decury-tests --features criterion --bench queues`.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a benchmark controls its own input")]
 

@@ -1,4 +1,4 @@
-//! Measures encoding and decoding frames, and sealing and opening datagrams: `cargo bench -p decury --bench codec`.
+//! Measures encoding and decoding frames, and sealing and opening datagrams: `cargo bench -p decury-tests --features criterion --bench codec`.
 
 #![allow(clippy::unwrap_used, reason = "a benchmark decodes only what it has encoded")]
 
