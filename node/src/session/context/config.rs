@@ -56,6 +56,8 @@ pub enum TrackerChoice {
     /// The user has chosen them, or chosen to have none.
     #[default]
     Fixed,
+    /// The user has chosen them in an earlier run. This run continues if they are down or refuse the user.
+    Remembered,
     /// This process runs the tracker at all of its addresses, so invitations name one of those.
     Shared,
     /// The user has not chosen. The invitation to the first group may bring a tracker.
