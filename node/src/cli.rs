@@ -68,6 +68,10 @@ pub struct NodeArgs {
     #[arg(skip)]
     pub program: Program,
 
+    /// Whether `tracker` comes from a former start.
+    #[arg(skip)]
+    pub is_tracker_remembered: bool,
+
     /// Whether the page gets a new secret in place of the remembered one.
     #[arg(skip)]
     pub web_renew: bool,
@@ -330,6 +334,7 @@ impl NodeArgs {
             None if !self.no_tracker && self.tracker.is_empty() && self.tracker_key.is_none() => {
                 TrackerChoice::Open
             }
+            None if self.is_tracker_remembered => TrackerChoice::Remembered,
             _ => TrackerChoice::Fixed,
         }
     }

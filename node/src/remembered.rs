@@ -69,6 +69,7 @@ impl Remembered {
         } else if args.host.is_none() {
             args.tracker =
                 self.trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
+            args.is_tracker_remembered = !args.tracker.is_empty();
         }
         if args.host.is_none() {
             self.exchange_token(args);
