@@ -7,7 +7,7 @@ use std::mem::discriminant;
 
 use clap::Command;
 
-use crate::setting::{Setting, Value, find};
+use crate::setting::{Setting, find};
 
 /// Returns the settings that count. `settings` begin with the most specific source.
 pub(crate) fn winners<'a>(
@@ -16,7 +16,10 @@ pub(crate) fn winners<'a>(
 ) -> Result<Vec<&'a Setting>, clap::Error> {
     let mut winners: Vec<&Setting> = Vec::new();
     for setting in settings {
-        if winners.iter().any(|winner| winner.key == setting.key) {
+        if let Some(winner) = winners.iter().find(|winner| winner.key == setting.key) {
+            if discriminant(&winner.source) == discriminant(&setting.source) {
+                return Err(setting.refuse(&format!("{} cannot be used multiple times", setting.name())));
+            }
             continue;
         }
         // The first rival is from the most specific source.
@@ -45,6 +48,5 @@ fn are_rivals(command: &Command, a: &Setting, b: &Setting) -> bool {
         let rivals = find(command, &a.key).map(|option| command.get_arg_conflicts_with(option));
         rivals.into_iter().flatten().any(|rival| rival.get_long() == Some(&b.key))
     };
-    let is_on = |setting: &Setting| !matches!(setting.value, Value::Switch(false));
-    is_on(a) && is_on(b) && (excludes(a, b) || excludes(b, a))
+    !a.is_off() && !b.is_off() && (excludes(a, b) || excludes(b, a))
 }

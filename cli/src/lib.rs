@@ -15,6 +15,7 @@ pub mod platform;
 pub mod private_file;
 mod setting;
 pub mod small_text;
+mod switch;
 #[cfg(test)]
 mod temp_dir;
 pub mod typed_path;
@@ -48,8 +49,13 @@ pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str) -> P {
 /// Like [`parse`], but returns errors.
 ///
 /// The file at `default` may be missing. A file that the arguments name must exist.
-pub fn parse_from<P: Parser>(arguments: Vec<OsString>, default: Option<PathBuf>) -> Result<P, clap::Error> {
+pub fn parse_from<P: Parser>(
+    mut arguments: Vec<OsString>,
+    default: Option<PathBuf>,
+) -> Result<P, clap::Error> {
     let defined = P::command();
+    let mut settings = switch::take_spelled(&defined, &mut arguments);
+    let spelled = settings.len();
     // Rules between options hold for all sources together, so they are checked last.
     let lenient = with_each_option(P::command(), |option| own_sources(option).requires(Resettable::Reset));
     let typed =
@@ -59,20 +65,24 @@ pub fn parse_from<P: Parser>(arguments: Vec<OsString>, default: Option<PathBuf>)
             false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),
         })?;
 
-    let mut settings = typed_and_variables(&defined, &typed)?;
-    settings.extend(configured(&typed, &settings, default)?);
+    settings.extend(typed_and_variables(&defined, &typed)?);
+    for setting in configured(&typed, &settings, default)? {
+        settings.push(switch::from_word(&defined, setting));
+    }
     let winners = arg_conflicts::winners(&defined, &settings)?;
     let mut all = vec![OsString::from(defined.get_name())];
-    for setting in &settings {
+    for (place, setting) in settings.iter().enumerate() {
         let wins = winners.iter().any(|winner| std::ptr::eq(*winner, setting));
         let option = match setting.source {
             OptionSource::File(..) => Some(setting.option(&lenient)?),
             OptionSource::Variable(_) if wins => setting::find(&lenient, &setting.key),
+            OptionSource::CommandLine if place < spelled => setting::find(&lenient, &setting.key),
             _ => None,
         };
         let added = option.map(|option| setting.arguments(&lenient, option, &all[..1])).transpose()?;
         all.extend(added.filter(|_| wins).into_iter().flatten());
     }
+    all.extend(switch::negations(&defined, &winners));
     let of_subcommand = subcommand_variables(&defined, &lenient, &typed, &arguments)?;
     all.extend(setting::inserted(&arguments, of_subcommand).into_iter().skip(1));
     // A subcommand need not repeat the arguments that complete the program's configuration.

@@ -37,6 +37,11 @@ pub(crate) enum Value {
 }
 
 impl Setting {
+    /// Whether this turns a switch off.
+    pub(crate) fn is_off(&self) -> bool {
+        matches!(self.value, Value::Switch(false))
+    }
+
     /// Returns the arguments that give the option this value.
     ///
     /// The option's own parser checks them, so that an error can name the source. `path` is a command line that

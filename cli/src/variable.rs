@@ -8,6 +8,7 @@ use clap::Arg;
 
 use crate::setting::{OptionSource, Setting, Value};
 use crate::small_text::{in_quotes, trim};
+use crate::switch;
 
 /// Returns the setting of an option whose variable is set.
 pub(crate) fn read(option: &Arg) -> Option<Result<Setting, clap::Error>> {
@@ -26,10 +27,8 @@ fn value(option: &Arg, raw: OsString) -> Result<Value, &'static str> {
         return if crate::is_path(option) { Ok(Value::Texts(vec![raw])) } else { Err("is not valid UTF-8") };
     };
     let text = in_quotes(trim(given)).map_or(trim(given), trim);
-    let is_switch = !option.get_action().takes_values();
-    let needs_no_value = is_switch || option.get_num_args().is_some_and(|range| range.min_values() == 0);
-    let text = match is_on(text) {
-        Some(is_on) if needs_no_value => return Ok(Value::Switch(is_on)),
+    let text = match switch::position(option, text) {
+        Some(is_on) => return Ok(Value::Switch(is_on)),
         // This is often a mistake in a script, and the default in its place could be another key or directory.
         _ if text.is_empty() => return Err("is empty; give it a value, or unset it"),
         _ if crate::is_path(option) => given,
@@ -39,12 +38,4 @@ fn value(option: &Arg, raw: OsString) -> Result<Value, &'static str> {
         _ => text,
     };
     Ok(Value::Texts(vec![text.into()]))
-}
-
-fn is_on(text: &str) -> Option<bool> {
-    match text.to_ascii_lowercase().as_str() {
-        "1" | "true" | "t" | "yes" | "y" | "on" | "enable" | "enabled" => Some(true),
-        "" | "0" | "false" | "f" | "no" | "n" | "off" | "disable" | "disabled" => Some(false),
-        _ => None,
-    }
 }

@@ -139,7 +139,7 @@ fn an_error_names_the_line_and_what_was_expected() {
         ("port = [1, 2]", "FILE:1: the argument '--port <PORT>' cannot be used multiple times"),
         ("port = 70000", "70000 is not in 0..=65535"),
         ("port = true", "FILE:1: a value is required"),
-        ("stay = 'yes'", "FILE:1: unexpected value 'yes' for '--stay'"),
+        ("stay = 'maybe'", "FILE:1: unexpected value 'maybe' for '--stay'"),
         ("join = [[1]]", "FILE:1: expected text in quotes"),
         ("name = 1979-05-27", "FILE:1: expected text in quotes"),
         ("name = ann", "FILE:1: "),
@@ -225,4 +225,24 @@ fn an_option_that_needs_another_one_finds_it_in_any_source() {
     assert!(parse(&["--port", "1"], Some(&scratch.file("password = '1s'"))).is_ok());
     assert!(parse(&[], Some(&scratch.file("password = '1s'"))).unwrap_err().contains("--port"));
     assert!(!refusal("password = 'horse'\nport = 1").contains("horse"));
+}
+
+#[test]
+fn a_switch_takes_a_word_on_the_command_line_but_only_once() {
+    let scratch = ConfigDir::new();
+    let path = scratch.file("stay = 'yes'\nhost = 0");
+    let probe = parse(&["--stay=off", "--host=on", "--name=off"], Some(&path)).unwrap();
+    assert_eq!(
+        (probe.stay, probe.host.as_deref(), probe.name.as_deref()),
+        (false, Some("home"), Some("off"))
+    );
+    for (arguments, words) in [
+        (&["--stay=off", "--stay"][..], "--stay cannot be used multiple times"),
+        (&["--alone=on", "--host"], "--alone cannot be used with --host"),
+        (&["--stay=maybe"], "unexpected value 'maybe'"),
+        (&["--", "--stay=off"], "unexpected argument"),
+    ] {
+        let error = parse(arguments, None).unwrap_err();
+        assert!(error.contains(words), "{error}");
+    }
 }

@@ -12,6 +12,21 @@ pub fn login_name() -> Option<String> {
     ["USER", "LOGNAME", "USERNAME"].into_iter().find_map(|variable| std::env::var(variable).ok())
 }
 
+/// Whether stderr is systemd's journal, which other users may be able to read.
+#[cfg(unix)]
+pub fn is_stderr_journal() -> bool {
+    match (std::env::var("JOURNAL_STREAM"), rustix::fs::fstat(io::stderr())) {
+        (Ok(journal), Ok(stderr)) => journal == format!("{}:{}", stderr.st_dev, stderr.st_ino),
+        _ => false,
+    }
+}
+
+/// Windows has no journal.
+#[cfg(windows)]
+pub fn is_stderr_journal() -> bool {
+    false
+}
+
 /// Opens an address in the browser that `$BROWSER` names, or else in the desktop's. Does not wait for it.
 pub fn open_in_browser(url: &str) -> io::Result<()> {
     let is_set = |variable| std::env::var(variable).ok().filter(|value: &String| !value.is_empty());
