@@ -24,7 +24,9 @@ use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
 pub use own_name::{OwnName, ask_name};
-use values::{InvitationParser, address, address_and_port, history, peer, suspect_after, tracker};
+use values::{
+    InvitationParser, NoInvitation, address, address_and_port, history, peer, suspect_after, tracker,
+};
 
 /// A history below this size cannot hold one long message.
 const HISTORY_SMALL: u64 = 64 * 1024;
@@ -76,6 +78,10 @@ pub struct NodeArgs {
     #[arg(skip)]
     pub web_renew: bool,
 
+    /// Whether `host` comes from a former start.
+    #[arg(skip)]
+    pub is_host_remembered: bool,
+
     /// Invitation to a group, as !invite shows it. Nothing else is needed to join: no --join, --tracker or --peer
     #[arg(value_name = "INVITATION", value_parser = InvitationParser)]
     pub invitation: Option<Invitation>,
@@ -87,7 +93,7 @@ pub struct NodeArgs {
 
     /// Address of the tracker, as in 192.0.2.7 or tracker.example:7401; the default port is 7400. Several, separated by
     /// commas, are tried in turn [default: that of the invitation, or 127.0.0.1:7400]
-    #[arg(long, env = "DECURY_TRACKER", value_name = "ADDR", value_delimiter = ',', value_parser = tracker)]
+    #[arg(long, env = "DECURY_TRACKER", value_name = "ADDR", value_delimiter = ',', value_parser = NoInvitation(tracker))]
     pub tracker: Vec<HostName>,
 
     /// The only tracker's key to accept: the 64 digits that the tracker prints at its start [default: the key that this
@@ -105,16 +111,20 @@ pub struct NodeArgs {
         default_missing_value = HOSTED_AT, value_parser = address_and_port)]
     pub host: Option<SocketAddr>,
 
+    /// Run no tracker in this program
+    #[arg(long, env = "DECURY_NO_HOST", conflicts_with = "host")]
+    pub no_host: bool,
+
     /// Use no tracker; find peers with --peer, !peer or --discover instead
     #[arg(long, env = "DECURY_NO_TRACKER", conflicts_with_all = ["tracker", "host"])]
     pub no_tracker: bool,
 
     /// Address of a peer, as in 192.0.2.7:40715 or ann.example:40715. One is enough, because it introduces the peers
     /// that it knows. Can be repeated
-    #[arg(long, env = "DECURY_PEER", value_name = "ADDR", value_delimiter = ',', value_parser = peer)]
+    #[arg(long, env = "DECURY_PEER", value_name = "ADDR", value_delimiter = ',', value_parser = NoInvitation(peer))]
     pub peer: Vec<HostName>,
 
-    /// Find peers in the local network, and let them find this node (IP multicast, port 7468)
+    /// Find peers in the local network, and let them find this node (multicast and broadcast, port 7468)
     #[arg(long, env = "DECURY_DISCOVER")]
     pub discover: bool,
 
@@ -128,8 +138,8 @@ pub struct NodeArgs {
         value_parser = address)]
     pub bind: SocketAddr,
 
-    /// Address at which others can reach this node, as in 192.0.2.7, with a port if it differs from the one in --bind
-    /// [default: the addresses of this computer]
+    /// Address at which others can reach this node, as in 192.0.2.7, with a port if it differs from the one in --bind.
+    /// Codes for phones name it too [default: the addresses of this computer]
     #[arg(long, env = "DECURY_ADVERTISE", value_name = "ADDR", value_delimiter = ',', value_parser = address)]
     pub advertise: Vec<SocketAddr>,
 
@@ -145,7 +155,8 @@ pub struct NodeArgs {
 
     /// Group to join at the start, as in lobby, or as in ops:total to create it with that order (fifo, causal, total or
     /// safe). Can be repeated; typed text goes to the last group
-    #[arg(long, env = "DECURY_JOIN", value_name = "GROUP[:ORDER]", value_delimiter = ',')]
+    #[arg(long, env = "DECURY_JOIN", value_name = "GROUP[:ORDER]", value_delimiter = ',',
+        value_parser = NoInvitation(JoinArg::from_str))]
     pub join: Vec<JoinArg>,
 
     /// Front end: tui for the full screen, line for one stream of lines, json for programs; auto means line
@@ -343,7 +354,7 @@ impl NodeArgs {
     pub(crate) fn hosts_if_needed(&self) -> bool {
         let names_peers = self.invitation.is_some() || !self.peer.is_empty() || self.discover;
         let has_page = self.program == Program::Node && self.web.is_some();
-        has_page && self.tracker_choice() == TrackerChoice::Open && !names_peers
+        has_page && self.tracker_choice() == TrackerChoice::Open && !names_peers && !self.no_host
     }
 
     /// Returns the groups to join at the start. Typed text goes to the last one.
@@ -528,5 +539,17 @@ mod tests {
         );
         let error = read(&["node", first, &second[1..]]).unwrap_err();
         assert!(!error.contains(&second[1..]) && !error.contains(first), "{error}");
+    }
+
+    #[test]
+    fn an_invitation_behind_an_option_is_explained_and_never_repeated() {
+        let group = ("lobby".parse().unwrap(), Order::Causal, None);
+        let whole = Invitation::new(Incarnation(1), group, &[], "192.0.2.1:7400".parse().ok()).to_string();
+        for option in ["--join", "--peer", "--tracker"] {
+            let error = parse(&[option, &whole]).unwrap_err();
+            assert!(error.contains(&format!("invitation; give it without {option}")), "{error}");
+            assert!(!error.contains(&whole), "{error}");
+        }
+        assert!(parse(&["--join", "decury:total", "--tracker", "decury:7400"]).is_ok());
     }
 }

@@ -41,6 +41,9 @@ impl OwnTracker {
         let data = if keeps_data { DataPlace::OfPort } else { DataPlace::Memory };
         let token = args.host.and(args.tracker_token);
         let options = TrackerOptions { data, token, ..TrackerOptions::at(listen) };
+        if args.is_host_remembered {
+            return Ok(OwnTracker::resume(options));
+        }
         if args.host.is_some() {
             return Hosted::start(options).inspect(announce).map(OwnTracker::Running);
         }
@@ -60,6 +63,24 @@ impl OwnTracker {
             print_status(&format!("no tracker runs at {listen}; others can join with an invitation"));
         }
         Ok(own)
+    }
+
+    /// Runs the tracker of a former start. The computer may be in another network by now, so a failure is only reported.
+    fn resume(options: TrackerOptions) -> OwnTracker {
+        match Hosted::start(options) {
+            Ok(hosted) => {
+                print_status(&format!(
+                    "running your tracker at {} again; --no-host ends that",
+                    hosted.address()
+                ));
+                announce(&hosted);
+                OwnTracker::Running(hosted)
+            }
+            Err(error) => {
+                print_status(&format!("continuing without your tracker ({error}); --no-host forgets it"));
+                OwnTracker::Unavailable
+            }
+        }
     }
 
     /// Runs a tracker if its port is free and nodes will accept its key: a lasting one, and the `expected` one if any.

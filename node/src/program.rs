@@ -5,12 +5,13 @@ use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use decury::base::id::UserName;
+use decury_cli::data_dir::is_memory;
 use decury_cli::platform;
 use log::LevelFilter;
 
 use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name};
 use crate::model::Program;
-use crate::status::print_status;
+use crate::status::{hide_secrets, print_status};
 use crate::{data_dir, identity, pass_phrase, remembered, runtime};
 
 /// Exit code for a usage error.
@@ -43,9 +44,15 @@ pub fn main(program: Program) -> ExitCode {
         Some(NodeCommand::Identity { command }) => Some(command),
         None => None,
     };
+    // Only with a data directory can `decury --web` find the page of a service.
+    let is_page_found = program == Program::Decury && !args.data.as_deref().is_some_and(is_memory);
+    if is_page_found && platform::is_stderr_journal() {
+        hide_secrets();
+    }
     args.name = name(&args);
     let Some(name) = args.name.as_ref().map(|name| name.login) else {
-        return failed("no user name given; use --name USER", USAGE);
+        let or = if program == Program::Decury { ", or start decury once in a terminal" } else { "" };
+        return failed(&format!("no user name given; use --name USER{or}"), USAGE);
     };
     if let Some(warning) = args.warning() {
         print_status(&format!("{program}: {warning}"));

@@ -3,6 +3,7 @@
 //! They are small files beside the store, because the name leads to the store, and a second start cannot open that.
 
 use std::io::{self, ErrorKind, Write as _};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
@@ -33,6 +34,10 @@ pub(crate) struct Remembered {
     trackers: Vec<String>,
     /// The token of these trackers.
     tracker_token: Option<String>,
+    /// The address of `--host`.
+    host: Option<SocketAddr>,
+    /// The token that closes that tracker.
+    host_token: Option<String>,
     pub(crate) web_port: Option<u16>,
     web_secret: Option<String>,
 }
@@ -62,6 +67,7 @@ impl Remembered {
     /// Adds the remembered trackers to options that say nothing about trackers, and takes over what the options change.
     pub(crate) fn exchange(&mut self, args: &mut NodeArgs) {
         self.web_secret.take_if(|_| args.web_renew);
+        self.exchange_host(args);
         if args.no_tracker || !args.tracker.is_empty() {
             let trackers: Vec<String> = args.tracker.iter().map(HostName::to_string).collect();
             self.tracker_token.take_if(|_| !trackers.iter().all(|host| self.trackers.contains(host)));
@@ -76,15 +82,25 @@ impl Remembered {
         }
     }
 
+    /// Does the same for `--host`. Its token is kept too, so that a later start does not open a closed tracker.
+    fn exchange_host(&mut self, args: &mut NodeArgs) {
+        let is_ended = args.no_host || args.no_tracker || !args.tracker.is_empty();
+        if args.host.is_none() && !is_ended {
+            args.host = self.host;
+            args.is_host_remembered = self.host.is_some();
+        }
+        self.host = args.host;
+        let known = self.host_token.take();
+        if self.host.is_some() {
+            self.host_token = complete_token(args, known);
+        }
+    }
+
     /// Does the same for the token, which is remembered only together with its trackers.
     fn exchange_token(&mut self, args: &mut NodeArgs) {
-        let known = self
-            .tracker_token
-            .take()
-            .and_then(|token| HEXLOWER.decode(token.as_bytes()).ok()?.try_into().ok());
+        let known = self.tracker_token.take();
         if !self.trackers.is_empty() {
-            args.tracker_token = args.tracker_token.or(known.map(TrackerToken::from_bytes));
-            self.tracker_token = args.tracker_token.map(|token| HEXLOWER.encode(&token.to_bytes()));
+            self.tracker_token = complete_token(args, known);
         }
     }
 
@@ -116,6 +132,13 @@ impl Remembered {
             }
         }
     }
+}
+
+/// Gives the `known` token to options that have none. Returns the one to remember.
+fn complete_token(args: &mut NodeArgs, known: Option<String>) -> Option<String> {
+    let known = known.and_then(|token| HEXLOWER.decode(token.as_bytes()).ok()?.try_into().ok());
+    args.tracker_token = args.tracker_token.or(known.map(TrackerToken::from_bytes));
+    args.tracker_token.map(|token| HEXLOWER.encode(&token.to_bytes()))
 }
 
 /// Returns the name of the last start of `decury`.

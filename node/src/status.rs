@@ -1,6 +1,7 @@
 //! Lines of the program itself for the user. They go to stderr, unless the full screen hides that.
 
 use std::io::{self, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// The number of lines from before the screen that it repeats.
@@ -11,12 +12,26 @@ type Screen = Box<dyn Fn(&str) -> bool + Send>;
 
 static STATUS: Mutex<(Vec<String>, Option<Screen>)> = Mutex::new((Vec::new(), None));
 
+static HIDES_SECRETS: AtomicBool = AtomicBool::new(false);
+
+/// Keeps the page's secret out of all further lines on stderr.
+pub(crate) fn hide_secrets() {
+    HIDES_SECRETS.store(true, Ordering::Relaxed);
+}
+
+fn without_secret(line: &str) -> String {
+    let is_secret = |word: &str| word.starts_with("http") && word.contains('#');
+    let words = line.split(' ').map(|word| if is_secret(word) { "the page (decury --web)" } else { word });
+    words.collect::<Vec<_>>().join(" ")
+}
+
 /// Writes a line to the user. Errors are ignored, since the terminal may be closed.
 pub(crate) fn print_status(line: &str) {
     match &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner) {
         (_, Some(screen)) if screen(line) => return,
         (early, _) => early.extend((early.len() < EARLY_MAX).then(|| line.to_owned())),
     }
+    let line = if HIDES_SECRETS.load(Ordering::Relaxed) { &without_secret(line) } else { line };
     _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 

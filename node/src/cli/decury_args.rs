@@ -19,7 +19,7 @@ Each option can also be set in the environment, or by its long name in ~/.config
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 7] = [
+const HELP: [(&str, &str); 9] = [
     (
         "name",
         "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \
@@ -34,10 +34,16 @@ const HELP: [(&str, &str); 7] = [
         "ui",
         "Front end: tui for the full screen, line for screen readers and pipes, json for programs; auto means tui at a terminal",
     ),
+    (
+        "host",
+        "Also run a tracker in this program, and use it instead of --tracker, at every start until --no-host \
+         [default ADDR: 127.0.0.1:7400]",
+    ),
+    ("no_host", "Run no tracker in this program, and forget --host"),
     ("no_tracker", "Use no tracker, and forget the remembered one"),
     (
         "discover",
-        "Find others in the local network, and let them find you (the default; IP multicast, port 7468)",
+        "Find others in the local network, and let them find you (the default; multicast and broadcast, port 7468)",
     ),
     (
         "bind",

@@ -41,14 +41,38 @@ impl TypedValueParser for InvitationParser {
     }
 }
 
+/// Wraps the parser of an option that people may mistake for the place of an invitation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct NoInvitation<P>(pub(super) P);
+
+impl<P: TypedValueParser> TypedValueParser for NoInvitation<P> {
+    type Value = P::Value;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        option: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> Result<P::Value, clap::Error> {
+        self.0.parse_ref(command, option, value).map_err(|error| match option.and_then(clap::Arg::get_long) {
+            Some(option) if begins_invitation(value) => decury_cli::refused(format_args!(
+                "this looks like an invitation; give it without --{option}, as in {} 'decury:...'",
+                command.get_name()
+            )),
+            _ => error,
+        })
+    }
+}
+
+fn begins_invitation(argument: &OsStr) -> bool {
+    let text = argument.to_string_lossy().to_ascii_lowercase();
+    text.trim_start_matches(|c: char| !c.is_alphanumeric()).starts_with("decury:")
+}
+
 /// Makes one argument of a wrapped invitation that a shell has split at its line ends.
 pub(super) fn with_whole_invitation(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let is_option = |argument: &OsString| argument.as_encoded_bytes().starts_with(b"-");
-    let begins_invitation = |argument: &OsString| {
-        let text = argument.to_string_lossy().to_ascii_lowercase();
-        !is_option(argument) && text.trim_start_matches(|c: char| !c.is_alphanumeric()).starts_with("decury:")
-    };
-    if let Some(first) = arguments.iter().position(begins_invitation) {
+    if let Some(first) = arguments.iter().position(|word| !is_option(word) && begins_invitation(word)) {
         let words = first..first + arguments[first..].iter().take_while(|word| !is_option(word)).count();
         let whole = arguments[words.clone()].join(OsStr::new("\n"));
         arguments.splice(words, [whole]);

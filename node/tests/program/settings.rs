@@ -7,6 +7,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use clap::CommandFactory as _;
+use decury_node::cli::{DecuryArgs, NodeArgs};
+
 use crate::run::{NodeProgram, ProgramDir, program};
 
 /// A user's home directory, which is also the current one of the programs.
@@ -135,5 +138,88 @@ fn only_the_owner_can_read_the_data_also_in_a_directory_that_existed() {
             assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600, "{file:?}");
             fs::set_permissions(file, Permissions::from_mode(0o644)).unwrap();
         }
+    }
+}
+
+/// Returns the options of a program as its command line and its configuration file set them.
+fn options_of(is_decury: bool, arguments: &[&str], file: Option<PathBuf>) -> NodeArgs {
+    let arguments = ["program"].iter().chain(arguments).map(Into::into).collect();
+    match is_decury {
+        true => decury_cli::parse_from::<DecuryArgs>(arguments, file).unwrap().into(),
+        false => decury_cli::parse_from(arguments, file).unwrap(),
+    }
+}
+
+fn is_on(options: &NodeArgs, switch: &str) -> bool {
+    match switch {
+        "discover" => options.discover,
+        "no-discover" => options.no_discover && !options.discover,
+        "host" => options.host.is_some(),
+        "no-host" => options.no_host,
+        "no-tracker" => options.no_tracker,
+        "stay" => options.stay,
+        "web" => options.web.is_some(),
+        "web-renew" => options.web_renew,
+        _ => panic!("add --{switch} to this test"),
+    }
+}
+
+#[test]
+fn every_switch_means_the_same_as_option_variable_and_key() {
+    // Only a new process can have other variables, so the test runs itself for them.
+    const CASE: &str = "SWITCH_UNDER_TEST";
+    let wanted = std::env::var(CASE).ok();
+    let home = UserHome::new();
+    let file = |text: String| {
+        fs::write(home.join("switch.toml"), text).unwrap();
+        Some(home.join("switch.toml"))
+    };
+    for (is_decury, mut command) in [(true, DecuryArgs::command()), (false, NodeArgs::command())] {
+        command.build();
+        for option in command.get_arguments().filter(|it| it.get_num_args().unwrap().min_values() == 0) {
+            let (Some(key), Some(variable)) = (option.get_long(), option.get_env()) else { continue };
+            for (word, expected) in [("on", true), ("off", false)] {
+                let case = format!("{} {key} {word}", command.get_name());
+                let check = |arguments: &[&str], text| {
+                    assert_eq!(is_on(&options_of(is_decury, arguments, file(text)), key), expected, "{case}");
+                };
+                let opposite = format!("{key} = {}", !expected);
+                if let Some(wanted) = &wanted {
+                    if *wanted == case {
+                        check(&[], opposite);
+                        println!("checked {case}");
+                    }
+                    continue;
+                }
+                check(&[&format!("--{key}={word}")], opposite);
+                check(&[], format!("{key} = {expected}"));
+                check(&[], format!("{key} = '{word}'"));
+                let mut again = Command::new(std::env::current_exe().unwrap());
+                again.args(["--nocapture", "every_switch_means_the_same"]).env(CASE, &case);
+                let output = again.env(variable, word).output().unwrap();
+                assert!(
+                    String::from_utf8_lossy(&output.stdout).contains(&format!("checked {case}")),
+                    "{output:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_more_specific_source_decides_about_discovery_and_a_cancelled_negation_turns_nothing_on() {
+    let home = UserHome::new();
+    for (arguments, text, in_decury, in_node) in [
+        (&[][..], "", true, false),
+        (&["--discover"], "discover = false", true, true),
+        (&["--discover"], "no-discover = true", true, true),
+        (&["--no-discover"], "discover = false", false, false),
+        (&["--no-discover"], "discover = true", false, false),
+        (&[], "no-discover = false", true, false),
+        (&[], "no-discover = false\ndiscover = false", false, false),
+    ] {
+        fs::write(home.join("switch.toml"), text).unwrap();
+        let discovers = |is_decury| options_of(is_decury, arguments, Some(home.join("switch.toml"))).discover;
+        assert_eq!((discovers(true), discovers(false)), (in_decury, in_node), "{arguments:?} {text}");
     }
 }

@@ -1,7 +1,7 @@
 //! What `decury` remembers from one start to the next, and what a start says that cannot succeed.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::process::Command;
 
 use serde_json::Value;
@@ -139,4 +139,63 @@ fn only_the_first_start_asks_for_a_name_and_it_proposes_the_login() {
     terminal.until_line("camp>");
     terminal.press("!q\r");
     terminal.until_line("$");
+}
+
+#[test]
+fn a_hosted_tracker_returns_with_its_token_until_it_is_ended() {
+    let world = TestWorld::new();
+    for end in ["--no-host", "--host=off", "--no-tracker"] {
+        once(&world, &["--name", "ann", "--host=127.0.0.1:0", "--tracker-token", "open sesame"]);
+        let mut ann = start(&world, &[]);
+        ann.says("--no-host ends that");
+        let mut stranger = world.start("bob", &["--ui", "json", "--tracker", &ann.signs_in()]);
+        stranger.event("a refusal", |event| event["code"] == "token_needed");
+        stranger.ended();
+        ann.types("!q");
+        ann.ended();
+        for arguments in [&[end][..], &[]] {
+            let mut ann = start(&world, arguments);
+            assert_eq!(ann.event("ready", |event| event["event"] == "ready")["tracker"], Value::Null);
+            ann.types("!q");
+            assert!(!ann.ended().said.errors.concat().contains("tracker"), "after {end}");
+        }
+    }
+}
+
+#[test]
+fn groups_work_although_the_remembered_tracker_cannot_start() {
+    let world = TestWorld::new();
+    // No other test uses this address, so none takes the port in between.
+    let address = std::net::TcpListener::bind("127.0.35.2:0").unwrap().local_addr().unwrap();
+    once(&world, &["--name", "ann", &format!("--host={address}")]);
+    let _taken = std::net::TcpListener::bind(address).unwrap();
+    let ann = start(&world, &["--join", "camp"]);
+    ann.says("continuing without your tracker");
+    ann.sees("camp", &["ann"]);
+}
+
+#[test]
+fn the_journal_has_the_reason_for_a_failure_but_not_the_secret_of_the_page() {
+    let world = TestWorld::new();
+    let as_service = |arguments: &[&str]| {
+        let journal = fs::File::create(world.data("journal")).unwrap();
+        let file = journal.metadata().unwrap();
+        let mut decury = command(arguments);
+        decury.arg("--data").arg(world.data("ann"));
+        decury.env("JOURNAL_STREAM", format!("{}:{}", file.dev(), file.ino()));
+        let code = decury.stderr(journal).output().unwrap().status.code();
+        (code, fs::read_to_string(world.data("journal")).unwrap())
+    };
+    let (code, journal) = as_service(&["--web", "--stay"]);
+    assert!(journal.contains("start decury once in a terminal"), "{journal}");
+    let unit = include_str!("../../../node/decury.service");
+    assert!(unit.contains(&format!("\nRestartPreventExitStatus={}\n", code.unwrap())));
+
+    let first = start(&world, &["--name", "ann", "--web", "--data", world.data("ann").to_str().unwrap()]);
+    first.event("ready", |event| event["event"] == "ready");
+    let (_, journal) = as_service(&["--web", "--stay"]);
+    assert!(
+        journal.contains("ann is running already") && !journal.contains(secret(&page(&first))),
+        "{journal}"
+    );
 }
