@@ -1,4 +1,4 @@
-//! Sends and receives announcements in the local network by IP multicast.
+//! Sends and receives announcements in the local network by IP multicast, and by IPv4 broadcast for networks that drop it.
 //!
 //! There is one multicast group for each IP family, and one of them is enough. Announcements leave by each of the
 //! machine's interfaces, end at the first router, and also reach all listeners on the same machine.
@@ -9,6 +9,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 
+use super::broadcast::Subnets;
 use super::interfaces::Reach;
 use crate::wire::gossip::ANNOUNCEMENT_PORT as PORT;
 
@@ -41,6 +42,8 @@ struct MulticastGroup {
     /// Address of the only interface to use, or a wildcard for all interfaces of its family.
     bound: IpAddr,
     listeners: Vec<MulticastSocket>,
+    /// The machine's IPv4 networks, if this is that family.
+    subnets: Subnets,
 }
 
 /// A socket, and the interfaces on which it is in the group.
@@ -103,9 +106,15 @@ impl LocalNetwork {
     /// Returns whether there may be more.
     pub fn receive(&mut self, is_readable: bool, mut hand_over: impl FnMut(SocketAddr, &[u8])) -> bool {
         let mut more = false;
-        for listener in self.groups.iter_mut().flat_map(|group| &mut group.listeners) {
-            listener.readable |= is_readable;
-            more |= listener.receive(&mut hand_over);
+        for MulticastGroup { listeners, subnets, .. } in &mut self.groups {
+            for listener in listeners {
+                listener.readable |= is_readable;
+                more |= listener.receive(&mut |from, bytes| {
+                    if !subnets.is_unused(from.ip()) {
+                        hand_over(from, bytes);
+                    }
+                });
+            }
         }
         more
     }
@@ -113,7 +122,7 @@ impl LocalNetwork {
 
 impl MulticastGroup {
     fn open(bound: IpAddr, registry: &Registry, token: Token) -> io::Result<MulticastGroup> {
-        let mut group = MulticastGroup { bound, listeners: Vec::new() };
+        let mut group = MulticastGroup { bound, listeners: Vec::new(), subnets: Subnets::default() };
         group.follow_interfaces(registry, token)?;
         Ok(group)
     }
@@ -123,7 +132,12 @@ impl MulticastGroup {
     /// If they have changed, new sockets replace the old ones. That also leaves the group on vanished interfaces, which
     /// would count against the system's limit.
     fn follow_interfaces(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
-        let interfaces = self.interfaces()?;
+        let mut found = if_addrs::get_if_addrs()?;
+        found.sort_by_cached_key(Reach::of);
+        if let IpAddr::V4(bound) = self.bound {
+            self.subnets = Subnets::new(&found, bound, INTERFACES_MAX);
+        }
+        let interfaces = self.interfaces(found);
         if !self.listeners.iter().flat_map(|listener| &listener.interfaces).eq(&interfaces) {
             let open =
                 |some: &[Interface]| MulticastSocket::open(self.bound.is_ipv6(), some, registry, token);
@@ -133,7 +147,8 @@ impl MulticastGroup {
     }
 
     fn send(&self, bytes: &[u8]) -> io::Result<()> {
-        self.on_each(|listener, interface| listener.send_by(interface, bytes))
+        let multicast = self.on_each(|listener, interface| listener.send_by(interface, bytes));
+        if self.subnets.broadcast(bytes, PORT) { Ok(()) } else { multicast }
     }
 
     /// Does something on all interfaces. One on which it works is enough.
@@ -143,13 +158,11 @@ impl MulticastGroup {
     }
 
     /// Returns the interfaces to use, without duplicates.
-    fn interfaces(&self) -> io::Result<Vec<Interface>> {
-        let mut found = if_addrs::get_if_addrs()?;
+    fn interfaces(&self, mut found: Vec<if_addrs::Interface>) -> Vec<Interface> {
         found.retain(|interface| {
             let ip = interface.ip();
             ip.is_ipv6() == self.bound.is_ipv6() && (self.bound.is_unspecified() || self.bound == ip)
         });
-        found.sort_by_cached_key(Reach::of);
         let mut all = Vec::new();
         for interface in found {
             let named = match interface.ip() {
@@ -158,7 +171,7 @@ impl MulticastGroup {
             };
             all.extend(named.filter(|named| all.len() < INTERFACES_MAX && !all.contains(named)));
         }
-        Ok(all)
+        all
     }
 }
 

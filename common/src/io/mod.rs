@@ -34,6 +34,7 @@
 //! every call is bounded. If some is left, the next `wait` does not sleep.
 
 mod bind;
+mod broadcast;
 mod clock;
 mod dialable;
 mod driver;
@@ -41,6 +42,7 @@ mod entropy;
 mod interfaces;
 pub mod limits;
 mod local_network;
+mod overflow;
 mod resolver;
 mod sources;
 mod spin_guard;

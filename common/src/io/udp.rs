@@ -20,6 +20,7 @@ use super::limits::{
     SOCKET_BUFFER_BYTES, UDP_BUFFER_BYTES, UDP_BUFFERS, UDP_BUFFERS_PER_TURN, UDP_PAYLOAD_MAX,
     UDP_TRANSMITS_PER_TURN,
 };
+use super::overflow::OverflowWatch;
 use super::sources::AskedAddresses;
 use crate::base::address::{canonical, is_dialable};
 use crate::base::time::Instant;
@@ -57,6 +58,7 @@ pub struct Udp {
     token: Token,
     local: SocketAddr,
     receive_buffer: usize,
+    overflow: OverflowWatch,
     buffers: Vec<u8>,
     readable: bool,
     blocked: Option<Blocked>,
@@ -83,7 +85,6 @@ impl Udp {
             Ok(())
         })?;
         let receive_buffer = socket.recv_buffer_size()?;
-        warn_if_small(receive_buffer);
 
         let mut socket = mio::net::UdpSocket::from_std(socket.into());
         let offload = prepare(&socket)?;
@@ -95,6 +96,7 @@ impl Udp {
             registry: registry.try_clone()?,
             token,
             receive_buffer,
+            overflow: OverflowWatch::new(receive_buffer),
             buffers: vec![0; UDP_BUFFERS * UDP_BUFFER_BYTES],
             readable: true,
             blocked: None,
@@ -182,6 +184,9 @@ impl Udp {
     /// Returns whether there may be more that the socket would accept.
     pub fn transmit(&mut self, now: Instant, machine: &mut dyn Machine) -> bool {
         self.sources.expire(now);
+        if let Some(warning) = self.overflow.check(now, self.stats.datagrams_received, &self.socket) {
+            log::warn!("{warning}");
+        }
         for _ in 0..UDP_TRANSMITS_PER_TURN {
             if !self.is_writable() {
                 return false;
@@ -363,18 +368,6 @@ fn allow_fragments(socket: &mio::net::UdpSocket) {
     }
     #[cfg(not(any(target_os = "linux", target_os = "android")))]
     let _ = socket;
-}
-
-fn warn_if_small(receive_buffer: usize) {
-    let doubled = cfg!(any(target_os = "linux", target_os = "android"));
-    let granted = if doubled { receive_buffer / 2 } else { receive_buffer };
-    if granted < SOCKET_BUFFER_BYTES {
-        let (granted, asked) = (granted / 1024, SOCKET_BUFFER_BYTES / 1024);
-        let hint = if doubled { " (sysctl net.core.rmem_max raises the limit)" } else { "" };
-        log::warn!(
-            "the UDP receive buffer has only {granted} of {asked} KiB, so more datagrams may be lost{hint}"
-        );
-    }
 }
 
 /// Returns the address as a dual-stack socket writes it.

@@ -11,6 +11,7 @@ pub(crate) const ALL: &[(&str, fn())] = &[
     ("a_host_that_starts_without_a_network_says_so_and_meets_others_later", without_network),
     ("a_firewall_gets_a_hint_with_the_ports_that_open_it", firewall),
     ("a_second_user_of_one_host_gets_another_port", port_in_use),
+    ("hosts_meet_with_only_broadcast_or_only_multicast", one_way),
 ];
 
 fn talk(ann: &mut RunningNode, bob: &RunningNode, text: &str) {
@@ -73,4 +74,15 @@ fn port_in_use() {
     let bob = lab.decury("ann", &["--name", "bob", "--join", "camp"]);
     bob.says("another program has the UDP port 7467");
     talk(&mut ann, &bob, "next door");
+}
+
+fn one_way() {
+    for dropped in ["multicast", "broadcast"] {
+        let lab = TestLab::new(2);
+        for name in ["ann", "bob"] {
+            lab.filter(name, "input", &format!("udp dport 7468 meta pkttype {dropped}"));
+        }
+        let [mut ann, bob] = ["ann", "bob"].map(|name| lab.decury(name, &["--name", name, "--join", "camp"]));
+        talk(&mut ann, &bob, "hello");
+    }
 }
