@@ -1,13 +1,16 @@
 //! `--metrics ADDR`: the tracker's status for Prometheus, over HTTP.
 //!
 //! A thread asks the tracker itself, like `tracker status`, so a scrape also shows that the tracker answers. It serves
-//! one request at a time. A library for HTTP would bring a hundred times the code for this one page.
+//! one request at a time.
 
 use std::fmt::Write as _;
 use std::io::{self, Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::thread;
 use std::time::{Duration, Instant};
+
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimePrinter;
 
 use crate::ask::{AskError, status};
 use crate::protocol::status::TrackerStatus;
@@ -17,6 +20,8 @@ use crate::protocol::token::TrackerToken;
 const PATIENCE: Duration = Duration::from_secs(2);
 /// Longest request, in bytes.
 const REQUEST_MAX: usize = 8 * 1024;
+/// Most header fields of a request.
+const FIELDS_MAX: usize = 100;
 
 /// Starts to serve the status of the tracker at this address. Returns the address of the page.
 pub(crate) fn serve(
@@ -40,35 +45,69 @@ pub(crate) fn serve(
 fn answer(mut client: TcpStream, tracker: SocketAddr, token: Option<TrackerToken>) -> io::Result<()> {
     let deadline = Instant::now() + PATIENCE;
     client.set_write_timeout(Some(PATIENCE))?;
-    let (mut request, mut part) = (Vec::new(), [0; 1024]);
-    while !request.windows(4).any(|end| end == b"\r\n\r\n") && request.len() < REQUEST_MAX {
-        // Otherwise a client that sends byte by byte could keep all others out.
-        let left = deadline.checked_duration_since(Instant::now()).ok_or(io::ErrorKind::TimedOut)?;
-        client.set_read_timeout(Some(left))?;
-        match client.read(&mut part)? {
+    let mut request = Vec::new();
+    let mut part = [0; 1024];
+    let response = loop {
+        match read_until(&mut client, &mut part, deadline)? {
             0 => return Ok(()),
             count => request.extend_from_slice(&part[..count]),
         }
-    }
-    let response = respond(&request, || status(&[tracker], token));
-    client.write_all(response.as_bytes())
+        if let Some(response) = respond(&request, || status(&[tracker], token)) {
+            break response;
+        }
+    };
+    client.write_all(response.as_bytes())?;
+    // Closing with unread bytes would reset the connection, and the client might lose the response.
+    client.shutdown(Shutdown::Write)?;
+    while read_until(&mut client, &mut part, deadline)? > 0 {}
+    Ok(())
 }
 
-/// Returns the response to a request.
-fn respond(request: &[u8], status: impl FnOnce() -> Result<TrackerStatus, AskError>) -> String {
-    let path = request.split(|byte| *byte == b' ').nth(1).unwrap_or_default();
-    let (code, text) = match path {
-        b"/metrics" => match status() {
+/// Reads with one deadline for all parts. Otherwise a client that sends byte by byte could keep all others out.
+fn read_until(client: &mut TcpStream, part: &mut [u8], deadline: Instant) -> io::Result<usize> {
+    let left = deadline.checked_duration_since(Instant::now()).ok_or(io::ErrorKind::TimedOut)?;
+    client.set_read_timeout(Some(left))?;
+    client.read(part)
+}
+
+/// Returns the response to a request, or `None` while that is incomplete.
+fn respond(bytes: &[u8], status: impl FnOnce() -> Result<TrackerStatus, AskError>) -> Option<String> {
+    let mut fields = [httparse::EMPTY_HEADER; FIELDS_MAX];
+    let mut request = httparse::Request::new(&mut fields);
+    let (code, text) = match request.parse(bytes) {
+        Ok(httparse::Status::Partial) if bytes.len() < REQUEST_MAX => return None,
+        Ok(httparse::Status::Partial) | Err(httparse::Error::TooManyHeaders) => {
+            ("431 Request Header Fields Too Large", "the request is too long\n".to_owned())
+        }
+        Err(error) => ("400 Bad Request", format!("{error}\n")),
+        Ok(_) if request.path.map(path) != Some("/metrics") => {
+            ("404 Not Found", "the metrics are at /metrics\n".to_owned())
+        }
+        Ok(_) if !matches!(request.method, Some("GET" | "HEAD")) => {
+            ("405 Method Not Allowed", "use GET or HEAD\n".to_owned())
+        }
+        Ok(_) => match status() {
             Ok(status) => ("200 OK", page(&status)),
             Err(error) => ("503 Service Unavailable", format!("{error}\n")),
         },
-        _ => ("404 Not Found", "the metrics are at /metrics\n".to_owned()),
     };
-    format!(
-        "HTTP/1.1 {code}\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\nContent-Length: {}\r\n\
-         Connection: close\r\n\r\n{text}",
+    let date = DateTimePrinter::new().timestamp_to_rfc9110_string(&Timestamp::now()).unwrap_or_default();
+    let body = if request.method == Some("HEAD") { "" } else { &text };
+    Some(format!(
+        "HTTP/1.1 {code}\r\nDate: {date}\r\nAllow: GET, HEAD\r\n\
+         Content-Type: text/plain; version=0.0.4; charset=utf-8\r\nContent-Length: {}\r\n\
+         Connection: close\r\n\r\n{body}",
         text.len()
-    )
+    ))
+}
+
+/// Returns the path of a request's target, which may have a query, and may be a whole URL.
+fn path(target: &str) -> &str {
+    let target = target.split_once('?').map_or(target, |(before, _)| before);
+    match target.split_once("://") {
+        Some((_, rest)) if !target.starts_with('/') => rest.find('/').map_or("/", |at| &rest[at..]),
+        _ => target,
+    }
 }
 
 fn page(status: &TrackerStatus) -> String {
@@ -100,15 +139,45 @@ mod tests {
     #[test]
     fn the_page_has_each_figure_with_its_kind() {
         let status = || Ok(TrackerStatus { users: 3, requests: 7, ..TrackerStatus::default() });
-        let response = respond(b"GET /metrics HTTP/1.1\r\n\r\n", status);
+        let response = respond(b"GET /metrics HTTP/1.1\r\n\r\n", status).unwrap();
         assert!(response.starts_with("HTTP/1.1 200 OK\r\n"), "{response}");
         let body = response.split_once("\r\n\r\n").unwrap().1;
         assert!(response.contains(&format!("Content-Length: {}\r\n", body.len())));
         for line in ["# TYPE decury_users gauge", "decury_users 3", "# TYPE decury_requests_total counter"] {
             assert!(body.lines().any(|its| its == line), "{line}: {body}");
         }
-        for request in [&b"GET / HTTP/1.1\r\n\r\n"[..], b"", b"\xff"] {
-            assert!(respond(request, status).starts_with("HTTP/1.1 404"));
+    }
+
+    fn response(request: &str) -> Option<String> {
+        respond(request.as_bytes(), || Ok(TrackerStatus::default()))
+    }
+
+    #[test]
+    fn each_request_gets_its_status_code() {
+        for (request, code) in [
+            ("GET /metrics?a=b HTTP/1.1\r\nHost: x\r\n\r\n", 200),
+            ("GET http://x:9100/metrics?a=b://c/ HTTP/1.1\r\nHost: x\r\n\r\n", 200),
+            ("\r\nGET /metrics HTTP/1.0\n\n", 200),
+            ("GET / HTTP/1.1\r\n\r\n", 404),
+            ("GET /metrics2 HTTP/1.1\r\n\r\n", 404),
+            ("DELETE /metrics HTTP/1.1\r\n\r\n", 405),
+            ("\u{ff}", 400),
+            (&format!("GET /metrics HTTP/1.1\r\nCookie: {}", "x".repeat(REQUEST_MAX)), 431),
+        ] {
+            let response = response(request).unwrap();
+            assert!(response.starts_with(&format!("HTTP/1.1 {code} ")), "{request}: {response}");
+            assert!(response.contains(" GMT\r\nAllow: GET, HEAD\r\n"), "{response}");
+        }
+        assert_eq!(response("GET /metrics HTTP/1.1\r\n"), None);
+    }
+
+    #[test]
+    fn head_has_the_length_of_the_body_but_no_body() {
+        for path in ["/metrics", "/"] {
+            let [get, head] =
+                ["GET", "HEAD"].map(|it| response(&format!("{it} {path} HTTP/1.1\r\n\r\n")).unwrap());
+            let length = format!("Content-Length: {}\r\n", get.split_once("\r\n\r\n").unwrap().1.len());
+            assert!(head.contains(&length) && head.ends_with("\r\n\r\n"), "{head}");
         }
     }
 }
