@@ -190,7 +190,7 @@ const AFTER_HELP: &str = "A duration is a number and a unit: us, ms or s, as in 
     environment, and the environment overrides the file. In the file, use the long names:\n  \
     listen = \"0.0.0.0:7400\"\n\n\
     Configuration file: ~/.config/decury/tracker.toml (or decury/tracker.toml in $XDG_CONFIG_HOME)\n\
-    Set RUST_LOG=info to see on stderr who signs in and out.";
+    At a terminal, stderr shows who signs in, joins and leaves. Elsewhere, set RUST_LOG=info for that.";
 
 /// Name of the configuration file, in the directory `decury` of the XDG configuration directory.
 const CONFIG_FILE: &str = "tracker.toml";

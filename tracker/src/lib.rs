@@ -25,6 +25,8 @@ pub mod host;
 #[cfg(feature = "io")]
 mod limit_args;
 pub mod limits;
+#[cfg(feature = "io")]
+mod logger;
 #[cfg(feature = "meeting")]
 pub mod meeting;
 #[cfg(feature = "io")]

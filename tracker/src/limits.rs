@@ -35,7 +35,7 @@ pub const RELAYED_CONFIRM_EVERY: u32 = 8 * 1024;
 pub const USERS_MAX: usize = 32_768;
 /// Groups that a tracker knows at a time.
 pub const ALL_GROUPS_MAX: usize = 16_384;
-/// Accounts that a tracker keeps. It also remembers this many guests while it runs.
+/// Accounts that a tracker keeps. It also remembers this many of its latest guests while it runs.
 pub const NAMES_MAX: usize = 65_536;
 /// Time for which the name of a deleted account stays reserved for its owner.
 pub const RESERVED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -66,6 +66,9 @@ pub const LETTER_COMPLETE_WITHIN: Duration = Duration::from_secs(60 * 60);
 pub const MAIL_ITEM_COST: usize = 512;
 /// Bytes that wait in all mailboxes together.
 pub const ALL_MAILBOXES_BYTES: usize = 1024 * 1024 * 1024;
+/// Absence after which a user gets no letters while the mailboxes are nearly full. So abandoned accounts leave room for
+/// those in use.
+pub const DORMANT_AFTER: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// Sealed bytes in one part of a letter.
 pub const LETTER_PART_MAX: usize = 8 * 1024 + 64;
 /// Parts of one letter.
@@ -104,6 +107,11 @@ pub const ROSTER_PAGE_MAX: usize = 128;
 
 /// Run reports that a tracker keeps. New reports replace the oldest ones.
 pub const RUNS_MAX: usize = 1_000;
+
+/// Returns the amount above which accounts or mailboxes are nearly full: three quarters of their limit.
+pub(crate) const fn nearly_full(limit: usize) -> usize {
+    limit - limit / 4
+}
 
 /// The limits that an operator can set. The defaults are the constants above.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use crate::data::DataPlace;
 use crate::host::{StartError, Tracker, TrackerOptions};
 use crate::protocol::messages::TrackerRequest;
 use crate::protocol::token::TrackerToken;
-use crate::{reports, users};
+use crate::{logger, reports, users};
 use decury_cli::platform::signals::Signals;
 use serde_json::json;
 use thiserror::Error;
@@ -32,9 +32,7 @@ enum TrackerFailure {
 /// Runs the program with these arguments, which begin with its name.
 pub fn main(arguments: Vec<OsString>) -> ExitCode {
     let task = Cli::read(arguments);
-    let mut logger = env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("warn"));
-    // This library can log whole requests to etcd, and with them the password.
-    logger.filter_module("ureq_proto", log::LevelFilter::Off).init();
+    logger::install();
     let done = match task {
         TrackerTask::Serve(options) => run(*options),
         TrackerTask::Reports { trackers, token, json } => {

@@ -1,8 +1,11 @@
 //! Tests of the tracker: nodes need it only to find each other.
 
+use portable_pty::CommandBuilder;
 use serde_json::Value;
 
 use crate::harness::{RunningNode, TestWorld};
+use crate::process::program;
+use crate::pseudo_terminal::PseudoTerminal;
 
 /// Waits until the node has reported this many notices of a kind.
 fn notices(node: &RunningNode, kind: &str, count: usize) {
@@ -146,4 +149,32 @@ fn a_hung_tracker_counts_as_lost_and_is_used_again_when_it_continues() {
     tracker.signal("CONT");
     assert_eq!(ann.answer(line)["groups"][0]["members"], 2);
     ann.notice("tracker_back");
+}
+
+#[test]
+fn at_a_terminal_the_tracker_shows_what_users_do() {
+    let world = TestWorld::new();
+    let mut command = CommandBuilder::new(program("tracker").get_program());
+    command.args(["--listen", "127.0.0.1:0", "--heartbeat", "200ms", "--lease", "4s"]);
+    let tracker = PseudoTerminal::spawn_as(command, &[]);
+    tracker.shows("its key is");
+    let address = tracker.screen(|screen| screen.contents().split_whitespace().nth(2).unwrap().to_owned());
+    let [mut ann, bob, mut cid] = ["ann", "bob", "cid"].map(|name| {
+        let node = world.node(name, &["--tracker", &address]);
+        tracker.shows(&format!("{name} has signed in from 127.0.0.1"));
+        node
+    });
+    bob.signal("STOP");
+    for (line, shown) in [
+        ("!j lobby", "ann has joined #lobby"),
+        ("!e lobby", "ann has left #lobby"),
+        ("!j attic --secret", "ann has joined a secret group"),
+        ("!q", "ann has signed out"),
+    ] {
+        ann.types(line);
+        tracker.shows(shown);
+    }
+    cid.kill();
+    tracker.shows("cid has lost the connection");
+    tracker.shows("bob has missed the heartbeats");
 }

@@ -7,15 +7,14 @@ use crate::protocol::tracker_key::TrackerKey;
 
 use decury::gossip::HostName;
 
-/// The number of remembered trackers.
-const TRACKERS_MAX: usize = 64;
-
 /// The keys that this node accepts.
 #[derive(Clone, Debug, Default)]
 pub struct KnownTrackers {
     /// The only key to accept, if the user has given one.
     only: Option<TrackerKey>,
     /// The keys by the hosts that the user has named. So a forged answer of a name server leads to no new tracker.
+    ///
+    /// Only the user adds hosts, by an option or an invitation, so they need no limit.
     keys: BTreeMap<HostName, TrackerKey>,
     /// The host behind each address.
     hosts: BTreeMap<SocketAddr, HostName>,
@@ -66,7 +65,23 @@ impl KnownTrackers {
     }
 
     fn insert(&mut self, host: HostName, key: TrackerKey) -> Option<HostName> {
-        let has_room = self.keys.len() < TRACKERS_MAX || self.keys.contains_key(&host);
-        (has_room && self.keys.insert(host.clone(), key) != Some(key)).then_some(host)
+        (self.keys.insert(host.clone(), key) != Some(key)).then_some(host)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_tracker_is_pinned_however_many_came_before() {
+        let mut known = KnownTrackers::default();
+        let trackers = (1..=1_000).map(|port| SocketAddr::from(([192, 0, 2, 1], port)));
+        for tracker in trackers.clone() {
+            assert!(known.learn(tracker, TrackerKey([1; 32])).is_some());
+        }
+        for tracker in trackers {
+            assert_eq!(known.conflict(tracker, TrackerKey([2; 32])), Some(TrackerKey([1; 32])));
+        }
     }
 }

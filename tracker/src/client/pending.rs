@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use crate::limits::{ALL_GROUPS_MAX, LISTING_MAX};
 use crate::protocol::mail::MailItem;
 use crate::protocol::messages::{GroupEntry, TrackerAnswer, TrackerRefusal, TrackerRequest, UserEntry};
 use decury::base::limits::GROUPS_MAX;
@@ -21,7 +22,9 @@ pub(super) const QUESTIONS_MAX: usize = 128;
 /// The number of further questions that may be pending if they leave groups.
 const LEAVES_MAX: usize = GROUPS_MAX;
 /// The number of answers that make up one list, which bounds what a misbehaving tracker can make this node store.
-const PAGES_MAX: usize = 64;
+///
+/// It is enough for all groups. A list of users says if there are more.
+const PAGES_MAX: usize = ALL_GROUPS_MAX.div_ceil(LISTING_MAX);
 /// The number of answers with mail that are handled together. The next ones follow when their content is on the disk.
 const MAIL_PAGES_MAX: usize = 16;
 
@@ -179,7 +182,8 @@ impl PendingQuestion {
 #[cfg(test)]
 mod tests {
     use crate::protocol::mail::MailContent;
-    use decury::base::id::{Incarnation, MemberId, MessageId};
+    use decury::base::id::{GroupId, Incarnation, MemberId, MessageId};
+    use decury::order::Order;
 
     use super::*;
 
@@ -198,5 +202,26 @@ mod tests {
             }
         }
         panic!("no answer");
+    }
+
+    #[test]
+    fn the_groups_of_a_full_tracker_are_all_listed() {
+        let entry = |number| {
+            let name = format!("g{number:05}").parse().unwrap();
+            GroupEntry { name, id: GroupId::of(name, Order::Causal), order: Order::Causal, members: 1 }
+        };
+        let mut all = (0..ALL_GROUPS_MAX).map(entry).peekable();
+        let mut pending = PendingQuestions::default();
+        pending.add(Instant::ZERO, 1, TrackerQuestion::Groups).unwrap();
+        let mut answer = None;
+        while pending.take_unsent().is_some() {
+            let groups = all.by_ref().take(LISTING_MAX).collect();
+            let page = TrackerAnswer::Groups { groups, more: all.peek().is_some() };
+            answer = pending.handle_answer(Instant::ZERO, 1, Ok(page));
+        }
+        let Some(TrackerClientEvent::Answer { result: Ok(Reply::Groups(groups)), .. }) = answer else {
+            panic!()
+        };
+        assert_eq!(groups.len(), ALL_GROUPS_MAX);
     }
 }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::bans::BAN;
 use super::mailboxes::MAIL;
 use super::{Directory, DirectoryOutcome, SessionId};
-use crate::limits::{NAMES_MAX, RESERVED_FOR, SEEN_EVERY};
+use crate::limits::{DORMANT_AFTER, NAMES_MAX, RESERVED_FOR, SEEN_EVERY};
 use crate::protocol::messages::{SignIn, TrackerRefusal};
 use crate::store::{KeyValue, LIVE, SEALED, StoreChange};
 
@@ -150,6 +150,17 @@ impl Directory {
     /// Returns the key of a user with an account.
     pub fn account_key(&self, name: UserName) -> Option<UserKey> {
         self.accounts.get(name).map(|account| account.key)
+    }
+
+    /// Returns the number of accounts, including deleted ones whose names are reserved.
+    pub(crate) fn stored_accounts(&self) -> usize {
+        self.accounts.0.len()
+    }
+
+    /// Whether the owner of an account has not been signed in for a long time.
+    pub(super) fn is_dormant(&self, name: UserName, at_us: u64) -> bool {
+        let away = |account: &Account| Duration::from_micros(at_us.saturating_sub(account.seen_us));
+        !self.users.contains_key(&name) && self.accounts.get(name).is_some_and(|it| away(it) >= DORMANT_AFTER)
     }
 
     /// Whether a name has an account.

@@ -11,7 +11,7 @@ use decury::base::id::UserName;
 use super::mailbox::{LetterHead, MailHead, MailSize, Mailbox};
 use super::{Directory, SessionId};
 use crate::limits::{
-    LETTER_COMPLETE_WITHIN, LETTER_PARTS_MAX, MAIL_PAGE_BYTES, MAIL_PAGE_MAX, MAILBOX_RECEIPTS,
+    LETTER_COMPLETE_WITHIN, LETTER_PARTS_MAX, MAIL_PAGE_BYTES, MAIL_PAGE_MAX, MAILBOX_RECEIPTS, nearly_full,
 };
 use crate::protocol::mail::{LetterPart, MailContent, MailItem, MailPage};
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal};
@@ -136,13 +136,19 @@ impl Directory {
             return Ok(None);
         }
         let has_room = mailbox.is_none_or(|mailbox| mailbox.has_room(&head, self.has_account(from)));
-        if !has_room || self.mailboxes.size.cost + head.cost() > budget {
+        let is_reserved = self.mail_cost() > nearly_full(budget) && self.is_dormant(to, at_us);
+        if !has_room || is_reserved || self.mail_cost() + head.cost() > budget {
             return Err(TrackerRefusal::MailboxFull);
         }
         let (mut change, number) = (StoreChange::default(), self.mailboxes.next_number(at_us));
         add(&mut change, to, number, &head);
         change.writes.push((key(SEALED, to, number), Some(part.sealed.to_vec())));
         Ok(Some(change))
+    }
+
+    /// Returns the bytes that count for the budget of all mailboxes.
+    pub(crate) fn mail_cost(&self) -> usize {
+        self.mailboxes.size.cost
     }
 
     /// Returns the number of messages that wait for a user; `None` if the mailbox is empty. It may have receipts only.

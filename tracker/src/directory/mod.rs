@@ -15,6 +15,7 @@ mod bans;
 mod command;
 mod creators;
 mod group;
+mod guests;
 mod key_names;
 mod mailbox;
 mod mailboxes;
@@ -43,10 +44,11 @@ use decury::base::member::NamedNode;
 use decury::identity::{Certificate, UserKey};
 use decury::order::Order;
 
-use crate::limits::{ALL_GROUPS_MAX, NAMES_MAX, USERS_MAX};
+use crate::limits::{ALL_GROUPS_MAX, USERS_MAX};
 use accounts::Accounts;
 use bans::Bans;
 use group::TrackedGroup;
+use guests::RecentGuests;
 use mailbox::MailSize;
 use mailboxes::Mailboxes;
 use runs::ReportedRuns;
@@ -94,9 +96,7 @@ pub struct Directory {
     accounts: Accounts,
     bans: Bans,
     mailboxes: Mailboxes,
-    /// Users who have signed in since the start without getting an account. When it is full, new ones are not
-    /// remembered.
-    guests: BTreeSet<UserName>,
+    guests: RecentGuests,
     /// The reported runs.
     runs: ReportedRuns,
     shared: SharedUsers,
@@ -187,6 +187,12 @@ impl Directory {
             None if self.has_account(name) || self.guests.contains(&name) => Err(TrackerRefusal::Away),
             None => Err(TrackerRefusal::NoSuchUser),
         }
+    }
+
+    /// Returns the user behind a connection, if that user has a place in the group.
+    pub(crate) fn user_in(&self, group: GroupName, session: SessionId) -> Option<UserName> {
+        let name = *self.sessions.get(&session)?;
+        self.groups.get(&group)?.has(name).then_some(name)
     }
 
     /// Returns the node behind a connection.
@@ -291,7 +297,7 @@ impl Directory {
             }
             self.remove_user(name);
         }
-        if !self.has_account(name) && self.guests.len() < NAMES_MAX {
+        if !self.has_account(name) {
             self.guests.insert(name);
         }
         let groups = BTreeSet::new();

@@ -246,19 +246,22 @@ fn a_user_is_unknown_then_found_then_away() {
 }
 
 #[test]
-fn names_are_remembered_up_to_a_limit_and_connected_users_are_always_found() {
+fn the_latest_guests_are_remembered_and_connected_users_are_always_found() {
     let mut world = DirectoryWorld::default();
     for n in 0..NAMES_MAX as u64 {
         world.sign_in(n, &format!("user{n}"), n % 1_000, &[]);
         world.apply(n, DirectoryChange::SignOut);
     }
     let late = NAMES_MAX as u64;
+    world.sign_in(late + 1, "user0", 0, &[]);
+    world.apply(late + 1, DirectoryChange::SignOut);
     world.sign_in(late, "late", 7, &[]);
     assert_eq!(found(&world, "late"), Ok(7));
     world.apply(late, DirectoryChange::Disconnect);
     assert_eq!(found(&world, "late"), Err(TrackerRefusal::Away), "its lease runs");
     world.apply(late, DirectoryChange::Expire);
-    assert_eq!(found(&world, "late"), Err(TrackerRefusal::NoSuchUser));
+    assert_eq!(found(&world, "late"), Err(TrackerRefusal::Away));
+    assert_eq!(found(&world, "user1"), Err(TrackerRefusal::NoSuchUser));
     assert_eq!(found(&world, "user0"), Err(TrackerRefusal::Away));
 }
 

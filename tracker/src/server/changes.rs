@@ -140,6 +140,9 @@ impl<S: DirectoryStore> Server<S> {
         for SessionId(user) in banned {
             self.expel(now, StreamId(user));
         }
+        for warning in self.capacity.check(now, &self.directory, self.config.limits.mail_bytes) {
+            log::warn!("{warning}");
+        }
         let waiting = TrackerNotice::MailWaiting { messages: 0 };
         for SessionId(receiver) in receivers {
             self.send(StreamId(receiver), &TrackerFrame::Notice(waiting.clone()));

@@ -6,7 +6,9 @@
 //! wait for its store: what concerns accounts is answered later, once it is durable.
 
 mod access;
+mod activity;
 mod admission;
+mod capacity;
 mod changes;
 mod find;
 mod quotas;
@@ -37,7 +39,9 @@ use crate::directory::{Directory, DirectoryChange, DirectoryCommand, DirectoryOu
 use crate::store::memory::MemoryStore;
 use crate::store::{DirectoryStore, KeyValue};
 use access::ShownToken;
+pub(crate) use activity::ACTIVITY;
 use admission::{Admission, AdmissionVerdict};
+use capacity::CapacityWatch;
 use changes::StoreChanges;
 use quotas::DailyQuotas;
 use relay::RelayedTraffic;
@@ -109,6 +113,7 @@ pub struct Server<S = MemoryStore> {
     connections: BTreeMap<StreamId, ClientConnection>,
     admission: Admission,
     quotas: DailyQuotas,
+    capacity: CapacityWatch,
     checks: BTreeSet<(Instant, StreamId)>,
     /// Lost connections of signed-in clients, sorted by the end of their lease. Some clients have come back since.
     lost: VecDeque<(Instant, SessionId)>,
@@ -152,6 +157,7 @@ impl<S: DirectoryStore> Server<S> {
             connections: BTreeMap::new(),
             admission: Admission::new(config.limits.connections),
             quotas: DailyQuotas::new(&config.limits),
+            capacity: CapacityWatch::default(),
             checks: BTreeSet::new(),
             lost: VecDeque::new(),
             versions_quiet_until: Instant::ZERO,
@@ -238,7 +244,10 @@ impl<S: DirectoryStore> Server<S> {
     /// Sends the reason, closes the connection, and handles the client as disconnected.
     fn close(&mut self, now: Instant, stream: StreamId, why: Closing) {
         let Some(mut connection) = self.forget(stream) else { return };
-        log::info!("closing the connection of {}: {why}", connection.who());
+        match connection.name {
+            Some(name) => activity::log_closing(name, why),
+            None => log::info!("closing the connection of {}: {why}", connection.peer),
+        }
         self.end(stream, &mut connection.frames, why);
         self.disconnect(now, stream, &connection);
     }
@@ -274,7 +283,8 @@ impl<S: DirectoryStore> Server<S> {
         action: DirectoryChange,
     ) -> Result<TrackerAnswer, TrackerRefusal> {
         let at_us = self.time_of_day(now);
-        let outcome = self.directory.apply(DirectoryCommand { session: session(stream), at_us, action });
+        let command = DirectoryCommand { session: session(stream), at_us, action };
+        let outcome = activity::apply(&mut self.directory, command);
         self.deliver(outcome)
     }
 
@@ -489,7 +499,10 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
 
     fn handle_closed(&mut self, now: Instant, stream: StreamId) {
         let Some(connection) = self.forget(stream) else { return };
-        log::info!("lost the connection of {}", connection.who());
+        match connection.name {
+            Some(name) => log::info!(target: ACTIVITY, "{name} has lost the connection"),
+            None => log::info!("lost the connection of {}", connection.peer),
+        }
         self.disconnect(now, stream, &connection);
     }
 

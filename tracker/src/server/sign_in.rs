@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use decury::base::address::{Addresses, IpNetwork};
 use decury::base::time::Instant;
 
-use super::{Server, ServerConfig, millis};
+use super::{ACTIVITY, Server, ServerConfig, millis};
 use crate::directory::DirectoryChange;
 use crate::protocol::messages::{SignIn, TrackerAnswer, TrackerRefusal, Welcome};
 use crate::store::DirectoryStore;
@@ -38,14 +38,15 @@ impl<S: DirectoryStore> Server<S> {
             return Err(TrackerRefusal::TrackerFull);
         }
         add_observed(&mut sign_in.addresses, observed);
-        self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in)))
-            .inspect_err(|refusal| log::info!("refused to sign in {name} from {peer}: {refusal}"))?;
-        log::info!("{name} has signed in from {peer}");
+        self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in))).inspect_err(
+            |refusal| log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: {refusal}"),
+        )?;
         self.note_last_seen(now, name);
         self.admission.sign_in(stream, IpNetwork::of(observed));
         if let Some(connection) = self.connections.get_mut(&stream)
             && connection.name.replace(name).is_none()
         {
+            log::info!(target: ACTIVITY, "{name} has signed in from {observed}");
             self.tidy(now, name);
         }
         let ServerConfig { heartbeat, lease, keeps_key, .. } = self.config;

@@ -3,7 +3,9 @@
 use super::accounts::{has_account, keeping};
 use super::mail::post;
 use super::*;
-use crate::limits::{MAIL_ITEM_COST, QUEUED_MAX, QUOTA_PERIOD, REQUESTS_BURST, STREAM_FRAME_MAX};
+use crate::limits::{
+    DORMANT_AFTER, MAIL_ITEM_COST, NAMES_MAX, QUEUED_MAX, QUOTA_PERIOD, REQUESTS_BURST, STREAM_FRAME_MAX,
+};
 
 const SCHOOL: [u8; 4] = [192, 0, 2, 1];
 const HOME: [u8; 4] = [192, 0, 2, 2];
@@ -128,4 +130,51 @@ fn a_burst_of_requests_with_long_answers_is_cut_off() {
     let queued: usize = world.server.actions.iter().map(size).sum();
     assert!(queued <= QUEUED_MAX + 2 * STREAM_FRAME_MAX, "{queued}");
     assert_eq!(world.told(3).last(), Some(&TrackerFrame::Closing(Closing::TooFast)));
+}
+
+#[test]
+fn abandoned_mailboxes_leave_room_for_active_users_and_the_operator_is_warned() {
+    let mail_bytes = 8 * MAIL_ITEM_COST;
+    let mut world = ServerWorld::with_limits(TrackerLimits { mail_bytes, ..config().limits });
+    world.comes_from(HOME, "bob", 2);
+    world.bytes(2, &asked(7, TrackerRequest::SignOut));
+    world.now += DORMANT_AFTER;
+    world.comes_from(HOME, "ann", 1);
+    world.comes_from(HOME, "cid", 3);
+    world.bytes(3, &asked(7, TrackerRequest::SignOut));
+    let mut watch = CapacityWatch::default();
+    let mut warnings =
+        |world: &ServerWorld| watch.check(world.now, world.server.directory(), mail_bytes).concat();
+    for count in 0..7 {
+        assert_eq!(warnings(&world), "");
+        assert_eq!(world.ask(1, post(count, 0, 1, 0)), Ok(TrackerAnswer::Done));
+    }
+    assert!(warnings(&world).contains("--mail-budget"));
+    assert_eq!(warnings(&world), "", "one warning lasts for a while");
+    assert_eq!(world.ask(1, post(7, 0, 1, 0)), Err(TrackerRefusal::MailboxFull));
+    let TrackerRequest::Post { part, .. } = post(8, 0, 1, 0) else { panic!() };
+    assert_eq!(
+        world.ask(1, TrackerRequest::Post { to: "cid".parse().unwrap(), part }),
+        Ok(TrackerAnswer::Done)
+    );
+    assert_eq!(world.server.directory().waiting_mail("bob".parse().unwrap()), Some(7));
+}
+
+#[test]
+fn with_all_accounts_taken_new_users_are_guests_until_the_warned_operator_makes_room() {
+    let mut world = ServerWorld::new();
+    world.comes_from(HOME, "ann", 1);
+    let (_, account) = world.server.store.entries().remove(0);
+    world
+        .server
+        .directory
+        .handle_stored((1..NAMES_MAX).map(|n| (format!("account/user{n}"), account.clone())));
+    assert!(!world.comes_from(HOME, "bob", 2));
+    world.join(2, "lobby");
+    assert!(has_account(world.ask(1, keeping("ann", 1))));
+    let warnings = CapacityWatch::default().check(world.now, world.server.directory(), usize::MAX);
+    assert!(warnings.concat().contains("tracker forget NAME"));
+    let removal = world.server.directory.plan_removal("user1".parse().unwrap()).unwrap();
+    world.server.directory.handle_stored(removal.writes);
+    assert!(has_account(world.ask(2, keeping("bob", 2))));
 }

@@ -226,7 +226,7 @@ fn a_letter_is_not_stored_again_while_its_receipt_waits() {
 }
 
 #[test]
-fn receipts_beyond_the_limit_are_dropped() {
+fn receipts_beyond_the_limit_are_dropped_until_the_sender_takes_some() {
     let mut world = with_absent_bob();
     world.returns(3, "bob", 2);
     world.ask(1, post(0, 0, 1, 0)).unwrap();
@@ -235,7 +235,12 @@ fn receipts_beyond_the_limit_are_dropped() {
         world.take(3, &mail);
         assert_eq!(world.fill(1, 0, 1), MAILBOX_MESSAGES);
     }
-    assert_eq!(world.mail(1).len(), MAILBOX_RECEIPTS);
+    let receipts = world.mail(1);
+    assert_eq!(receipts.len(), MAILBOX_RECEIPTS);
+    world.take(1, &receipts);
+    let mail = world.mail(3);
+    world.take(3, &mail);
+    assert_eq!(world.mail(1).len(), MAILBOX_MESSAGES);
 }
 
 #[test]
