@@ -4,7 +4,8 @@ import contextlib
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from ._handles import HURRIED, BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._lifetime import HURRIED
 from .errors import Closed, Timeout
 from .events import Event, GivenUp
 

@@ -1,22 +1,12 @@
 """The calls that never wait, which blocking code and asyncio share."""
 
-import atexit
-import contextlib
-import os
-import sys
-import weakref
 from collections.abc import Sequence
 from typing import Generic, TypeAlias, TypeVar
 
-from . import _native, _news
-from .errors import Failed, Timeout
+from . import _lifetime, _native, _news
 from .events import GivenUp, Order
 
 Payload: TypeAlias = bytes | bytearray | memoryview | str
-_N = TypeVar("_N")
-
-HURRIED = 1.0
-"""The seconds that a node has to leave its groups after Ctrl-C."""
 
 
 def to_bytes(message: Payload) -> bytes:
@@ -44,22 +34,10 @@ def _check(argument: str, value: object, kind: type, example: str) -> None:
         raise TypeError(f"{argument} is {kind.__name__}, as in {argument}={example}")
 
 
-class _Owned(Generic[_N]):
-    """A handle of the library, whose threads exist only in the process that has created it."""
-
-    def __init__(self, handle: _N) -> None:
-        self.process, self._handle = os.getpid(), handle
-
-    def get(self) -> _N:
-        if self.process != os.getpid():
-            raise Failed("a node does not survive fork; create it in the process that uses it")
-        return self._handle
-
-
 class BaseGroup:
     def __init__(self, node: object, group: _native.Group) -> None:
         self._node = node
-        self._owned = _Owned(group)
+        self._owned = _lifetime.Owned(group)
 
     @property
     def _group(self) -> _native.Group:
@@ -116,17 +94,16 @@ class BaseNode(Generic[G]):
         _check("tracker", tracker, str, '"tracker.example:7400"')
         _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
         peers = _texts("peers", peers, "192.0.2.2:7401")
-        _running[self] = self._owned = _Owned(
-            _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after)
-        )
+        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after)
+        self._owned = _lifetime.Owned(node)
+        _lifetime.watch(self, node)
 
     @property
     def _node(self) -> _native.Node:
         return self._owned.get()
 
     def _close(self) -> "_native.Call[list[GivenUp]]":
-        _running.pop(self, None)
-        return self._node.close()
+        return _lifetime.close(self._node)
 
     @property
     def name(self) -> str:
@@ -179,15 +156,3 @@ class BaseNode(Generic[G]):
 
     def __repr__(self) -> str:
         return f"<decury node {self.name!r} at {self.address}>"
-
-
-_running: "weakref.WeakKeyDictionary[object, _Owned[_native.Node]]" = weakref.WeakKeyDictionary()
-
-
-@atexit.register
-def _close_all() -> None:
-    """Lets the last messages of a program that has not closed its nodes reach their groups."""
-    is_interrupted = getattr(sys, "last_type", None) is KeyboardInterrupt
-    for call in [node.get().close() for node in list(_running.values()) if node.process == os.getpid()]:
-        with contextlib.suppress(Timeout):
-            call.wait(HURRIED if is_interrupted else None)

@@ -8,8 +8,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, TypeVar
 
 from . import _native, _news
-from ._handles import HURRIED, BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
-from .errors import Closed
+from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
+from ._lifetime import HURRIED
+from .errors import Closed, Stuck
 from .events import Event, GivenUp
 
 if TYPE_CHECKING:
@@ -20,54 +21,99 @@ __all__ = ["Group", "Node"]
 _T = TypeVar("_T")
 
 _numbers = itertools.count()
-# The library recognises a task by its waker.
-_wakers: "weakref.WeakKeyDictionary[asyncio.Task[object], tuple[int, _native.Waker]]" = weakref.WeakKeyDictionary()
-# A call that never has to wait would keep other tasks from running.
-_calls = itertools.cycle(range(128))
+_YIELD_EVERY = 128
 
 
-def _waker() -> tuple[int, _native.Waker]:
+class _Caller:
+    """A task, which the library recognises by its waker."""
+
+    def __init__(self) -> None:
+        self.number = next(_numbers)
+        self.waker = _native.Waker(self.number)
+        self.calls = 0
+
+
+_callers: "weakref.WeakKeyDictionary[asyncio.Task[object], _Caller]" = weakref.WeakKeyDictionary()
+
+
+def _caller() -> _Caller:
     task = asyncio.current_task()
     if task is None:
         raise RuntimeError("decury.aio needs a task of asyncio")
-    if task not in _wakers:
-        number = next(_numbers)
-        _wakers[task] = (number, _native.Waker(number))
-    return _wakers[task]
+    if task not in _callers:
+        _callers[task] = _Caller()
+    return _callers[task]
 
 
 async def _finish(call: "_native.Call[_T]") -> _T:
-    (number, waker), loop, woken = _waker(), asyncio.get_running_loop(), asyncio.Event()
-    _news.listeners[number] = lambda: loop.call_soon_threadsafe(woken.set)
+    caller = _caller()
+    loop = asyncio.get_running_loop()
+    woken = asyncio.Event()
+    _news.listeners[caller.number] = lambda: loop.call_soon_threadsafe(woken.set)
     try:
-        if next(_calls) == 0:
+        caller.calls += 1
+        # A task whose calls never have to wait would keep the others from running.
+        if caller.calls % _YIELD_EVERY == 0:
             await asyncio.sleep(0)
-        while (result := call.poll(waker)) is None:
+        while (result := call.poll(caller.waker)) is None:
             await woken.wait()
             woken.clear()
         return result[0]
     finally:
-        del _news.listeners[number]
+        del _news.listeners[caller.number]
         call.cancel()
+
+
+class _Turns:
+    """Lets sends take effect in the order in which they began, even if some wait for room."""
+
+    def __init__(self) -> None:
+        self._lock = asyncio.Lock()
+        self._stuck: Stuck | None = None
+
+    async def __aenter__(self) -> None:
+        former = self._stuck
+        await self._lock.acquire()
+        if self._stuck is not former:
+            # All sends that were waiting fail together, instead of each after its own wait.
+            self._lock.release()
+            raise Stuck(str(self._stuck))
+
+    async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        if isinstance(error, Stuck):
+            self._stuck = Stuck(str(error))
+        self._lock.release()
 
 
 class Group(BaseGroup):
     """This node's membership in one group. Use `async for` for its events, until it is shut down.
 
     Every member must read its events, also one that only sends: the slowest reader sets the group's pace.
+    Messages leave in the order in which their calls began, also from several tasks.
     """
+
+    def __init__(self, node: object, group: _native.Group) -> None:
+        super().__init__(node, group)
+        self._waiting: weakref.WeakValueDictionary[object, _Turns] = weakref.WeakValueDictionary()
+
+    def _turns(self, is_direct: bool = False) -> _Turns:
+        return self._waiting.setdefault((asyncio.get_running_loop(), is_direct), _Turns())
 
     async def send(self, message: Payload) -> str:
         """Sends 1 to 65,536 bytes to all members, this one included. Returns the message's id once it is queued."""
-        return await _finish(self._group.send([to_bytes(message)]))
+        return await self.send_all([message])
 
     async def send_all(self, messages: Sequence[Payload]) -> str:
         """Sends all these messages or none. Returns the id of the last message sent so far."""
-        return await _finish(self._group.send(all_to_bytes(messages)))
+        payloads = all_to_bytes(messages)
+        async with self._turns():
+            return await _finish(self._group.send(payloads))
 
     async def send_to(self, member: str, message: Payload) -> None:
         """Sends a message to one member of the current view, which gets it as `Direct`."""
-        await _finish(self._group.send_to(member, to_bytes(message)))
+        payload = to_bytes(message)
+        async with self._turns(is_direct=True):
+            await _finish(self._group.send_to(member, payload))
 
     async def flush(self) -> None:
         """Waits until all members that remain hold the messages sent so far."""

@@ -4,6 +4,7 @@ import re
 import signal
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -95,3 +96,68 @@ with decury.Node("ann", bind="127.0.0.1:0", suspect_after=60) as node:
         process.stdout.readline()
         process.send_signal(signal.SIGINT)
         assert process.wait(30) == -signal.SIGINT
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "main()",
+        "forks.Process(target=main).start()",
+        "forks.Process(target=keep).start()",
+        "forks.Process(target=in_thread).start()",
+        "with forks.Pool(1) as pool: pool.apply(main)",
+        "os.wait() if os.fork() else (main(), os._exit(0))",
+    ],
+)
+def test_an_unclosed_node_delivers_from_a_function_and_a_worker(start: Callable[..., decury.Node], call: str) -> None:
+    ann = start("ann")
+    group = ann.open("lobby")
+    code = f"""
+import decury, multiprocessing, os, threading
+forks = multiprocessing.get_context("fork")
+def enter():
+    return decury.Node("bob", bind="127.0.0.1:0", peers=[{ann.address!r}]).open("lobby", never_found=True)
+def talk(group):
+    for number in range(200):
+        group.send(str(number).ljust(1000))
+def main():
+    talk(enter())
+def keep():
+    global group
+    talk(group := enter())
+def in_thread():
+    global group
+    group = enter()
+    threading.Thread(target=lambda: (threading.main_thread().join(), talk(group))).start()
+{call}
+"""
+    with python(code) as process:
+        assert [int(until(group, decury.Message).text) for _ in range(200)] == list(range(200))
+        assert (sees(group, 1).cause, process.wait(), process.stderr.read()) == ("leave", 0, "")
+
+
+def test_an_idle_pool_keeps_neither_the_port_nor_the_node_from_working() -> None:
+    code = """
+import decury, multiprocessing
+ann = decury.Node("ann", bind="127.0.35.3:0")
+with multiprocessing.get_context("fork").Pool(1) as pool:
+    pool.apply(int)
+    with ann, decury.Node("bob", bind="127.0.0.1:0", peers=[ann.address]) as bob:
+        group = ann.open("lobby")
+        print(*sorted(bob.open("lobby", never_found=True).next().members))
+    print(decury.Node("cid", bind=ann.address).name)
+"""
+    with python(code) as process:
+        assert process.stdout.read() == "ann bob\ncid\n", process.stderr.read()
+
+
+@pytest.mark.parametrize("first", ["", "import decury"])
+def test_under_gevent_a_node_is_refused(first: str) -> None:
+    code = f"""
+{first}
+import gevent.monkey; gevent.monkey.patch_all()
+import decury
+decury.Node("ann", bind="127.0.0.1:0")
+"""
+    with python(code) as process:
+        assert "Failed: gevent has replaced Python's threads" in process.stderr.read()
