@@ -112,6 +112,15 @@ mod tests {
     }
 
     #[test]
+    fn every_page_has_a_date() {
+        for (_, page) in man(&programs::all()).unwrap() {
+            let page = String::from_utf8(page).unwrap();
+            let title = page.lines().find(|line| line.starts_with(".TH ")).unwrap();
+            assert!(title.split(' ').nth(3).unwrap().parse::<jiff::civil::Date>().is_ok(), "{title}");
+        }
+    }
+
+    #[test]
     fn every_option_has_a_help_text_a_value_name_and_a_variable() {
         for program in programs::all() {
             for option in program.command.get_arguments() {

@@ -5,6 +5,7 @@ mod dist;
 mod generated;
 mod manual;
 mod programs;
+mod source_date;
 
 use std::ffi::OsString;
 use std::io;
@@ -35,8 +36,12 @@ enum Xtask {
         #[arg(long, value_parser = dist::TARGETS.map(|target| target.triple))]
         target: Option<String>,
     },
-    /// A wheel for this Linux from the last build, for scripts/python-check
-    Wheel,
+    /// A wheel for this machine from the last build, for pip and scripts/python-check
+    Wheel {
+        /// Output directory
+        #[arg(long, value_name = "DIR", default_value = "target/wheel")]
+        out: PathBuf,
+    },
     /// Check an installed decury on loopback: tracker, conversation, page, and history after a restart
     Converse {
         /// The decury that it talks with [default: itself]
@@ -53,7 +58,7 @@ fn main() -> ExitCode {
         Xtask::Man { out } => generated::man(&programs::all()).and_then(|pages| write(&out, &pages)),
         Xtask::Completions { out } => write(&out, &generated::completions(&programs::all())),
         Xtask::Dist { target } => dist::build(target.as_deref()),
-        Xtask::Wheel => dist::local_wheel(),
+        Xtask::Wheel { out } => dist::local_wheel(&out),
         Xtask::Converse { with, command } => {
             conversation::hold(&command, with.as_ref().map_or(&command, std::slice::from_ref))
         }

@@ -6,6 +6,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::programs::{DocumentedProgram, ManualEntry};
+use crate::source_date::SOURCE_DATE;
 
 /// Returns the man pages of a program and its subcommands, by file name.
 pub(crate) fn pages(program: &DocumentedProgram) -> io::Result<Vec<(String, Vec<u8>)>> {
@@ -42,7 +43,8 @@ fn page(program: &DocumentedProgram) -> io::Result<Vec<u8>> {
 }
 
 fn titled(command: clap::Command) -> Man {
-    Man::new(command).manual("Decury").source(concat!("Decury ", env!("CARGO_PKG_VERSION")))
+    let date = SOURCE_DATE.strftime("%F").to_string();
+    Man::new(command).date(date).manual("Decury").source(concat!("Decury ", env!("CARGO_PKG_VERSION")))
 }
 
 /// Adds a section with a list of terms, each with its description.

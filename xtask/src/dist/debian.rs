@@ -8,6 +8,7 @@ use super::compile::GLIBC;
 use super::tool::{run, works};
 use super::{DESCRIPTION, SUMMARY, VERSION, copy};
 use crate::generated;
+use crate::source_date::SOURCE_DATE;
 
 /// The files of the archive that are installed as they are.
 const COPIED: [(&str, &str); 5] = [
@@ -18,11 +19,36 @@ const COPIED: [(&str, &str); 5] = [
     ("README.md", "usr/share/doc/decury/README.md"),
 ];
 
-/// Stops the tracker before its program goes.
+/// Restarts the services after an upgrade. Those that are stopped and disabled stay so.
+const AFTER_INSTALLATION: &str = r#"#!/bin/sh
+set -e
+if [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
+  systemctl --system daemon-reload || true
+  if [ -n "$2" ]; then
+    deb-systemd-invoke try-restart decury-tracker.service || true
+    deb-systemd-invoke --user restart decury.service || true
+  fi
+fi
+"#;
+
+/// Stops the services before their program goes.
 const BEFORE_REMOVAL: &str = r#"#!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
+if [ "$1" = remove ] && [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
   deb-systemd-invoke stop decury-tracker.service || true
+  deb-systemd-invoke --user stop decury.service || true
+fi
+"#;
+
+/// Makes systemd forget the units. The tracker's key and accounts stay, even after a purge.
+const AFTER_REMOVAL: &str = r#"#!/bin/sh
+set -e
+link=$DPKG_ROOT/etc/systemd/system/multi-user.target.wants/decury-tracker.service
+if [ "$1" = purge ] && [ ! -e "$link" ]; then
+  rm -f "$link"
+fi
+if [ "$1" = remove ] && [ -z "$DPKG_ROOT" ] && [ -d /run/systemd/system ]; then
+  systemctl --system daemon-reload || true
 fi
 "#;
 
@@ -43,7 +69,7 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
     // The project has no address of its own. Debian's tools take the packager's from this variable.
     let email = env::var("DEBEMAIL").unwrap_or_else(|_| "decury@localhost".to_owned());
     let maintainer = format!("Decury developers <{email}>");
-    let date = run(Command::new("date").arg("--rfc-email"))?;
+    let date = SOURCE_DATE.strftime("%a, %d %b %Y %T +0000");
     let changelog = format!(
         "decury ({VERSION}) unstable; urgency=medium\n\n  * Decury {VERSION}.\n\n -- {maintainer}  {date}\n"
     );
@@ -61,12 +87,14 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
             tracker_unit(&fs::read_to_string("tracker/decury-tracker.service")?),
         ),
         ("usr/lib/systemd/user/decury.service", fs::read_to_string("node/decury.service")?),
+        ("DEBIAN/postinst", AFTER_INSTALLATION.to_owned()),
         ("DEBIAN/prerm", BEFORE_REMOVAL.to_owned()),
+        ("DEBIAN/postrm", AFTER_REMOVAL.to_owned()),
     ];
     generated::write(root, &installed.map(|(path, text)| (path.to_owned(), text.into_bytes())))?;
     let finish = "gzip -9n usr/share/man/man1/* usr/share/doc/decury/changelog usr/share/doc/decury/LICENSE-THIRD-PARTY && \
                   find lib usr -type f -exec md5sum {} + >DEBIAN/md5sums && \
-                  chmod +x DEBIAN/prerm && chmod -R u=rwX,go=rX . && du -sk . | cut -f1";
+                  chmod +x DEBIAN/p* && chmod -R u=rwX,go=rX . && du -sk . | cut -f1";
     let size = run(Command::new("sh").args(["-c", finish]).current_dir(root))?;
     let control = format!(
         "Package: decury\nVersion: {VERSION}\nArchitecture: {architecture}\nMaintainer: {maintainer}\n\
@@ -97,5 +125,30 @@ mod tests {
             unit.starts_with("[Unit]") && unit.contains("\nExecStart=/usr/bin/decury tracker --listen"),
             "{unit}"
         );
+    }
+
+    /// Runs a maintainer script as if systemd ran, and returns the calls that it would make.
+    #[cfg(unix)]
+    fn calls(script: &str, arguments: &[&str], root: &str) -> String {
+        let script = script.replace("/run/systemd/system", "/");
+        let script = script.replace("systemctl", "echo").replace("deb-systemd-invoke", "echo");
+        run(Command::new("sh").args(["-c", &script, "sh"]).args(arguments).env("DPKG_ROOT", root)).unwrap()
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn an_upgrade_restarts_the_services_and_only_a_removal_stops_them() {
+        assert_eq!(calls(AFTER_INSTALLATION, &["configure", ""], ""), "--system daemon-reload");
+        assert_eq!(calls(BEFORE_REMOVAL, &["upgrade", VERSION], ""), "");
+        assert_eq!(
+            calls(AFTER_INSTALLATION, &["configure", "0.1.0"], ""),
+            "--system daemon-reload\ntry-restart decury-tracker.service\n--user restart decury.service"
+        );
+        assert_eq!(calls(AFTER_INSTALLATION, &["configure", "0.1.0"], "/another"), "");
+        assert_eq!(
+            calls(BEFORE_REMOVAL, &["remove"], ""),
+            "stop decury-tracker.service\n--user stop decury.service"
+        );
+        assert_eq!(calls(AFTER_REMOVAL, &["remove"], ""), "--system daemon-reload");
     }
 }

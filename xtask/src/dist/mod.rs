@@ -48,6 +48,20 @@ const fn target(triple: &'static str, system: System, wheel_tag: &'static str) -
 }
 
 impl Target {
+    /// Returns this machine, which need not be among [`TARGETS`].
+    fn of_this_machine() -> io::Result<Target> {
+        let triple = run(Command::new("rustc").args(["--print", "host-tuple"]))?;
+        let platform = run(python().args(["-c", "import sysconfig; print(sysconfig.get_platform())"]))?;
+        let system = match env::consts::OS {
+            "windows" => System::Windows,
+            "macos" => System::MacOs,
+            _ => System::Linux { debian: "any" },
+        };
+        // On a Mac, Python's own platform may cover both processors.
+        let mac = TARGETS.into_iter().find(|it| system == System::MacOs && it.triple == triple);
+        Ok(mac.unwrap_or_else(|| target(triple.leak(), system, platform.replace(['-', '.'], "_").leak())))
+    }
+
     fn program(self) -> &'static str {
         if self.system == System::Windows { "decury.exe" } else { "decury" }
     }
@@ -67,7 +81,7 @@ const LICENCES: [&str; 3] = ["LICENSE-MIT", "LICENSE-APACHE", "LICENSE-THIRD-PAR
 
 /// Builds the packages of one target or of all, and prints their paths.
 pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
-    env::set_current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))?;
+    enter_workspace()?;
     let built = std::path::absolute(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))?;
     let out = built.join("dist");
     fs::create_dir_all(&out)?;
@@ -102,19 +116,24 @@ pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
     Ok(())
 }
 
-/// Packs a wheel for this Linux alone from the files beside this program, and prints its path.
-pub(crate) fn local_wheel() -> io::Result<()> {
+/// Packs a wheel for this machine from the files beside this program, and prints its path.
+pub(crate) fn local_wheel(out: &Path) -> io::Result<()> {
     let compiled = env::current_exe()?.with_file_name("");
-    env::set_current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))?;
-    let [x86_64, aarch64, ..] = TARGETS;
-    let target = match cfg!(target_arch = "aarch64") {
-        true => Target { wheel_tag: "linux_aarch64", ..aarch64 },
-        false => Target { wheel_tag: "linux_x86_64", ..x86_64 },
-    };
+    let out = std::path::absolute(out)?;
+    fs::create_dir_all(&out)?;
+    enter_workspace()?;
+    let target = Target::of_this_machine()?;
     let stage = compiled.join("stage");
     _ = fs::remove_dir_all(&stage);
-    println!("{}", wheel::pack(target, &compiled, &gather(target, &compiled, &stage)?, &stage)?.display());
-    Ok(())
+    println!("{}", wheel::pack(target, &compiled, &gather(target, &compiled, &stage)?, &out)?.display());
+    fs::remove_dir_all(&stage)
+}
+
+/// Changes to the root of the current workspace. This program may have been compiled in a copy that pip has deleted.
+fn enter_workspace() -> io::Result<()> {
+    let manifest =
+        run(Command::new("cargo").args(["locate-project", "--workspace", "--message-format", "plain"]))?;
+    env::set_current_dir(Path::new(&manifest).with_file_name(""))
 }
 
 /// Puts the files of a target's archive into a new directory below `stage`.

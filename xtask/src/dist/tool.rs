@@ -3,8 +3,10 @@
 use std::io;
 use std::process::{Command, Stdio};
 
+/// Returns the interpreter that `PYTHON` names, or the usual one.
 pub(super) fn python() -> Command {
-    Command::new(if cfg!(windows) { "python" } else { "python3" })
+    let usual = if cfg!(windows) { "python" } else { "python3" };
+    Command::new(std::env::var_os("PYTHON").unwrap_or_else(|| usual.into()))
 }
 
 /// Whether a command starts and succeeds.
