@@ -246,6 +246,14 @@ impl Endpoint {
         }
     }
 
+    /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
+    #[doc(hidden)]
+    pub fn await_members(&mut self, group: GroupName, nodes: &[Incarnation], until: Instant) {
+        if let Some(group) = self.group_mut(group) {
+            group.await_members(nodes, until);
+        }
+    }
+
     /// Adds nodes that are said to be in the group. Nodes that are already known do no harm.
     pub fn add_contacts(&mut self, now: Instant, group: GroupName, contacts: &[NodeContact]) {
         if let Some(group) = self.group_mut(group) {

@@ -186,6 +186,11 @@ impl Group {
         self.membership.require_members();
     }
 
+    /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
+    pub fn await_members(&mut self, nodes: &[Incarnation], until: Instant) {
+        self.membership.await_members(nodes, until);
+    }
+
     /// Makes this node wait for members until `at` before it founds the group.
     pub fn found_after(&mut self, at: Instant) {
         self.membership.found_after(at);

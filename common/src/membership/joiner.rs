@@ -20,6 +20,11 @@ impl Membership {
         self.found_at.is_some() && self.view.is_none() && self.change.is_none()
     }
 
+    /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
+    pub fn await_members(&mut self, nodes: &[Incarnation], until: Instant) {
+        self.awaited = nodes.iter().map(|&node| (node, until)).collect();
+    }
+
     pub(super) fn advance_joiner(&mut self, cx: &mut Context<'_>) {
         if let Some(at) = self.found_at.filter(|&at| cx.now < at) {
             self.check_by(at, "membership: found the group");
@@ -62,6 +67,10 @@ impl Membership {
         let mut contacts = self.roster.contacts().peekable();
         if contacts.peek().is_none() {
             return true;
+        }
+        let is_awaited = |node| self.awaited.iter().any(|&(it, until)| it == node && cx.now < until);
+        if self.roster.contacts().any(|(node, _)| is_awaited(node) && self.roster.node(node).is_none()) {
+            return false;
         }
         let waited = cx.now.since(self.joining_since);
         let (brief, long) = (Duration::from_secs(1), self.suspect_after * 2 + Duration::from_secs(2));

@@ -180,6 +180,8 @@ pub struct Membership {
     may_found: bool,
     /// Until when it waits for members before that, if it has no one to ask who they are.
     found_at: Option<Instant>,
+    /// The nodes that are said to be in the group, and until when it waits for a beacon of each.
+    awaited: Vec<(Incarnation, Instant)>,
     leaving: bool,
     /// Whether the view must be replaced even if its members stay the same.
     needs_renewal: bool,
@@ -229,6 +231,7 @@ impl Membership {
             me,
             may_found: true,
             found_at: None,
+            awaited: Vec::new(),
             leaving: false,
             needs_renewal: false,
             joining_since: now,
