@@ -25,6 +25,8 @@ use crate::tcp::Streams;
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// The time after which a request to join is repeated if it has failed.
 const ASK_AGAIN: Duration = Duration::from_secs(5);
+/// The time for which a node waits for the members that the tracker lists, before it founds the group.
+const LISTED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A group's state at the tracker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -185,6 +187,9 @@ impl Attendant {
                 match result {
                     Ok(Reply::Joined(joined)) if joined.id == *id => {
                         *entry = Entry::Listed;
+                        let listed: Vec<_> = joined.contacts.iter().map(|it| it.incarnation).collect();
+                        self.node
+                            .with_endpoint(|it, now| it.await_members(*name, &listed, now + LISTED_WITHIN))?;
                         self.introduce(group, &joined.contacts)?;
                     }
                     // The node meets these members as peers, and so reports the conflict.
