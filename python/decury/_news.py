@@ -36,7 +36,7 @@ def _pass_on() -> None:
         for number, line in _native.next_news():
             try:
                 _deliver(number, line)
-            except BaseException:
+            except BaseException:  # noqa: BLE001
                 # Filters and handlers are the program's code. All tasks depend on this thread, even without a stderr.
                 with contextlib.suppress(Exception):
                     traceback.print_exc()
