@@ -18,7 +18,9 @@ fn closed_tracker(world: &TestWorld) -> RunningTracker {
 
 fn is_refused(mut node: RunningNode, code: &str) {
     node.event(code, |event| event["event"] == "error" && event["code"] == code);
-    let ended = node.ended();
+    let mut ended = node.ended();
+    // The `decury` of another test may have the usual port.
+    ended.said.errors.retain(|line| !line.starts_with("another program has the UDP port"));
     assert_eq!((ended.code, ended.said.errors.len()), (Some(1), 1), "{:?}", ended.said.errors);
 }
 
