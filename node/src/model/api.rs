@@ -415,4 +415,6 @@ pub struct MemberSummary {
     pub obstacle: Option<Obstacle>,
     /// Whether the user has compared codes with this one.
     pub is_verified: bool,
+    /// The user on whose computer this member's node runs, if the member is a visitor.
+    pub host: Option<UserName>,
 }

@@ -32,6 +32,7 @@ mod short_text;
 mod store_task;
 mod subscription;
 mod text;
+pub mod visit;
 
 pub use account_notice::AccountNotice;
 pub use alerts::{Alerts, BadAlerts};

@@ -30,6 +30,19 @@ pub enum PeopleNotice {
     Admitted(GroupName, UserName),
     /// A person who has knocked, or a visitor, is gone.
     Denied(GroupName, UserName),
+    /// A member is a visitor of another member.
+    Visitor {
+        /// The group.
+        group: GroupName,
+        /// The visitor.
+        user: UserName,
+        /// The member on whose computer the visitor's node runs.
+        host: UserName,
+    },
+    /// A group has had too many users, so the one who has been away longest is no longer promised its next key.
+    RosterFull(GroupName, UserName),
+    /// Removals that were made at the same time do not all fit a group's charter.
+    CharterFull(GroupName),
 }
 
 impl PeopleNotice {
@@ -45,23 +58,29 @@ impl PeopleNotice {
             PeopleNotice::Knock(..) => "knock",
             PeopleNotice::Admitted(..) => "admitted",
             PeopleNotice::Denied(..) => "denied",
+            PeopleNotice::Visitor { .. } => "visitor",
+            PeopleNotice::RosterFull(..) => "roster_full",
+            PeopleNotice::CharterFull(_) => "charter_full",
         }
     }
 
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, Denied, Expelled, Knock, NewKey, Nick, Removed, Secured,
+            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, Knock, NewKey, Nick, Removed,
+            RosterFull, Secured, Visitor,
         };
         match *self {
             Nick(..) => (None, None),
             Blocked(user, _) => (None, Some(user)),
-            NewKey(group, _) | Secured(group, _) => (Some(group), None),
+            NewKey(group, _) | Secured(group, _) | CharterFull(group) => (Some(group), None),
             Removed(group, user)
             | Expelled(group, user)
             | Admin(group, user)
             | Knock(group, user, _)
             | Admitted(group, user)
+            | Visitor { group, user, .. }
+            | RosterFull(group, user)
             | Denied(group, user) => (Some(group), Some(user)),
         }
     }
@@ -70,7 +89,7 @@ impl PeopleNotice {
 fn listed(users: &[UserName]) -> String {
     match users {
         [] => "no one else".to_owned(),
-        _ => users.iter().take(ROSTER_MAX).map(UserName::as_str).collect::<Vec<_>>().join(", "),
+        _ => users.iter().map(UserName::as_str).collect::<Vec<_>>().join(", "),
     }
 }
 
@@ -108,6 +127,20 @@ impl fmt::Display for PeopleNotice {
             }
             PeopleNotice::Admitted(group, user) => write!(f, "{user} is your visitor in #{group}"),
             PeopleNotice::Denied(group, user) => write!(f, "{user} has no access to #{group} through you"),
+            PeopleNotice::Visitor { group, user, host } => write!(
+                f,
+                "{user} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}"
+            ),
+            PeopleNotice::RosterFull(group, user) => write!(
+                f,
+                "#{group} remembers {ROSTER_MAX} users, and {user} has been away longest; after the next removal, \
+                 {user} may need a new invitation"
+            ),
+            PeopleNotice::CharterFull(group) => write!(
+                f,
+                "#{group} has no room for all removals that its admins have made, so some do not count here; its \
+                 founder can renew it with !secret"
+            ),
         }
     }
 }

@@ -36,6 +36,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
+use decury::identity::UserKey;
 
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use files::{FileReply, FileTask, FoundFile};
@@ -257,9 +258,11 @@ impl Session {
         self.core.set_epoch(now, epoch);
     }
 
-    /// Makes the user a visitor, who exchanges private messages only with members of the user's groups. Call this first.
-    pub fn confine(&mut self) {
-        self.core.is_visitor = true;
+    /// Makes the user a visitor of the user with this key. Call this first.
+    ///
+    /// A visitor exchanges private messages only with members of its group, and is removed together with its host.
+    pub fn confine(&mut self, host: UserKey) {
+        self.core.host = Some(host);
     }
 
     /// Returns an invitation to a group that this node is in.

@@ -15,6 +15,7 @@ mod phase;
 mod secret_groups;
 mod shared_errors;
 mod user_verification;
+mod visitors;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -63,8 +64,8 @@ pub(crate) struct Core {
     pub(crate) letters: LetterKeys,
     pub(crate) secrets: SecretGroups,
     pub(crate) people: people::People,
-    /// Whether the user is a visitor, who only has to do with the members of one group.
-    pub(crate) is_visitor: bool,
+    /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
+    pub(crate) host: Option<UserKey>,
     sending_times: labels::SendingTimes,
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
@@ -119,7 +120,7 @@ impl Core {
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
             people: people::People::new(std::mem::take(&mut restored.people)),
-            is_visitor: false,
+            host: None,
             sending_times: labels::SendingTimes::default(),
             config,
             endpoint,

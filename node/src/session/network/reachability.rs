@@ -256,7 +256,14 @@ impl Reachability {
         absent.filter_map(|absent| match absent.why {
             Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
                 let (name, obstacle) = (absent.name, Some(obstacle));
-                Some(MemberSummary { name, reached: Reached::No, rtt: None, obstacle, is_verified: false })
+                Some(MemberSummary {
+                    name,
+                    reached: Reached::No,
+                    rtt: None,
+                    obstacle,
+                    is_verified: false,
+                    host: None,
+                })
             }
             Some(AbsenceCause::Silent) | None => None,
         })

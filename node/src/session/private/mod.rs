@@ -80,7 +80,7 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
-        } else if core.is_visitor && core.known_users.key(to).is_none() {
+        } else if core.host.is_some() && core.known_users.key(to).is_none() {
             core.error(
                 re,
                 ErrorCode::NoSuchUser,
@@ -329,7 +329,7 @@ fn receive(
         && core.journal.note_private(from, id, id_here.sender)
     {
         core.note_received(now, None, id_here, sent_at);
-        let is_welcome = !core.is_visitor || core.known_users.key(from).is_some();
+        let is_welcome = core.host.is_none() || core.known_users.key(from).is_some();
         if is_welcome {
             core.note_seen(from);
             core.note_key_of(id_here.sender.incarnation);

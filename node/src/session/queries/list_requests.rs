@@ -131,12 +131,18 @@ pub(crate) fn emit_own_members(
     absent: impl Iterator<Item = MemberSummary>,
 ) {
     let users = &core.known_users;
+    let view = core.endpoint.view(group);
+    let host_of = |name| {
+        let member = view.as_ref()?.members.iter().find(|member| member.name == name)?;
+        core.host_name(member.id.incarnation)
+    };
     let summary = |MemberStatus { name, reached, rtt, .. }: MemberStatus| MemberSummary {
         name,
         reached,
         rtt,
         obstacle: None,
         is_verified: users.is_verified(name),
+        host: host_of(name),
     };
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
     let names: BTreeSet<UserName> = members.iter().map(|member| member.name).collect();
@@ -160,7 +166,7 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
     let summary = |name| {
         let is_me = name == core.config.name;
         let (reached, rtt) = if is_me { (Reached::Me, None) } else { core.endpoint.reached(name) };
-        MemberSummary { name, reached, rtt, obstacle: None, is_verified: false }
+        MemberSummary { name, reached, rtt, obstacle: None, is_verified: false, host: None }
     };
     let members = names.into_iter().map(summary).collect();
     core.emit(SessionEvent::Members { re, group, members });

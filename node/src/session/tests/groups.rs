@@ -155,6 +155,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
         rtt: None,
         obstacle: None,
         is_verified: false,
+        host: None,
     };
     assert_eq!(members, [ann], "the tracker says so");
     for line in ["!w nowhere", "!lm nowhere", "!e nowhere"] {
