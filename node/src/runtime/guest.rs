@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use decury::identity::UserSecret;
+use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
 use decury::machine::{Machine as _, Wakeup};
 use decury_cli::private_file;
@@ -36,9 +36,18 @@ struct GuestLoop {
 }
 
 /// Runs a visitor's session with the host's options, until the page's thread ends it. `is_kept` says whether it stores data.
-pub(super) fn run(host: &NodeArgs, is_kept: bool, driver: Driver, pages: Connector, guest: Guest) {
+pub(super) fn run(
+    host: &NodeArgs,
+    host_key: UserKey,
+    is_kept: bool,
+    driver: Driver,
+    pages: Connector,
+    guest: Guest,
+) {
     let name = guest.name;
-    if let Err(error) = GuestLoop::start(host, is_kept, driver, pages, guest).and_then(GuestLoop::run) {
+    if let Err(error) =
+        GuestLoop::start(host, host_key, is_kept, driver, pages, guest).and_then(GuestLoop::run)
+    {
         log::error!("the session of the visitor {name} has ended: {error}");
     }
 }
@@ -70,6 +79,7 @@ fn first_commands(guest: Guest, restored: &mut Restored) -> impl Iterator<Item =
 impl GuestLoop {
     fn start(
         host: &NodeArgs,
+        host_key: UserKey,
         is_kept: bool,
         mut driver: Driver,
         pages: Connector,
@@ -90,7 +100,7 @@ impl GuestLoop {
         pages.start(&restored);
         let (first, now) = (first_commands(guest, &mut restored), driver.now());
         let mut session = Session::new(config, restored, now);
-        session.confine();
+        session.confine(host_key);
         session.set_receive_buffer(driver.usable_receive_buffer());
         tell_time(&driver, &mut session);
         first.for_each(|command| session.submit(now, InputLine { re: None, command }));

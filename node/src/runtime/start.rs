@@ -136,7 +136,8 @@ fn serve_pages(
     driver: &Driver,
 ) -> Result<(Pages, Option<String>), RunError> {
     let (host, is_kept) = (args.clone(), data.path().is_some());
-    let run = move |driver, connector, guest| guest::run(&host, is_kept, driver, connector, guest);
+    let key = restored.user.key();
+    let run = move |driver, connector, guest| guest::run(&host, key, is_kept, driver, connector, guest);
     let (guests, warning) = Guests::open(data.visitors(), Arc::new(run));
     warning.iter().for_each(|line| print_status(line));
     let files = args.web_cert.as_ref().zip(args.web_key.as_ref());
