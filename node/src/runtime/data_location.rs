@@ -46,10 +46,10 @@ impl DataLocation {
 
     /// Returns the directory of the files that pages upload.
     pub(super) fn uploads(&self) -> PathBuf {
-        match self.path() {
+        absolute(match self.path() {
             Some(path) => path.join(crate::web::UPLOADS),
             None => std::env::temp_dir().join(format!("decury-uploads-{}", std::process::id())),
-        }
+        })
     }
 
     pub(super) fn store(
@@ -67,8 +67,13 @@ impl DataLocation {
 
     /// Returns the directory of the visitors.
     pub(super) fn visitors(&self) -> PathBuf {
-        self.path().map_or_else(|| self.uploads(), Path::to_owned).join("visitors")
+        absolute(self.path().map_or_else(|| self.uploads(), Path::to_owned).join("visitors"))
     }
+}
+
+/// The session knows files by their absolute paths, which are compared with these directories.
+fn absolute(path: PathBuf) -> PathBuf {
+    std::path::absolute(&path).unwrap_or(path)
 }
 
 impl Drop for DataLocation {

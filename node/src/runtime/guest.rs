@@ -1,8 +1,9 @@
 //! The loop of a visitor's session: a node of its own, with a page as its only front end.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+use decury::base::list::List;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
 use decury::machine::{Machine as _, Wakeup};
@@ -52,28 +53,53 @@ pub(super) fn run(
     }
 }
 
+/// Makes an invitation name the host's socket from within this computer. That holds when the network changes, and
+/// whatever the host advertises.
+pub(super) fn local_invitation(mut invitation: Invitation, mut bound: SocketAddr) -> Invitation {
+    if bound.ip().is_unspecified() {
+        bound.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    invitation.addresses = List::new();
+    _ = invitation.addresses.try_push(bound);
+    invitation
+}
+
 /// Returns the host's options without all that a visitor must not have, or that only one node can use.
-fn options(host: &NodeArgs, invitation: &Invitation) -> NodeArgs {
+fn options(host: &NodeArgs, invitations: &[Invitation]) -> NodeArgs {
     let mut args = host.clone();
     (args.program, args.discover, args.no_tracker) = (Program::Node, false, true);
     (args.host, args.invitation, args.tracker_key, args.tracker_token) = (None, None, None, None);
-    args.bind = SocketAddr::new(host.bind.ip(), 0);
+    let socket = invitations.first().and_then(|invitation| invitation.addresses.first()).copied();
+    args.bind.set_port(0);
+    if !host.bind.ip().is_unspecified() && socket.is_some_and(|socket| socket.ip() != host.bind.ip()) {
+        // The host has lost the address of `--bind`.
+        args.bind.set_ip(Ipv6Addr::UNSPECIFIED.into());
+    }
     args.advertise.retain(|address| address.port() == 0);
-    args.peer = invitation.addresses.iter().copied().map(HostName::from).collect();
+    args.peer = socket.into_iter().map(HostName::from).collect();
     args.fault.clear();
     args
 }
 
 /// Returns the commands that a session must begin with. A stored group that is not the host's is forgotten.
-fn first_commands(guest: Guest, restored: &mut Restored) -> impl Iterator<Item = Command> + use<> {
-    let Guest { display_name, invitation, .. } = guest;
-    let charter = restored.facts.get(&invitation.group).and_then(|stored| stored.facts.charter.as_ref());
-    let has_followed = charter.zip(invitation.key).is_some_and(|(charter, key)| charter.fits(key));
-    restored.groups.retain(|place| has_followed || place.key == invitation.key);
-    let is_named = restored.people.iter().any(|person| person.key == restored.user.key());
-    let nick = (!is_named).then_some(Command::People(PeopleCommand::Nick(Some(display_name))));
-    nick.into_iter()
-        .chain(restored.groups.is_empty().then(|| Command::Accept { invitation: Box::new(invitation) }))
+fn first_commands(guest: Guest, restored: &mut Restored) -> Vec<Command> {
+    let Guest { display_name, invitations, .. } = guest;
+    restored.groups.retain(|place| {
+        let Some(invitation) = invitations.iter().find(|it| it.group == place.group) else { return false };
+        let charter = restored.facts.get(&place.group).and_then(|stored| stored.facts.charter.as_ref());
+        let has_followed = charter.zip(invitation.key).is_some_and(|(charter, key)| charter.fits(key));
+        has_followed || place.key == invitation.key
+    });
+    let mut commands = Vec::new();
+    if restored.people.iter().all(|person| person.key != restored.user.key()) {
+        commands.push(Command::People(PeopleCommand::Nick(Some(display_name))));
+    }
+    for invitation in invitations {
+        if restored.groups.iter().all(|place| place.group != invitation.group) {
+            commands.push(Command::Accept { invitation: Box::new(invitation) });
+        }
+    }
+    commands
 }
 
 impl GuestLoop {
@@ -91,21 +117,24 @@ impl GuestLoop {
             true => Store::open(&guest.home.join(STORE_FILE), name, VISITOR_HISTORY, &fresh, driver.waker())?,
             false => Store::in_memory(name, fresh),
         };
-        let args = options(host, &guest.invitation);
+        let args = options(host, &guest.invitations);
         let network = MachineNetwork::open(&mut driver, &args, restored.port)
             .map_err(|error| RunError::Bind(args.bind, error))?;
         let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
         config.input_can_wait = false;
-        delete_unused_uploads(&guest.home.join(UPLOADS), &restored.files);
+        let uploads = guest.home.join(UPLOADS);
+        delete_unused_uploads(&uploads, &restored.files);
         pages.start(&restored);
         let (first, now) = (first_commands(guest, &mut restored), driver.now());
         let mut session = Session::new(config, restored, now);
         session.confine(host_key);
         session.set_receive_buffer(driver.usable_receive_buffer());
         tell_time(&driver, &mut session);
-        first.for_each(|command| session.submit(now, InputLine { re: None, command }));
+        for command in first {
+            session.submit(now, InputLine { re: None, command });
+        }
         Ok(GuestLoop {
-            files: UserFiles::start(driver.waker())?,
+            files: UserFiles::start(driver.waker(), uploads)?,
             driver,
             network,
             session,

@@ -8,12 +8,13 @@ mod guest;
 pub(crate) mod lesson;
 mod start;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::io;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use decury::base::id::UserName;
+use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::io::Driver;
 use decury::machine::{Machine as _, Wakeup};
@@ -78,6 +79,10 @@ struct Runtime {
     taken_terminal: Option<TakenTerminal>,
     /// The pages in browsers.
     pages: Pages,
+    /// The address of the UDP socket, at which visitors reach this node.
+    bound: SocketAddr,
+    /// The groups to which visitors have invitations.
+    groups: BTreeSet<GroupName>,
     /// The user, and the data directory.
     recall: Option<(UserName, PathBuf)>,
     own_tracker: OwnTracker,
@@ -315,10 +320,13 @@ impl Runtime {
         match event {
             SessionEvent::Bye { why, .. } => *why = self.why.take(),
             SessionEvent::Joined { group, .. } => {
-                self.session
-                    .invitation(*group)
-                    .into_iter()
-                    .for_each(|invitation| self.pages.invite(invitation));
+                self.groups.insert(*group);
+                self.invite_visitors();
+            }
+            SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
+            SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
+                self.bound = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), self.network.port());
+                self.invite_visitors();
             }
             SessionEvent::Amended { from, change: Change::Unsend, .. } => {
                 self.recall
@@ -327,6 +335,12 @@ impl Runtime {
                     .for_each(|(_, path)| front_end::forget_typed(path));
             }
             _ => {}
+        }
+    }
+
+    fn invite_visitors(&mut self) {
+        for invitation in self.groups.iter().filter_map(|&group| self.session.invitation(group)) {
+            self.pages.invite(guest::local_invitation(invitation, self.bound));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Opens everything that a node needs, in the order in which a failure costs least.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -97,9 +97,11 @@ fn start(
         .for_each(|command| first.push_front(InputLine { re: None, command }));
     let FrontEndHandles { output, input, terminal: taken_terminal } =
         front_end::start(&driver, args, beginning)?;
-    let files = UserFiles::start(driver.waker())?;
+    let files = UserFiles::start(driver.waker(), data.uploads())?;
     let mut session = Session::new(config, restored, driver.now());
     session.set_receive_buffer(driver.usable_receive_buffer());
+    let mut bound = args.bind;
+    bound.set_port(network.port());
     Ok(Runtime {
         program: args.program,
         driver,
@@ -114,6 +116,8 @@ fn start(
         output,
         taken_terminal,
         pages,
+        bound,
+        groups: BTreeSet::new(),
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,
@@ -147,6 +151,7 @@ fn serve_pages(
     let place = PagePlace {
         addr: args.web,
         public: args.web_url.clone(),
+        advertised: args.advertise.iter().map(|address| address.ip()).collect(),
         port,
         secret,
         certificate,

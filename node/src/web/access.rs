@@ -18,8 +18,10 @@ pub(super) struct Access {
     own: Vec<WebOrigin>,
     /// The address that the user has asked for, as `own` was when the server began.
     first: Option<WebOrigin>,
-    /// The port, while browsers in the network may come in. This computer's addresses can change then.
+    /// The port, while the server listens at all addresses of this computer, which can change.
     open_at: Option<u16>,
+    /// The address at which phones reach this server.
+    nearby: Option<WebOrigin>,
     is_secure: bool,
     public: Option<PublicUrl>,
     secret: String,
@@ -34,16 +36,17 @@ impl Access {
         is_secure: bool,
     ) -> Access {
         let secret = BASE64URL_NOPAD.encode(secret);
-        let mut access = Access { own: Vec::new(), first: None, open_at: None, is_secure, public, secret };
-        access.rebind(bound, false);
+        let mut access =
+            Access { own: Vec::new(), first: None, open_at: None, nearby: None, is_secure, public, secret };
+        access.rebind(bound);
         access.first = access.own.first().cloned();
         access
     }
 
-    /// Notes where the server listens now, and whether browsers in the network may come in.
-    pub(super) fn rebind(&mut self, bound: SocketAddr, is_open: bool) {
+    /// Notes where the server listens now.
+    pub(super) fn rebind(&mut self, bound: SocketAddr) {
         let port = bound.port();
-        self.open_at = (is_open && bound.ip().is_unspecified()).then_some(port);
+        self.open_at = bound.ip().is_unspecified().then_some(port);
         let without_scope = |at: &SocketAddr| SocketAddr::new(at.ip(), port).to_string();
         let mut hosts: Vec<String> = reachable_at(bound).iter().map(without_scope).collect();
         if bound.ip().is_loopback() || bound.ip().is_unspecified() {
@@ -58,10 +61,14 @@ impl Access {
         self.url_at(self.first.as_ref(), &self.secret)
     }
 
-    /// Returns the address at which a browser in the network names this secret. Phones are surest to have IPv4.
+    /// Notes the address at which phones reach this server, if there is one.
+    pub(super) fn set_nearby(&mut self, address: Option<SocketAddr>) {
+        self.nearby = address.and_then(|address| WebOrigin::new(self.is_secure, &address.to_string()));
+    }
+
+    /// Returns the address at which a browser in the network names this secret.
     pub(super) fn url_for_others(&self, secret: &str) -> String {
-        let is_usual = |own: &&WebOrigin| own.ip().is_some_and(|ip| ip.is_ipv4() && !ip.is_loopback());
-        self.url_at(self.own.iter().find(is_usual).or(self.own.first()), secret)
+        self.url_at(self.nearby.as_ref().or(self.own.first()), secret)
     }
 
     fn url_at(&self, own: Option<&WebOrigin>, secret: &str) -> String {
@@ -76,16 +83,17 @@ impl Access {
 
     /// No other site has an IP address of this computer for its name.
     fn is_own(&self, origin: &WebOrigin) -> bool {
-        let is_address =
-            origin.ip().is_some() && self.open_at == Some(origin.port) && origin.is_secure == self.is_secure;
+        let is_address = origin.ip().is_some_and(|ip| !ip.is_unspecified())
+            && self.open_at == Some(origin.port)
+            && origin.is_secure == self.is_secure;
         is_address || self.own.contains(origin)
     }
 
-    /// Whether the header `Host` names this server.
+    /// Whether the header `Host` names this server. A proxy may drop or replace the port of the public address.
     pub(super) fn allows_host(&self, host: &str) -> bool {
         let public = self.public.as_ref().map(|public| &public.origin);
         WebOrigin::new(self.is_secure, host).is_some_and(|origin| self.is_own(&origin))
-            || public.is_some_and(|public| public.has_host(host))
+            || public.is_some_and(|public| public.has_name(host))
     }
 
     /// Whether the header `Origin` names the page at this host, or at its public address.
@@ -176,6 +184,21 @@ mod tests {
         }
         assert!(access.allows_origin("http://localhost:8000", "localhost:8000"));
         assert!(!access.allows_origin("https://chat.example.org", "other.example.org"));
+    }
+
+    #[test]
+    fn a_proxy_may_drop_the_public_port_from_the_host_but_not_from_the_origin() {
+        let public = "https://example.org:8443".parse().ok();
+        let access = Access::new("127.0.0.1:8000".parse().unwrap(), public, &[7; 32], false);
+        assert!(access.allows_origin("https://example.org:8443", "example.org"));
+        assert!(!access.allows_origin("https://example.org", "example.org"));
+    }
+
+    #[test]
+    fn a_server_at_all_addresses_answers_at_a_new_one() {
+        let access = at("0.0.0.0:8000");
+        assert!(access.allows_origin("http://192.0.2.99:8000", "192.0.2.99:8000"));
+        assert!(!access.allows_origin("http://192.0.2.98:8000", "192.0.2.99:8000"));
     }
 
     #[test]

@@ -5,20 +5,25 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 use std::{fmt, fs};
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
 use decury::io::Driver;
 use decury_cli::{private_file, small_text};
 
 use super::connector::{self, Connector, Port};
 use super::reception::{Register, Visitor};
-use crate::model::{DisplayName, Invitation};
+use super::routing::OWN_LINE;
+use crate::model::{Command, DisplayName, InputLine, Invitation};
 use crate::wake::LoopWaker;
 
 /// The file with the [`Register`]. No visitor's name has a `%`.
 const REGISTER: &str = "%register.json";
 const REGISTER_MAX: u64 = 64 * 1024;
+/// Time after which a visitor's session that has failed starts again.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// A session to run for a visitor.
 #[derive(Debug)]
@@ -26,7 +31,8 @@ pub(crate) struct Guest {
     pub(crate) name: UserName,
     /// The name at the door. The visitor may have chosen another one since.
     pub(crate) display_name: DisplayName,
-    pub(crate) invitation: Invitation,
+    /// The host's invitation to each of the visitor's groups.
+    pub(crate) invitations: Vec<Invitation>,
     /// The visitor's own directory.
     pub(crate) home: PathBuf,
 }
@@ -43,6 +49,8 @@ pub(crate) struct Guests {
     /// The host's invitation to each of its groups.
     invitations: BTreeMap<GroupName, Invitation>,
     running: BTreeMap<UserName, Running>,
+    /// When each session that has failed may start again.
+    retries: BTreeMap<UserName, Instant>,
     /// Whether the program ends, so that no session starts any more.
     is_closing: bool,
 }
@@ -50,9 +58,39 @@ pub(crate) struct Guests {
 struct Running {
     port: Port,
     thread: JoinHandle<()>,
-    /// The group, and whether it was secret when the session began.
-    began_in: (GroupName, bool),
+    /// The invitations that the session has got.
+    invitations: Vec<Invitation>,
     is_ending: bool,
+}
+
+impl Running {
+    /// Makes the session join and leave groups. Returns false if only a new session can follow these invitations.
+    fn follow(&mut self, wanted: Vec<Invitation>) -> bool {
+        let mut commands = Vec::new();
+        for old in &self.invitations {
+            match wanted.iter().find(|new| new.group == old.group) {
+                None => commands.push(Command::Leave { group: Some(old.group) }),
+                // The group has become secret, or the host's socket has moved.
+                Some(new) if new.key.is_some() != old.key.is_some() || new.addresses != old.addresses => {
+                    return false;
+                }
+                Some(_) => {}
+            }
+        }
+        for new in &wanted {
+            if self.invitations.iter().all(|old| old.group != new.group) {
+                commands.push(Command::Accept { invitation: Box::new(new.clone()) });
+            }
+        }
+        for command in commands {
+            if self.port.lines.try_send(InputLine { re: Some(OWN_LINE), command }).is_err() {
+                return false;
+            }
+            self.port.loop_waker.wake();
+        }
+        self.invitations = wanted;
+        true
+    }
 }
 
 impl fmt::Debug for Guests {
@@ -75,8 +113,30 @@ impl Guests {
                 Some(format!("cannot read {} ({why}); visitors must ask again", path.display())),
             ),
         };
-        let (invitations, running) = Default::default();
-        (Guests { directory, run, saved, invitations, running, is_closing: false }, warning)
+        let guests = Guests {
+            directory,
+            run,
+            saved,
+            invitations: BTreeMap::new(),
+            running: BTreeMap::new(),
+            retries: BTreeMap::new(),
+            is_closing: false,
+        };
+        if warning.is_none() {
+            guests.delete_former();
+        }
+        (guests, warning)
+    }
+
+    /// Deletes the data of former visitors, which a crash can leave behind.
+    fn delete_former(&self) {
+        let homes: Vec<PathBuf> =
+            self.saved.visitors().iter().map(|visitor| self.home(visitor.name)).collect();
+        for entry in fs::read_dir(&self.directory).into_iter().flatten().flatten() {
+            if entry.file_name().to_string_lossy().starts_with('@') && !homes.contains(&entry.path()) {
+                delete(&entry.path());
+            }
+        }
     }
 
     pub(super) fn register(&self) -> &Register {
@@ -102,8 +162,14 @@ impl Guests {
             return Ok(());
         }
         let before = std::mem::replace(&mut self.saved, register.clone());
-        for visitor in register.visitors().iter().filter(|visitor| !before.visitors().contains(visitor)) {
+        for visitor in register.visitors().iter().filter(|visitor| before.groups_of(visitor.name).is_empty())
+        {
             delete(&self.home(visitor.name));
+        }
+        for visitor in before.visitors() {
+            if register.groups_of(visitor.name).is_empty() && !self.running.contains_key(&visitor.name) {
+                delete(&self.home(visitor.name));
+            }
         }
         private_file::create_dir_all(&self.directory)?;
         let text = serde_json::to_string_pretty(register)?;
@@ -111,50 +177,67 @@ impl Guests {
     }
 
     /// Starts and ends sessions until each admitted visitor has one.
-    pub(super) fn update(&mut self, waker: &Arc<LoopWaker>) {
-        let visitor = |name: UserName| self.saved.visitors().iter().find(|visitor| visitor.name == name);
-        for (&name, running) in self.running.iter_mut().filter(|(_, running)| !running.is_ending) {
-            // A session does not follow a group that becomes secret, but the next one is invited.
-            let (group, was_secret) = running.began_in;
-            let is_moved = self.invitations.get(&group).is_some_and(|it| it.key.is_some() != was_secret);
-            running.is_ending = self.is_closing || is_moved || visitor(name).is_none();
-            running.is_ending.then(|| running.port.end());
-        }
-        let is_gone = |running: &Running| running.is_ending && running.port.has_ended();
-        let ended: Vec<UserName> =
-            self.running.iter().filter(|(_, it)| is_gone(it)).map(|(name, _)| *name).collect();
-        for name in ended {
-            _ = self.running.remove(&name).map(|running| running.thread.join());
-            if visitor(name).is_none() {
-                delete(&self.home(name));
+    pub(super) fn update(&mut self, now: Instant, waker: &Arc<LoopWaker>) {
+        for (name, mut running) in std::mem::take(&mut self.running) {
+            let is_admitted = !self.saved.groups_of(name).is_empty();
+            if running.port.has_ended() {
+                _ = running.thread.join();
+                if !is_admitted {
+                    delete(&self.home(name));
+                } else if !running.is_ending {
+                    self.retries.insert(name, now + RETRY_AFTER);
+                }
+                continue;
             }
+            if !running.is_ending {
+                let goes_on = is_admitted
+                    && !self.is_closing
+                    && self.invitations_of(name).is_none_or(|wanted| running.follow(wanted));
+                if !goes_on {
+                    running.is_ending = true;
+                    running.port.end();
+                }
+            }
+            self.running.insert(name, running);
         }
-        for visitor in self.saved.visitors().iter().filter(|_| !self.is_closing) {
-            if let Some(invitation) =
-                self.invitations.get(&visitor.group).filter(|_| !self.running.contains_key(&visitor.name))
-            {
-                match self.start(visitor, invitation.clone(), waker.clone()) {
-                    Ok(running) => _ = self.running.insert(visitor.name, running),
-                    Err(error) => {
-                        log::error!("cannot start the session of the visitor {}: {error}", visitor.name)
-                    }
+        self.retries.retain(|_, at| *at > now);
+        for visitor @ &Visitor { name, .. } in self.saved.visitors() {
+            if self.is_closing || self.running.contains_key(&name) || self.retries.contains_key(&name) {
+                continue;
+            }
+            let Some(invitations) = self.invitations_of(name) else { continue };
+            match self.start(visitor, invitations, waker.clone()) {
+                Ok(running) => _ = self.running.insert(name, running),
+                Err(error) => {
+                    log::error!("cannot start the session of the visitor {name}: {error}");
+                    self.retries.insert(name, now + RETRY_AFTER);
                 }
             }
         }
     }
 
-    fn start(&self, visitor: &Visitor, invitation: Invitation, waker: Arc<LoopWaker>) -> io::Result<Running> {
-        let (driver, began_in) = (Driver::new()?, (visitor.group, invitation.key.is_some()));
+    /// Returns the invitations to a visitor's groups, once the host is in all of them.
+    fn invitations_of(&self, name: UserName) -> Option<Vec<Invitation>> {
+        self.saved.groups_of(name).iter().map(|group| self.invitations.get(group).cloned()).collect()
+    }
+
+    fn start(
+        &self,
+        visitor: &Visitor,
+        invitations: Vec<Invitation>,
+        waker: Arc<LoopWaker>,
+    ) -> io::Result<Running> {
+        let driver = Driver::new()?;
         let ((connector, port), run) = (connector::pair(driver.waker(), waker), self.run.clone());
         let guest = Guest {
             name: visitor.name,
             display_name: visitor.display_name.clone(),
-            invitation,
+            invitations: invitations.clone(),
             home: self.home(visitor.name),
         };
         let thread =
             thread::Builder::new().name("visitor".to_owned()).spawn(move || run(driver, connector, guest))?;
-        Ok(Running { port, thread, began_in, is_ending: false })
+        Ok(Running { port, thread, invitations, is_ending: false })
     }
 
     /// Ends all sessions, because the program ends.
@@ -172,5 +255,55 @@ fn delete(home: &Path) {
         && error.kind() != io::ErrorKind::NotFound
     {
         log::warn!("cannot delete the data of a former visitor: {error}");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::base::address::Addresses;
+    use decury::base::id::Incarnation;
+    use decury::order::Order;
+
+    use super::*;
+    use crate::user_files::ScratchDir;
+
+    /// Opens a register with Pia, whose session fails at once.
+    fn open(scratch: &ScratchDir) -> Guests {
+        let register = r#"{"visitors":[{"name":"pia","display_name":"Pia","group":"camp","secret":"s"}]}"#;
+        fs::write(scratch.join(REGISTER), register).unwrap();
+        Guests::open(scratch.join(""), Arc::new(|_, _, _| {})).0
+    }
+
+    #[test]
+    fn no_data_of_a_former_visitor_stays() {
+        let scratch = ScratchDir::new();
+        for home in ["@pia", "@gone"] {
+            fs::create_dir(scratch.join(home)).unwrap();
+        }
+        let mut guests = open(&scratch);
+        assert!(scratch.join("@pia").exists() && !scratch.join("@gone").exists());
+        guests.save(&Register::default()).unwrap();
+        assert!(!scratch.join("@pia").exists());
+    }
+
+    #[test]
+    fn a_session_that_fails_starts_again() {
+        let scratch = ScratchDir::new();
+        let mut guests = open(&scratch);
+        let camp = "camp".parse().unwrap();
+        guests.invite(
+            camp,
+            Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
+        );
+        let mut driver = Driver::new().unwrap();
+        let waker = LoopWaker::new(driver.waker());
+        guests.update(Instant::ZERO, &waker);
+        while guests.ports().any(|(_, port)| !port.has_ended()) {
+            driver.wait(None).unwrap();
+        }
+        guests.update(Instant::ZERO, &waker);
+        assert!(guests.is_empty());
+        guests.update(Instant::ZERO + RETRY_AFTER, &waker);
+        assert!(!guests.is_empty());
     }
 }

@@ -1,8 +1,9 @@
 //! Where the server listens: at the address of `--web`, and in the whole network while browsers there may come in.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
+use decury::io::nearby_address;
 use decury_tracker::tcp::Streams;
 
 /// The server's address.
@@ -25,13 +26,23 @@ impl Listener {
         usual: u16,
         is_proxied: bool,
     ) -> io::Result<Listener> {
-        let wanted = asked.unwrap_or((Ipv4Addr::UNSPECIFIED, 0).into());
+        let wanted = asked.unwrap_or((Ipv6Addr::UNSPECIFIED, 0).into());
         let first = SocketAddr::new(wanted.ip(), if wanted.port() == 0 { usual } else { wanted.port() });
         let bound = match streams.listen(first) {
             Err(_) if first != wanted => streams.listen(wanted)?,
             bound => bound?,
         };
         Ok(Listener { asked: asked.map(|asked| asked.ip()), is_proxied, bound, is_listening: true })
+    }
+
+    /// Returns the address at which a phone reaches the server, if any. Phones are surest to have IPv4.
+    pub(super) fn nearby(&self, advertised: &[IpAddr]) -> Option<IpAddr> {
+        if !self.bound.ip().is_unspecified() {
+            return Some(self.bound.ip());
+        }
+        let has_ipv6 = self.bound.is_ipv6();
+        let advertised = advertised.iter().copied().filter(|ip| has_ipv6 || ip.is_ipv4());
+        advertised.min_by_key(IpAddr::is_ipv6).or_else(|| nearby_address(has_ipv6))
     }
 
     /// Whether the server listens although the user wants no page.
@@ -43,10 +54,12 @@ impl Listener {
     pub(super) fn set_open(&mut self, streams: &mut Streams, is_open: bool) -> io::Result<()> {
         let ip = match self.asked {
             Some(ip) if !is_open || self.is_proxied || !ip.is_loopback() => Some(ip),
-            Some(IpAddr::V6(_)) => Some(Ipv6Addr::UNSPECIFIED.into()),
-            _ => is_open.then_some(Ipv4Addr::UNSPECIFIED.into()),
+            _ => is_open.then_some(Ipv6Addr::UNSPECIFIED.into()),
         };
-        if ip == self.is_listening.then_some(self.bound.ip()) {
+        // Without IPv6, `[::]` is bound as `0.0.0.0`.
+        let is_bound =
+            |ip: IpAddr| ip == self.bound.ip() || (ip.is_unspecified() && self.bound.ip().is_unspecified());
+        if self.is_listening && ip.is_some_and(is_bound) {
             return Ok(());
         }
         streams.stop_listening();

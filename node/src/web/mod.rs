@@ -8,6 +8,7 @@
 //! `lesson` serves another one, for `decury lesson`.
 
 mod access;
+mod certificate;
 mod connector;
 mod files;
 mod guests;
@@ -18,6 +19,7 @@ mod page_json;
 mod page_lines;
 mod page_socket;
 mod public_url;
+mod recent;
 mod reception;
 mod request;
 mod routing;
@@ -29,7 +31,7 @@ mod tls;
 mod visitor_rules;
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::thread::JoinHandle;
 
@@ -39,6 +41,7 @@ use decury_tracker::tcp::Streams;
 use crate::model::{ErrorCode, InputLine, Invitation, Restored, SessionEvent};
 use crate::wake::LoopWaker;
 use access::Access;
+pub(crate) use certificate::{BadCertificate, Certificate};
 pub(crate) use connector::Connector;
 use connector::News;
 pub(crate) use guests::{Guest, Guests};
@@ -51,7 +54,6 @@ pub(crate) use server::VISITOR_HISTORY;
 use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;
-pub(crate) use tls::{BadCertificate, Certificate};
 
 /// The directory for the files of a user's pages, in that user's data directory.
 pub(crate) const UPLOADS: &str = "uploads";
@@ -76,6 +78,8 @@ pub(crate) struct PagePlace {
     pub(crate) addr: Option<SocketAddr>,
     /// The address at which browsers open the page, if that is another one.
     pub(crate) public: Option<PublicUrl>,
+    /// The addresses of `--advertise`.
+    pub(crate) advertised: Vec<IpAddr>,
     /// The port to try first if `addr` has none. A browser keeps what it remembers about a page by address.
     pub(crate) port: u16,
     pub(crate) secret: [u8; 32],
@@ -107,7 +111,7 @@ impl Pages {
 
     /// Starts the thread. Call this only while it does not run.
     pub(crate) fn serve(&mut self) -> io::Result<OwnPage> {
-        let (PagePlace { addr, public, port, secret, certificate, uploads }, is_open) =
+        let (PagePlace { addr, public, advertised, port, secret, certificate, uploads }, is_open) =
             (&self.place, self.is_awaited());
         let (driver, is_secure) = (Driver::new()?, certificate.is_some());
         let mut streams = Streams::new(&driver)?;
@@ -120,7 +124,7 @@ impl Pages {
             OwnPage { greeting: greeting(&url, bound, public.as_ref(), is_secure), url, port: bound.port() };
         if is_open {
             listener.set_open(&mut streams, true)?;
-            access.rebind(listener.bound, true);
+            access.rebind(listener.bound);
         }
         let (run, seed) =
             (random_u64().map_err(io::Error::other)?, random_bytes().map_err(io::Error::other)?);
@@ -130,8 +134,12 @@ impl Pages {
         let (connector, host) = connector::pair(self.waker.clone(), waker.clone());
         connector.tell(News::Start(snapshot));
         let server = PageServer::new(access, Reception::new(guests.register().clone(), seed));
-        let server = Secured::new(server, certificate.clone());
+        let server = Secured::new(server, certificate.as_ref().map(Certificate::config));
         let thread = PageThread {
+            look_at: driver.now(),
+            certificate: certificate.clone(),
+            advertised: advertised.clone(),
+            announced: None,
             driver,
             streams,
             listener,

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use decury_cli::private_file;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{FileReport, file_name};
+use crate::model::{FileReport, FileState, file_name};
 use crate::user_files::explain;
 
 /// Bytes that a page reads at a time.
@@ -101,15 +101,13 @@ impl PageUploads {
         task.unwrap_or(PageFileTask::Refuse { why })
     }
 
-    /// Returns the path of an upload. Position 0 begins a new one.
+    /// Returns the path of an upload. Position 0 begins a new one, or begins it again.
     fn place(&mut self, name: &str, at: u64) -> Option<PathBuf> {
         let name = file_name(name);
-        if at == 0 && self.files.len() < UPLOADS_MAX {
+        if at == 0 && !self.files.contains_key(&name) && self.files.len() < UPLOADS_MAX {
             self.count += 1;
             let path = self.directory.join(self.count.to_string()).join(&name);
             self.files.insert(name.clone(), path);
-        } else if at == 0 {
-            return None;
         }
         self.files.get(&name).cloned()
     }
@@ -123,8 +121,10 @@ impl PageUploads {
 
     /// Returns the path for an export, which the page reads by its name.
     pub(super) fn export(&mut self, name: &Path) -> io::Result<PathBuf> {
-        let path =
-            self.place(&name.to_string_lossy(), 0).ok_or_else(|| io::Error::other("too many files wait"))?;
+        let path = self
+            .place(&name.to_string_lossy(), 0)
+            .ok_or_else(|| io::Error::other("too many exports wait; reload the page"))?;
+        delete(&path);
         path.parent().map_or(Ok(()), private_file::create_dir_all).map(|()| path)
     }
 
@@ -172,6 +172,7 @@ impl PageFileTask {
 /// Appends to a file. Returns its new length.
 fn append(path: &Path, at: u64, bytes: &[u8]) -> io::Result<u64> {
     let mut file = if at == 0 {
+        delete(path);
         path.parent().map_or(Ok(()), private_file::create_dir_all)?;
         private_file::create_new(path)?
     } else {
@@ -205,7 +206,8 @@ fn read(path: &Path, at: u64) -> io::Result<Vec<u8>> {
     Ok(content)
 }
 
-/// Deletes the uploads of former sessions, except those that others can still get. These become private.
+/// Deletes the uploads of former sessions, except those that others can still get or that are still arriving. These
+/// become private.
 pub(crate) fn delete_unused_uploads(uploads: &Path, files: &[FileReport]) {
     let inside = |directory: &Path| -> Vec<PathBuf> {
         fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
@@ -215,7 +217,9 @@ pub(crate) fn delete_unused_uploads(uploads: &Path, files: &[FileReport]) {
         private_file::repair(&page);
         for upload in inside(&page) {
             let is_offered = |path: &PathBuf| files.iter().any(|file| file.is_offered_at(path));
-            if !inside(&upload).iter().any(is_offered) {
+            let is_arriving =
+                |file: &FileReport| file.state == FileState::Running && file.path.as_ref() == Some(&upload);
+            if !inside(&upload).iter().any(is_offered) && !files.iter().any(is_arriving) {
                 _ = fs::remove_dir_all(&upload);
             }
             inside(&upload).iter().chain([&upload]).for_each(|path| private_file::repair(path));
@@ -269,7 +273,7 @@ mod tests {
         let second = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":6}}\nworld", nothing);
         assert_eq!(answer(second), "{\"at\":11}\n");
         let path = uploads.take(Path::new("../a.txt")).unwrap();
-        assert_eq!(path, scratch.join("1/2/a.txt"));
+        assert_eq!(path, scratch.join("1/1/a.txt"));
         assert_eq!(uploads.take(Path::new("../a.txt")), None);
 
         let find = |file| (file == 7).then(|| path.clone());
@@ -283,6 +287,17 @@ mod tests {
         ] {
             assert!(matches!(uploads.handle(bad, find), PageFileTask::Refuse { .. }));
         }
+    }
+
+    #[test]
+    fn an_upload_that_begins_again_leaves_nothing_behind() {
+        let scratch = ScratchDir::new();
+        let mut uploads = PageUploads::new(scratch.join(""));
+        for _ in 0..=UPLOADS_MAX {
+            let task = uploads.handle(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\nhello", |_| None);
+            assert_eq!(answer(task), "{\"at\":5}\n");
+        }
+        assert_eq!(scratch.count(), 1);
     }
 
     #[test]
@@ -302,7 +317,11 @@ mod tests {
         };
         let kept = ["a", "a/1", "a/1/kept"].map(|path| scratch.join(path));
         kept.iter().for_each(|path| fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap());
-        delete_unused_uploads(&scratch, &[file]);
+        append(&scratch.join("c/1/part"), 0, b"x").unwrap();
+        let arriving =
+            FileReport { state: FileState::Running, path: Some(scratch.join("c/1")), ..file.clone() };
+        delete_unused_uploads(&scratch, &[file, arriving]);
+        assert!(scratch.join("c/1/part").exists());
         assert!(kept.iter().all(|path| mode(path) == 0o700));
         assert!(scratch.join("a/1/kept").exists() && !scratch.join("a/2").exists());
         assert!(!scratch.join("b").exists());

@@ -46,6 +46,14 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         ]
         .into_iter()
         .collect(),
+        SessionEvent::Notice {
+            notice: notice @ Notice::People(PeopleNotice::KnockAgain(.., name, seat)),
+            ..
+        } => PageFields::from_iter([
+            ("standing".to_owned(), json!(snapshot.standing(notice))),
+            ("display_name".to_owned(), json!(name)),
+            ("seat".to_owned(), json!(seat)),
+        ]),
         SessionEvent::Notice { re: None, notice } => snapshot
             .standing(notice)
             .map(|number| ("standing".to_owned(), json!(number)))

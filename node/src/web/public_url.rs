@@ -72,6 +72,11 @@ impl WebOrigin {
         WebOrigin::new(is_secure, authority)
     }
 
+    /// Whether the header `Host` names this origin's host, at any port.
+    pub(super) fn has_name(&self, host: &str) -> bool {
+        WebOrigin::new(self.is_secure, host).is_some_and(|other| other.host == self.host)
+    }
+
     /// Whether the header `Host` names this origin.
     pub(super) fn has_host(&self, host: &str) -> bool {
         WebOrigin::new(self.is_secure, host).as_ref() == Some(self)

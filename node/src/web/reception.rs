@@ -1,7 +1,7 @@
 //! Decides who comes in from the network: the codes that visitors scan, those who have knocked, the admitted ones, and the
 //! link to the user's own page. It has no I/O.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use data_encoding::BASE64URL_NOPAD;
@@ -35,7 +35,7 @@ pub(crate) struct Register {
     visitors: Vec<Visitor>,
 }
 
-/// A person who takes part from a browser, or has asked to.
+/// A person who takes part in a group from a browser, or has asked to. A visitor of several groups has one for each.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Visitor {
     pub(crate) name: UserName,
@@ -43,6 +43,26 @@ pub(crate) struct Visitor {
     pub(crate) group: GroupName,
     /// The secret that the person's browser keeps.
     pub(super) secret: String,
+}
+
+/// A person who waits for the host's answer.
+#[derive(Debug)]
+struct Waiting {
+    visitor: Visitor,
+    /// The admitted visitor whose name this person has typed.
+    seat: Option<UserName>,
+    until: Instant,
+}
+
+/// The result of `!admit`.
+#[derive(Debug)]
+pub(super) struct Admission {
+    pub(super) group: GroupName,
+    pub(super) name: UserName,
+    /// The login name with which the person has waited.
+    pub(super) knocked_as: UserName,
+    /// Whether the visitor's previous secrets have stopped working.
+    pub(super) replaces_browser: bool,
 }
 
 /// What a secret opens.
@@ -62,8 +82,7 @@ pub(super) enum Entry {
 #[derive(Debug)]
 pub(super) struct Reception {
     register: Register,
-    /// The people who wait, each with the end of the wait.
-    waiting: Vec<(Visitor, Instant)>,
+    waiting: Vec<Waiting>,
     /// The times of the latest knocks.
     knocks: VecDeque<Instant>,
     rng: SecretRng,
@@ -77,6 +96,11 @@ impl Register {
 
     pub(super) fn visitors(&self) -> &[Visitor] {
         &self.visitors
+    }
+
+    /// Returns a visitor's groups, that of the latest admission last.
+    pub(super) fn groups_of(&self, name: UserName) -> Vec<GroupName> {
+        self.visitors.iter().filter(|it| it.name == name).map(|it| it.group).collect()
     }
 
     /// Returns the groups that browsers may ask to join.
@@ -108,7 +132,7 @@ impl Reception {
         let Register { doors, link, visitors } = &self.register;
         let all = (link.iter().map(|secret| (secret, Entry::Link)))
             .chain(doors.iter().map(|(group, code)| (code, Entry::Door(*group))))
-            .chain(self.waiting.iter().map(|(it, _)| (&it.secret, Entry::Knock(it.group, it.name))))
+            .chain(self.callers().map(|it| (&it.secret, Entry::Knock(it.group, it.name))))
             .chain(visitors.iter().map(|it| (&it.secret, Entry::Visitor(it.name))));
         all.filter(|(secret, _)| is_same(secret, guess)).map(|(_, entry)| entry).next()
     }
@@ -139,12 +163,14 @@ impl Reception {
         self.register.doors.retain(|(its, _)| *its != group);
     }
 
-    /// Notes that a person wants to join. `is_taken` knows the login names of all others.
+    /// Notes that a person wants to join. `is_taken` knows the login names of all others, and `seat` is the
+    /// visitor that this person may be.
     pub(super) fn knock(
         &mut self,
         now: Instant,
         group: GroupName,
         name: &str,
+        seat: Option<UserName>,
         is_taken: impl Fn(UserName) -> bool,
     ) -> Result<Visitor, Refusal> {
         let display_name: DisplayName = name.parse().map_err(|bad| (ErrorCode::BadName, format!("{bad}")))?;
@@ -163,65 +189,131 @@ impl Reception {
             .ok_or((ErrorCode::NameTaken, "too many people have this name; choose another one".to_owned()))?;
         let visitor = Visitor { name, display_name, group, secret: self.secret() };
         self.knocks.push_back(now);
-        self.waiting.push((visitor.clone(), now + ANSWER_WITHIN));
+        self.waiting.push(Waiting { visitor: visitor.clone(), seat, until: now + ANSWER_WITHIN });
         Ok(visitor)
     }
 
-    fn everyone(&self) -> impl Iterator<Item = &Visitor> + Clone {
-        self.waiting.iter().map(|(visitor, _)| visitor).chain(&self.register.visitors)
+    fn callers(&self) -> impl Iterator<Item = &Visitor> {
+        self.waiting.iter().map(|waiting| &waiting.visitor)
     }
 
-    /// Returns the person that the host means by a login name or a display name.
-    pub(super) fn find(&self, typed: &str) -> Result<&Visitor, Refusal> {
-        let alike = self.everyone().filter(|it| fold(it.display_name.as_str()) == fold(typed));
-        let by_login = self.everyone().find(|it| it.name.as_str() == typed);
-        match (by_login, &Vec::from_iter(alike)[..]) {
-            (Some(visitor), _) | (None, &[visitor]) => Ok(visitor),
-            (None, []) => {
-                let waiting = self.waiting.iter().map(|(it, _)| format!("; {} waits", it.display_name));
+    fn everyone(&self) -> impl Iterator<Item = &Visitor> {
+        self.callers().chain(&self.register.visitors)
+    }
+
+    /// Returns the login name that the host means by a login name or a display name.
+    pub(super) fn find(&self, typed: &str) -> Result<UserName, Refusal> {
+        if let Some(visitor) = self.everyone().find(|it| it.name.as_str() == typed) {
+            return Ok(visitor.name);
+        }
+        let is_alike = |it: &Visitor| fold(it.display_name.as_str()) == fold(typed);
+        let waiting = self.waiting.iter().filter(|it| is_alike(&it.visitor));
+        let mut names: BTreeSet<UserName> = waiting.map(|it| it.seat.unwrap_or(it.visitor.name)).collect();
+        names.extend(self.register.visitors.iter().filter(|it| is_alike(it)).map(|it| it.name));
+        match &Vec::from_iter(names)[..] {
+            &[name] => Ok(name),
+            [] => {
+                let waiting = self.callers().map(|it| format!("; {} waits", it.display_name));
                 let text = format!("{typed} has not asked to join, and is no visitor of yours");
                 Err((ErrorCode::NoSuchUser, [text].into_iter().chain(waiting).collect()))
             }
-            (None, several) => {
-                let logins = Vec::from_iter(several.iter().map(|it| it.name.as_str())).join(" or ");
+            several => {
+                let logins = joined(several, " or ");
                 Err((ErrorCode::BadCommand, format!("several people are called {typed}; type {logins}")))
             }
         }
     }
 
-    /// Admits a person who waits, if there is room beside the group's `members`.
+    /// Returns the people that an answer for this name concerns: those who ask for its seat, or else its owner.
+    pub(super) fn concerned(&self, name: UserName) -> Vec<UserName> {
+        let asking = self.waiting.iter().filter(|it| it.seat == Some(name));
+        let asking: Vec<UserName> = asking.map(|it| it.visitor.name).collect();
+        if asking.is_empty() { vec![name] } else { asking }
+    }
+
+    /// Admits the person who waits with this name, or for its seat, if there is room beside the group's `members`.
+    /// `absent` are the visitors without an open page.
     pub(super) fn admit(
         &mut self,
-        Visitor { name, group, .. }: &Visitor,
-        members: &[UserName],
-    ) -> Result<(), Refusal> {
-        let Some(place) = self.waiting.iter().position(|(it, _)| it.name == *name) else { return Ok(()) };
+        name: UserName,
+        members: impl Fn(GroupName) -> Vec<UserName>,
+        absent: &[UserName],
+    ) -> Result<Admission, Refusal> {
+        let concerned = self.concerned(name);
+        let [knocked_as] = concerned[..] else {
+            let logins = joined(&concerned, " and ");
+            return Err((
+                ErrorCode::BadCommand,
+                format!("{logins} ask for the seat of {name}; !deny all but one first"),
+            ));
+        };
+        let groups = self.register.groups_of(name);
+        let Some(place) = self.callers().position(|it| it.name == knocked_as) else {
+            let group =
+                *groups.last().ok_or((ErrorCode::NoSuchUser, format!("{name} has not asked to join")))?;
+            return Ok(Admission { group, name, knocked_as, replaces_browser: false });
+        };
+        let group = self.waiting[place].visitor.group;
+        let replaces_browser = groups.contains(&group);
+        if !replaces_browser {
+            self.check_room(group, knocked_as, &members(group), absent)?;
+        }
+        let visitor = Visitor { name, ..self.waiting.remove(place).visitor };
         let visitors = &mut self.register.visitors;
-        let coming = visitors.iter().filter(|it| it.group == *group && !members.contains(&it.name)).count();
-        if members.len() + coming >= MEMBERS_MAX {
-            return Err((
-                ErrorCode::GroupFull,
-                format!("#{group} is full (limit: ten members); {name} keeps waiting"),
-            ));
+        if replaces_browser {
+            visitors.retain(|it| (it.name, it.group) != (name, group));
+            for other in visitors.iter_mut().filter(|it| it.name == name) {
+                other.secret.clone_from(&visitor.secret);
+            }
         }
-        if visitors.len() >= VISITORS_MAX {
-            return Err((
-                ErrorCode::Busy,
-                format!("a node has at most {VISITORS_MAX} visitors; !deny NAME sends one away"),
-            ));
+        visitors.push(visitor);
+        Ok(Admission { group, name, knocked_as, replaces_browser })
+    }
+
+    fn check_room(
+        &self,
+        group: GroupName,
+        name: UserName,
+        members: &[UserName],
+        absent: &[UserName],
+    ) -> Result<(), Refusal> {
+        let visitors = &self.register.visitors;
+        let own: Vec<UserName> = visitors.iter().filter(|it| it.group == group).map(|it| it.name).collect();
+        let coming = own.iter().filter(|name| !members.contains(name)).count();
+        let mut absent = absent.to_vec();
+        let (code, mut text) = if members.len() + coming >= MEMBERS_MAX {
+            absent.retain(|name| own.contains(name));
+            (ErrorCode::GroupFull, format!("#{group} is full (limit: ten members); {name} keeps waiting"))
+        } else if visitors.len() >= VISITORS_MAX {
+            (ErrorCode::Busy, format!("a node has at most {VISITORS_MAX} visitors; {name} keeps waiting"))
+        } else {
+            return Ok(());
+        };
+        if code == ErrorCode::Busy || !own.is_empty() {
+            text += ". !deny NAME sends a visitor away";
         }
-        visitors.push(self.waiting.remove(place).0);
-        Ok(())
+        if !absent.is_empty() {
+            text += &format!(" (not connected: {})", joined(&absent, ", "));
+        }
+        Err((code, text))
     }
 
     /// Removes the matching people. `matches` learns whether each is admitted, and when its wait ends if not.
     pub(super) fn dismiss(&mut self, matches: impl Fn(&Visitor, Option<Instant>) -> bool) -> Vec<Visitor> {
-        let waiting = self.waiting.extract_if(.., |(it, until)| matches(it, Some(*until))).map(|(it, _)| it);
-        waiting.chain(self.register.visitors.extract_if(.., |it| matches(it, None))).collect()
+        let mut gone: Vec<Visitor> = self.register.visitors.extract_if(.., |it| matches(it, None)).collect();
+        // The host was offered a seat that no longer exists.
+        let is_void = |it: &Waiting| it.seat.is_some_and(|seat| self.register.groups_of(seat).is_empty());
+        let refused = self.waiting.extract_if(.., |it| is_void(it) || matches(&it.visitor, Some(it.until)));
+        gone.extend(refused.map(|it| it.visitor));
+        gone
     }
 
     /// Returns when the first wait ends.
     pub(super) fn timeout(&self) -> Option<Instant> {
-        self.waiting.iter().map(|(_, until)| *until).min()
+        self.waiting.iter().map(|it| it.until).min()
     }
+}
+
+fn joined(names: &[UserName], between: &str) -> String {
+    Vec::from_iter(names.iter().map(UserName::as_str)).join(between)
 }

@@ -9,6 +9,11 @@ use crate::model::{Notice, SessionEvent};
 /// The bits of a number that count a page's lines. Those above name the page; 0 is the node's own front end.
 const LINE_BITS: u32 = 40;
 
+/// The highest number of a page. Numbers then start again.
+pub(super) const LAST_PAGE: u64 = (u64::MAX >> LINE_BITS) - 1;
+/// The number of a line that the server itself gives a session. No front end gets its errors.
+pub(super) const OWN_LINE: u64 = u64::MAX;
+
 /// A line that was typed in a page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PageLine {

@@ -7,6 +7,7 @@
 //! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`).
 
 mod door;
+mod quota;
 mod seat;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -40,6 +41,8 @@ const CONNECTIONS_MAX: usize = 192;
 const PAGES_MAX: usize = 16;
 /// The same for a visitor.
 const VISITOR_PAGES_MAX: usize = 3;
+/// Silence after which a page gives way to a new one. Even a hidden page tests its connection once a minute.
+const STALE_AFTER: Duration = Duration::from_secs(150);
 /// A page's test of its connection, which has the answer `pong`.
 const PING: &str = "{}";
 /// Time for a request, and for the secret.
@@ -99,6 +102,7 @@ struct Page {
     number: u64,
     /// The number of lines typed so far.
     typed: u64,
+    heard_at: Instant,
     allowance: Allowance,
     /// Lines of JSON for the next message.
     unsent: Vec<u8>,
@@ -125,10 +129,10 @@ impl PageServer {
         snapshot: Snapshot,
         directories: PageDirectories,
     ) {
-        let group = self.register().visitors().iter().find(|it| Some(it.name) == seat).map(|it| it.group);
-        if seat == HOST || group.is_some() {
+        let groups = seat.map(|name| self.register().groups_of(name));
+        if groups.as_ref().is_none_or(|groups| !groups.is_empty()) {
             self.disconnect(seat);
-            self.seats.insert(seat, Seat::new(snapshot, directories, group));
+            self.seats.insert(seat, Seat::new(snapshot, directories, groups));
             seat.into_iter().for_each(|name| self.let_in(now, name));
         }
     }
@@ -140,6 +144,7 @@ impl PageServer {
         PageEvent { at, event, answers, is_answer, is_typed }: PageEvent,
     ) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
+        seat.quota.handle_event(&event, answers);
         let (over, mut line) = (seat.snapshot.apply(at, &event, is_answer), None);
         let ready =
             matches!(event, SessionEvent::Ready { .. }).then(|| self.streams(|it| it.seat() == Some(id)));
@@ -263,6 +268,9 @@ impl PageServer {
     fn remove(&mut self, stream: StreamId) {
         self.local.remove(&stream);
         if let Some(Connection::Page(page)) = self.connections.remove(&stream) {
+            if let Some(seat) = self.seats.get_mut(&page.seat) {
+                seat.quota.forget_page(page.number);
+            }
             self.file_tasks.extend(page.uploads.end().map(|task| (stream, task)));
         }
     }
@@ -317,6 +325,7 @@ impl PageServer {
         let Some(seat) = seat.filter(|_| page.allowance.take(now, 1)) else {
             return self.close(stream, CloseCode::Policy, "too many lines at once");
         };
+        page.heard_at = now;
         if text == PING {
             return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
         }
@@ -330,7 +339,7 @@ impl PageServer {
         page.unsent.extend(
             meaning.iter().flat_map(|meaning| page_json::understood(self.unix_us, line.line, meaning)),
         );
-        let command = seat.allow(command);
+        let command = seat.allow(line, command);
         seat.lines.push_back(InputLine { re: Some(line.number()), command });
     }
 
@@ -344,7 +353,7 @@ impl PageServer {
             return self.close(stream, CloseCode::Policy, "too many requests about files at once");
         }
         let task = page.uploads.handle(message, |file| seat.snapshot.path_of(file));
-        self.file_tasks.push_back((stream, seat.allow_task(task)));
+        self.file_tasks.push_back((stream, seat.allow_task(page.number, task)));
     }
 
     /// Makes a socket a page of this user.
@@ -357,7 +366,11 @@ impl PageServer {
             self.close(oldest, CloseCode::Normal, "the page is open elsewhere");
         }
         if self.streams(|it| matches!(it, Connection::Page(page) if page.seat == seat)).len() >= PAGES_MAX {
-            return self.close(stream, CloseCode::Again, "too many pages are open");
+            let is_stale = |page: &Page| page.seat == seat && now.since(page.heard_at) >= STALE_AFTER;
+            match self.streams(|it| matches!(it, Connection::Page(page) if is_stale(page))).first() {
+                Some(&stale) => self.close(stale, CloseCode::Normal, "the page is open elsewhere"),
+                None => return self.close(stream, CloseCode::Again, "too many pages are open"),
+            }
         }
         if let Some(Connection::Stranger { socket, .. } | Connection::Caller { socket, .. }) =
             self.connections.remove(&stream)
@@ -371,7 +384,8 @@ impl PageServer {
                 socket,
                 seat,
                 is_linked,
-                number: self.pages,
+                number: (self.pages - 1) % routing::LAST_PAGE + 1,
+                heard_at: now,
                 typed: 0,
                 allowance,
                 unsent: Vec::new(),

@@ -6,15 +6,16 @@ use std::path::PathBuf;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
+use super::recent::RecentMap;
 use super::standing_notices::StandingNotices;
-use crate::model::{Chat, DisplayName, FileReport, Notice, PeopleNotice, Restored, SessionEvent, Title};
+use crate::model::{
+    Chat, DisplayName, FileReport, FileState, Notice, PeopleNotice, Restored, SessionEvent, Title,
+};
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;
 /// The number of receipts, and of messages that began a view.
 const MESSAGES_MAX: usize = 1_000;
-/// The number of users with whom there may be a private conversation.
-const USERS_MAX: usize = 8_192;
 
 /// The user, the groups with their latest views, and whatever else the history does not have.
 #[derive(Debug, Default)]
@@ -23,7 +24,7 @@ pub(crate) struct Snapshot {
     groups: BTreeMap<GroupName, JoinedGroup>,
     nearby: Option<(u64, SessionEvent)>,
     files: BTreeMap<u32, FileStates>,
-    users: BTreeSet<UserName>,
+    users: RecentMap<UserName, ()>,
     /// The latest news about each of the last private messages from this node.
     receipts: VecDeque<(MessageId, u64, SessionEvent)>,
     /// The last private messages from this node that have no receipt yet.
@@ -31,12 +32,12 @@ pub(crate) struct Snapshot {
     /// The last messages that were the first ones of their views.
     first_of_view: VecDeque<MessageId>,
     /// The last message that the user has read in each conversation.
-    read: BTreeMap<Chat, MessageId>,
+    read: RecentMap<Chat, MessageId>,
     notices: StandingNotices,
     names: BTreeMap<UserName, DisplayName>,
     blocked: BTreeSet<UserName>,
     /// The members of all views so far.
-    seen: BTreeSet<UserName>,
+    seen: RecentMap<UserName, ()>,
 }
 
 #[derive(Debug)]
@@ -54,8 +55,13 @@ type FileStates = BTreeMap<Option<UserName>, (u64, FileReport)>;
 impl Snapshot {
     /// Returns the state that former sessions have left.
     pub(crate) fn restore(restored: &Restored) -> Snapshot {
-        let users = restored.correspondents().take(USERS_MAX).collect();
-        let mut snapshot = Snapshot { users, read: restored.read.clone(), ..Snapshot::default() };
+        let mut snapshot = Snapshot::default();
+        for user in restored.correspondents() {
+            snapshot.users.insert(user, ());
+        }
+        for (&chat, &id) in &restored.read {
+            snapshot.read.insert(chat, id);
+        }
         restored.files.iter().for_each(|file| snapshot.note_file(0, file));
         restored.outbox.iter().for_each(|message| push_bounded(&mut snapshot.unconfirmed, message.id));
         snapshot
@@ -63,7 +69,7 @@ impl Snapshot {
 
     /// Whether the state would be wrong without this event.
     pub(super) fn depends_on(event: &SessionEvent) -> bool {
-        use SessionEvent::{File, Joined, Left, Named, Nearby, Notice, Ready, Titled, View};
+        use SessionEvent::{Error, File, Joined, Left, Named, Nearby, Notice, Ready, Titled, View};
         matches!(
             event,
             Ready { .. }
@@ -71,6 +77,7 @@ impl Snapshot {
                 | View { .. }
                 | Left { .. }
                 | File { .. }
+                | Error { .. }
                 | Notice { .. }
                 | Nearby { .. }
                 | Named { .. }
@@ -98,9 +105,7 @@ impl Snapshot {
                     (joined.at, joined.view) = (at, view.clone());
                 }
             }
-            &SessionEvent::Read { chat, id, .. } if self.read.len() < USERS_MAX => {
-                _ = self.read.insert(chat, id)
-            }
+            &SessionEvent::Read { chat, id, .. } => self.read.insert(chat, id),
             SessionEvent::Nearby { .. } => self.nearby = Some((at, event.clone())),
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
             SessionEvent::Message { message, .. } if !message.caught_up => {
@@ -108,7 +113,7 @@ impl Snapshot {
             }
             SessionEvent::File { file, .. } => self.note_file(at, file),
             SessionEvent::Private { from: user, .. } | SessionEvent::PrivateSent { to: user, .. } => {
-                self.users.extend((self.users.len() < USERS_MAX).then_some(*user));
+                self.users.insert(*user, ());
             }
             SessionEvent::Stored { id, .. }
             | SessionEvent::Receipt { id, .. }
@@ -125,10 +130,10 @@ impl Snapshot {
 
     fn note_people(&mut self, event: &SessionEvent) {
         match event {
-            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. }
-                if self.seen.len() < USERS_MAX =>
-            {
-                self.seen.extend(view.names());
+            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+                for name in view.names() {
+                    self.seen.insert(name, ());
+                }
             }
             SessionEvent::Named { user, name: Some(name) } => _ = self.names.insert(*user, name.clone()),
             SessionEvent::Named { user, name: None } => _ = self.names.remove(user),
@@ -174,14 +179,10 @@ impl Snapshot {
         Some(self.files.get(&file)?.get(&None)?.1.offer.bytes)
     }
 
-    /// Returns the size of all files that have a place on this node's disk.
-    pub(super) fn stored_bytes(&self) -> u64 {
-        let here = self
-            .files
-            .values()
-            .filter_map(|states| states.get(&None))
-            .filter(|(_, file)| file.path.is_some());
-        here.fold(0, |sum, (_, file)| sum.saturating_add(file.offer.bytes))
+    /// Returns the files that are on this node's disk or on their way to it, the oldest first.
+    pub(super) fn stored_files(&self) -> impl Iterator<Item = &FileReport> {
+        let here = self.files.values().filter_map(|states| states.get(&None)).map(|(_, file)| file);
+        here.filter(|file| file.is_there() || file.state == FileState::Running)
     }
 
     fn note_message(&mut self, group: GroupName, id: MessageId) {
@@ -192,6 +193,10 @@ impl Snapshot {
 
     /// Notes a file's state. Like the session, this forgets the oldest file of the user who offers most.
     fn note_file(&mut self, at: u64, file: &FileReport) {
+        if file.is_forgotten {
+            self.files.remove(&file.number);
+            return;
+        }
         self.files.entry(file.number).or_default().insert(file.by, (at, file.clone()));
         if self.files.len() > FILES_MAX {
             let mut numbers = BTreeMap::<UserName, Vec<u32>>::new();
@@ -211,8 +216,8 @@ impl Snapshot {
     }
 
     /// Returns the users with whom there may be a private conversation.
-    pub(super) fn users(&self) -> &BTreeSet<UserName> {
-        &self.users
+    pub(super) fn users(&self) -> Vec<UserName> {
+        self.users.iter().map(|(user, ())| user).collect()
     }
 
     /// Whether a message is known to be the first one of its view.
@@ -248,7 +253,7 @@ impl Snapshot {
             .map(|(&group, it)| (it.at, SessionEvent::Titled { group, from: None, title: it.title.clone() }));
         let groups =
             self.ready.iter().cloned().chain(names).chain(joined).chain(titles).chain(self.nearby.clone());
-        let read = self.read.iter().map(|(&chat, &id)| (0, SessionEvent::Read { re: None, chat, id }));
+        let read = self.read.iter().map(|(chat, id)| (0, SessionEvent::Read { re: None, chat, id }));
         groups.chain(read).chain(files).chain(receipts).chain(self.notices.events())
     }
 }

@@ -84,7 +84,7 @@ fn lasts(notice: &Notice) -> bool {
             | Notice::MergeRefused { .. }
             | Notice::NameConflict { .. }
             | Notice::OrderConflict { .. }
-            | Notice::People(PeopleNotice::Knock(..))
+            | Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..))
     )
 }
 
@@ -131,9 +131,13 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
         | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
         (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
+        (
+            Notice::People(PeopleNotice::KnockAgain(.., seat)),
+            Notice::People(PeopleNotice::Admitted(_, user)),
+        ) if seat == user => true,
         (Notice::PeerSuspected { .. }, Notice::PeerBack { .. })
         | (
-            Notice::People(PeopleNotice::Knock(..)),
+            Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..)),
             Notice::People(PeopleNotice::Admitted(..) | PeopleNotice::Denied(..)),
         )
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {

@@ -1,26 +1,32 @@
 //! The thread that serves the page to the host and all visitors.
 
 use std::io;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use decury::io::Driver;
+use decury::base::time::Instant;
+use decury::io::{Driver, is_own};
 use decury::machine::Wakeup;
 use decury_tracker::tcp::Streams;
 
+use super::certificate::Certificate;
 use super::connector::{EVENTS, News, Port};
 use super::guests::Guests;
 use super::listener::Listener;
 use super::server::{HOST, PageDirectories, PageServer, SeatId};
 use super::tls::Secured;
-use crate::model::{DoorRequest, ErrorCode, SessionEvent};
+use crate::model::{DoorRequest, ErrorCode, PeopleNotice, SessionEvent};
+use crate::status::print_status;
 use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
 
 /// Time for the last events to leave, and for the visitors' sessions to end, when the node ends.
 const END_WITHIN: Duration = Duration::from_millis(300);
+/// Time between two checks of the certificate and of this computer's address.
+const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 pub(super) struct PageThread {
     pub(super) driver: Driver,
@@ -34,6 +40,12 @@ pub(super) struct PageThread {
     /// Sets this run's uploads apart from those of former ones, which may still be on offer.
     pub(super) run: u64,
     pub(super) waker: Arc<LoopWaker>,
+    pub(super) certificate: Option<Certificate>,
+    /// The addresses of `--advertise`.
+    pub(super) advertised: Vec<IpAddr>,
+    /// The address that phones know, as far as this run can tell.
+    pub(super) announced: Option<IpAddr>,
+    pub(super) look_at: Instant,
 }
 
 impl PageThread {
@@ -56,7 +68,7 @@ impl PageThread {
             Wakeup { at: self.driver.now() + END_WITHIN, reason: "web: end without the last events" };
         self.streams.stop_listening();
         loop {
-            self.guests.update(&self.waker);
+            self.guests.update(self.driver.now(), &self.waker);
             self.streams.transmit(&mut self.driver, &mut self.server);
             if (self.streams.is_idle() && self.guests.is_empty()) || self.driver.now() >= give_up.at {
                 return Ok(());
@@ -75,7 +87,15 @@ impl PageThread {
         if self.ports().any(|(_, port)| !port.news.is_empty()) {
             self.driver.stay_awake();
         }
-        self.driver.wait(self.streams.poll_timeout(&self.server))?;
+        let is_watching = self.certificate.is_some() || self.guests.register().is_open();
+        let look = is_watching
+            .then_some(Wakeup { at: self.look_at, reason: "web: check certificate, address and visitors" });
+        let now = self.driver.wait(Wakeup::earliest(look, self.streams.poll_timeout(&self.server)))?;
+        if now >= self.look_at {
+            self.look_at = now + LOOK_EVERY;
+            self.follow_certificate();
+            self.follow_address();
+        }
         self.server.inner.set_time(self.driver.clock().unix_micros(self.driver.now()));
         for seat in Vec::from_iter(self.ports().map(|(seat, _)| seat)) {
             self.take_news(seat);
@@ -131,6 +151,7 @@ impl PageThread {
     }
 
     fn handle_request(&mut self, re: Option<u64>, request: DoorRequest) {
+        let mut is_unreachable = false;
         if matches!(request, DoorRequest::Visitors(_, true) | DoorRequest::Link(true)) {
             if let Err(error) = self.listener.set_open(&mut self.streams, true) {
                 let text = format!("cannot serve the page in the network: {error}");
@@ -141,9 +162,40 @@ impl PageThread {
                     text,
                 });
             }
-            self.server.inner.access.rebind(self.listener.bound, true);
+            let bound = self.listener.bound;
+            self.announced = self.listener.nearby(&self.advertised);
+            let access = &mut self.server.inner.access;
+            access.rebind(bound);
+            access.set_nearby(self.announced.map(|ip| SocketAddr::new(ip, bound.port())));
+            is_unreachable = self.announced.is_none() && !access.is_public();
         }
         self.server.inner.handle_request(self.driver.now(), re, request);
+        if is_unreachable {
+            self.server.inner.notify(None, PeopleNotice::PageAddress(None));
+        }
+    }
+
+    fn follow_certificate(&mut self) {
+        let Some(certificate) = &mut self.certificate else { return };
+        for line in certificate.check(self.driver.clock().unix_micros(self.driver.now())) {
+            print_status(&line);
+        }
+        self.server.certificate = Some(certificate.config());
+    }
+
+    /// Tells the host when the address in the codes is no longer this computer's.
+    fn follow_address(&mut self) {
+        if !self.guests.register().is_open()
+            || self.server.inner.access.is_public()
+            || self.announced.is_some_and(is_own)
+        {
+            return;
+        }
+        if let Some(ip) = self.listener.nearby(&self.advertised)
+            && self.announced.replace(ip).is_some_and(|former| former != ip)
+        {
+            self.server.inner.notify(None, PeopleNotice::PageAddress(Some(ip)));
+        }
     }
 
     /// Brings the disk, the listener and the visitors' sessions in line with who may come in.
@@ -163,8 +215,8 @@ impl PageThread {
             if let Err(error) = self.listener.set_open(&mut self.streams, false) {
                 log::error!("cannot return to the page's first address: {error}");
             }
-            server.access.rebind(self.listener.bound, false);
+            server.access.rebind(self.listener.bound);
         }
-        self.guests.update(&self.waker);
+        self.guests.update(self.driver.now(), &self.waker);
     }
 }

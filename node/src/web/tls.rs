@@ -3,75 +3,31 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{Read as _, Write as _};
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_cli::small_text;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
-use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection};
-use thiserror::Error;
 
-/// The largest file with certificates or a key, in bytes.
-const FILE_MAX: u64 = 256 * 1024;
 /// The first byte of a TLS handshake.
 const HANDSHAKE: u8 = 22;
 const NOT_HTTPS: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nOpen this address with https:// in front.";
 
-/// The reason why the page cannot be served over HTTPS.
-#[derive(Debug, Error)]
-pub(crate) enum BadCertificate {
-    #[error("cannot read {}: {}", .0.display(), .1)]
-    Unreadable(PathBuf, small_text::TextError),
-    #[error("{} has no certificate in PEM format", .0.display())]
-    NoCertificate(PathBuf),
-    #[error("{} has no private key in PEM format without a pass phrase", .0.display())]
-    NoKey(PathBuf),
-    #[error("cannot use --web-cert with --web-key: {0}")]
-    Unusable(#[from] rustls::Error),
-}
-
-/// A chain of certificates with its key.
-#[derive(Clone, Debug)]
-pub(crate) struct Certificate(Arc<ServerConfig>);
-
-impl Certificate {
-    /// Reads two files in PEM format.
-    #[expect(deprecated, reason = "ring is a part of this program anyway")]
-    pub(crate) fn read(chain: &Path, key: &Path) -> Result<Certificate, BadCertificate> {
-        let read = |path: &Path| {
-            small_text::read(path, FILE_MAX).map_err(|error| BadCertificate::Unreadable(path.into(), error))
-        };
-        let certificates: Result<Vec<_>, _> =
-            CertificateDer::pem_slice_iter(read(chain)?.as_bytes()).collect();
-        let certificates = certificates
-            .ok()
-            .filter(|all| !all.is_empty())
-            .ok_or(BadCertificate::NoCertificate(chain.into()))?;
-        let key = PrivateKeyDer::from_pem_slice(read(key)?.as_bytes())
-            .map_err(|_| BadCertificate::NoKey(key.into()))?;
-        let builder = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions()?.with_no_client_auth();
-        Ok(Certificate(Arc::new(builder.with_single_cert(certificates, key)?)))
-    }
-}
-
 /// A machine whose connections are encrypted if there is a certificate.
 #[derive(Debug)]
 pub(super) struct Secured<M> {
     pub(super) inner: M,
-    certificate: Option<Certificate>,
+    /// The certificate for new connections. Open ones keep theirs.
+    pub(super) certificate: Option<Arc<ServerConfig>>,
     /// The connections that have sent something.
     sessions: BTreeMap<StreamId, ServerConnection>,
     actions: VecDeque<StreamAction>,
 }
 
 impl<M: StreamMachine> Secured<M> {
-    pub(super) fn new(inner: M, certificate: Option<Certificate>) -> Secured<M> {
+    pub(super) fn new(inner: M, certificate: Option<Arc<ServerConfig>>) -> Secured<M> {
         Secured { inner, certificate, sessions: BTreeMap::new(), actions: VecDeque::new() }
     }
 
@@ -107,7 +63,7 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        let Some(Certificate(config)) = &self.certificate else {
+        let Some(config) = &self.certificate else {
             return self.inner.handle_bytes(now, stream, bytes);
         };
         if !self.sessions.contains_key(&stream) {

@@ -1,6 +1,6 @@
 //! What a visitor may do and see. Both are lists of what is allowed, so whatever is added later stays closed.
 //!
-//! A visitor's session has a store of its own, and knows only the members of its group. So history, search, files and
+//! A visitor's session has a store of its own, and knows only the members of its groups. So history, search, files and
 //! private messages need no rule here.
 
 use std::path::Path;
@@ -9,16 +9,18 @@ use decury::base::id::GroupName;
 
 use crate::model::{AccountNotice, Command, ErrorCode, Management, Notice, PeopleCommand, SessionEvent};
 
-/// Returns the command if a visitor of this group may give it, and otherwise its refusal.
-pub(super) fn command(own: GroupName, command: Command) -> Command {
+/// Returns the command if a visitor of these groups may give it, and otherwise its refusal.
+pub(super) fn command(own: &[GroupName], command: Command) -> Command {
     let is_allowed = match &command {
         Command::Send { group, .. }
         | Command::Reply { group, .. }
         | Command::Members { group }
         | Command::Why { group }
         | Command::Leave { group }
-        | Command::People(PeopleCommand::Manage(group, Management::Title(_))) => *group == Some(own),
-        Command::Switch { group } => *group == own,
+        | Command::People(PeopleCommand::Manage(group, Management::Title(_))) => {
+            group.is_some_and(|group| own.contains(&group))
+        }
+        Command::Switch { group } => own.contains(group),
         // `page_lines` has replaced the paths in these.
         Command::SendFile { .. } | Command::AcceptFile { .. } | Command::Export { .. } => true,
         Command::Private { .. }
@@ -37,12 +39,16 @@ pub(super) fn command(own: GroupName, command: Command) -> Command {
         ) => true,
         _ => false,
     };
-    let text = format!("a visitor cannot do this; you can talk in #{own} and with its members");
-    if is_allowed { command } else { Command::Refuse { code: ErrorCode::NotAllowed, text } }
+    if is_allowed {
+        return command;
+    }
+    let groups = Vec::from_iter(own.iter().map(GroupName::as_str)).join(", #");
+    let text = format!("a visitor cannot do this; you can talk in #{groups} and with the members");
+    Command::Refuse { code: ErrorCode::NotAllowed, text }
 }
 
-/// Returns an event as a visitor of this group may see it, if at all. `home` is the visitor's directory at the host.
-pub(super) fn event(own: GroupName, home: &Path, mut event: SessionEvent) -> Option<SessionEvent> {
+/// Returns an event as a visitor of these groups may see it, if at all. `home` is the visitor's directory at the host.
+pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> Option<SessionEvent> {
     let hide = |text: &mut String| *text = text.replace(&*home.to_string_lossy(), "...");
     let hide_file = |file: &mut crate::model::FileReport| {
         file.path = None;
@@ -53,6 +59,8 @@ pub(super) fn event(own: GroupName, home: &Path, mut event: SessionEvent) -> Opt
         SessionEvent::Files { files, .. } => files.iter_mut().for_each(hide_file),
         SessionEvent::Error { text, .. } => hide(text),
         SessionEvent::Members { members, .. } => members.iter_mut().for_each(|member| member.obstacle = None),
+        // The session takes a moment to leave a group that the visitor has lost.
+        SessionEvent::Message { message, .. } if !own.contains(&message.group) => return None,
         SessionEvent::Notice { notice, .. } if is_for_visitors(own, notice) => {}
         SessionEvent::Ready { .. }
         | SessionEvent::Joined { .. }
@@ -80,11 +88,11 @@ pub(super) fn event(own: GroupName, home: &Path, mut event: SessionEvent) -> Opt
     Some(event)
 }
 
-fn is_for_visitors(own: GroupName, notice: &Notice) -> bool {
+fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
     match notice {
         Notice::PeerSuspected { group, .. }
         | Notice::PeerBack { group, .. }
-        | Notice::HistoryGap { group } => *group == own,
+        | Notice::HistoryGap { group } => own.contains(group),
         Notice::People(_)
         | Notice::Progress { .. }
         | Notice::Exported { .. }

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::{Connection, HOST, PageServer, SeatId, write};
-use crate::model::{Command, DoorRequest, InputLine, Notice, PeopleNotice, SessionEvent};
+use crate::model::{Command, DoorRequest, InputLine, Notice, PeopleNotice, SessionEvent, fold};
 use crate::web::page_json;
-use crate::web::reception::{ANSWER_WITHIN, Entry, Refusal, Visitor};
+use crate::web::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
 
 /// The only message that a socket at the door may send.
 #[derive(Deserialize)]
@@ -43,11 +43,7 @@ impl PageServer {
                 return self.report(SessionEvent::Entrance { re, group: None, url });
             }
             DoorRequest::Admit(name) => self.admit_visitor(now, re, &name),
-            DoorRequest::Deny(name) => self
-                .reception
-                .find(&name)
-                .map(|it| it.name)
-                .map(|name| self.dismiss(re, |it, _| it.name == name)),
+            DoorRequest::Deny(name) => self.deny(re, &name),
         };
         if let Err((code, text)) = done {
             self.report(SessionEvent::Error { re, code, id: None, text });
@@ -61,18 +57,76 @@ impl PageServer {
         }
     }
 
-    fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
+    pub(in crate::web) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
         self.report(SessionEvent::Notice { re, notice: Notice::People(notice) });
     }
 
     fn admit_visitor(&mut self, now: Instant, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
-        let visitor = self.reception.find(typed)?.clone();
+        let name = self.reception.find(typed)?;
+        let absent = self.absent_visitors();
         let members =
-            self.seats.get(&HOST).map(|host| host.snapshot.members(visitor.group)).unwrap_or_default();
-        self.reception.admit(&visitor, &members)?;
-        self.notify(re, PeopleNotice::Admitted(visitor.group, visitor.name));
-        self.let_in(now, visitor.name);
+            |group| self.seats.get(&HOST).map(|host| host.snapshot.members(group)).unwrap_or_default();
+        let Admission { group, name, knocked_as, replaces_browser } =
+            self.reception.admit(name, members, &absent)?;
+        if replaces_browser {
+            self.shut_out(name);
+        }
+        for connection in self.connections.values_mut() {
+            if let Connection::Caller { name: Some(caller), .. } = connection
+                && *caller == knocked_as
+            {
+                *caller = name;
+            }
+        }
+        self.update_groups(name);
+        self.notify(re, PeopleNotice::Admitted(group, name));
+        self.let_in(now, name);
         Ok(())
+    }
+
+    fn deny(&mut self, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
+        let concerned = self.reception.concerned(self.reception.find(typed)?);
+        self.dismiss(re, |it, _| concerned.contains(&it.name));
+        Ok(())
+    }
+
+    /// Returns the visitors who have no page open.
+    fn absent_visitors(&self) -> Vec<UserName> {
+        let mut names: Vec<UserName> = self.register().visitors().iter().map(|it| it.name).collect();
+        names.retain(|&name| self.streams(|it| it.seat() == Some(Some(name))).is_empty());
+        names.sort();
+        names.dedup();
+        names
+    }
+
+    /// Returns the visitor who has this name. Of several, one who is absent from this group is the likeliest.
+    fn namesake(&self, group: GroupName, typed: &str) -> Option<UserName> {
+        let typed = fold(typed.trim());
+        let absent = self.absent_visitors();
+        let has_name = |it: &&Visitor| {
+            let current = self.seats.get(&Some(it.name)).and_then(|seat| seat.snapshot.own_name());
+            let mut names =
+                [it.name.as_str(), it.display_name.as_str()].into_iter().chain(current.as_deref());
+            names.any(|name| fold(name) == typed)
+        };
+        let namesakes = self.register().visitors().iter().filter(has_name);
+        namesakes.min_by_key(|it| (it.group != group, !absent.contains(&it.name))).map(|it| it.name)
+    }
+
+    /// Gives a seat the groups that the register has for it.
+    fn update_groups(&mut self, name: UserName) {
+        if let Some(seat) = self.seats.get_mut(&Some(name)) {
+            seat.groups = Some(self.reception.register().groups_of(name));
+        }
+    }
+
+    /// Closes a person's sockets, whose secrets have stopped working.
+    fn shut_out(&mut self, name: UserName) {
+        self.flush();
+        for stream in self.streams(|it| it.seat() == Some(Some(name))) {
+            self.say(stream, &json!({ "event": "denied" }));
+            self.close(stream, CloseCode::Policy, "denied");
+        }
     }
 
     /// Turns the sockets that wait for a visitor's session into pages, if it runs.
@@ -97,12 +151,15 @@ impl PageServer {
     /// Sends the matching visitors away, and refuses the matching knocks.
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
         for Visitor { name, group, .. } in self.reception.dismiss(matches) {
-            self.flush();
-            for stream in self.streams(|it| it.seat() == Some(Some(name))) {
-                self.say(stream, &json!({ "event": "denied" }));
-                self.close(stream, CloseCode::Policy, "denied");
+            if self.register().groups_of(name).is_empty() {
+                self.shut_out(name);
+                self.seats.remove(&Some(name));
+            } else {
+                // The pages start anew, with the secret of a group that is left.
+                self.update_groups(name);
+                self.flush();
+                self.disconnect(Some(name));
             }
-            self.seats.remove(&Some(name));
             self.notify(re, PeopleNotice::Denied(group, name));
         }
     }
@@ -111,8 +168,8 @@ impl PageServer {
     pub(super) fn watch(&mut self, seat: SeatId, event: &SessionEvent, is_typed: bool) {
         match (seat, event) {
             (HOST, &SessionEvent::Left { group, .. }) if is_typed => self.close_door(group, true),
-            (Some(name), SessionEvent::Left { .. }) if is_typed => {
-                self.dismiss(None, |it, _| it.name == name)
+            (Some(name), &SessionEvent::Left { group, .. }) if is_typed => {
+                self.dismiss(None, |it, _| (it.group, it.name) == (group, name))
             }
             (HOST, SessionEvent::Notice { notice: Notice::People(notice), .. }) => match notice {
                 &PeopleNotice::Expelled(group, _) => self.close_door(group, true),
@@ -156,8 +213,9 @@ impl PageServer {
         let Ok(Knock { knock }) = serde_json::from_str(message) else {
             return self.close(stream, CloseCode::Policy, "expected a knock");
         };
+        let seat = self.namesake(group, &knock);
         let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
-        match self.reception.knock(now, group, &knock, is_taken) {
+        match self.reception.knock(now, group, &knock, seat, is_taken) {
             Err((code, text)) => {
                 self.say(stream, &json!({ "event": "error", "code": code.as_str(), "text": text }))
             }
@@ -166,7 +224,11 @@ impl PageServer {
                     (*its, *until) = (Some(name), now + ANSWER_WITHIN);
                 }
                 self.say(stream, &json!({ "event": "knocked", "secret": secret }));
-                self.notify(None, PeopleNotice::Knock(group, name, display_name));
+                let notice = match seat {
+                    Some(seat) => PeopleNotice::KnockAgain(group, name, display_name, seat),
+                    None => PeopleNotice::Knock(group, name, display_name),
+                };
+                self.notify(None, notice);
             }
         }
     }
@@ -182,10 +244,10 @@ impl PageServer {
     /// Returns what `ready` tells a page about the ways in.
     pub(super) fn about(&self, seat: SeatId, stream: StreamId) -> Value {
         let register = self.reception.register();
-        match self.seats.get(&seat).and_then(|seat| seat.group) {
-            Some(group) => {
+        match self.seats.get(&seat).and_then(|seat| seat.groups.as_ref()) {
+            Some(groups) => {
                 let host = self.seats.get(&HOST).and_then(|host| host.snapshot.me());
-                json!({ "local": false, "visitor": { "group": group, "host": host } })
+                json!({ "local": false, "visitor": { "group": groups.last(), "host": host }, "visits": groups })
             }
             None => json!({
                 "local": self.is_local(stream),

@@ -2,20 +2,18 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, UserName};
 use serde_json::Value;
 
-use crate::model::{Command, ErrorCode, InputLine, SessionEvent};
+use super::quota::Quota;
+use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use crate::web::page_files::PageFileTask;
+use crate::web::routing::{OWN_LINE, PageLine};
 use crate::web::snapshot::Snapshot;
 use crate::web::{page_json, visitor_rules};
 
-/// The largest file that a visitor sends or gets, and the size of all of them.
-const VISITOR_FILE_MAX: u64 = 256 << 20;
-const VISITOR_FILES_MAX: u64 = 1 << 30;
-const NO_ROOM: &str = "a visitor's files have at most 256 MiB each, and 1 GiB in all";
 /// The size of a visitor's stored messages in each conversation, and so of an export.
 pub(crate) const VISITOR_HISTORY: u64 = 16 << 20;
 
@@ -39,22 +37,25 @@ pub(super) struct Seat {
     pub(super) directories: PageDirectories,
     /// The typed lines that wait for the session.
     pub(super) lines: VecDeque<InputLine>,
-    /// The only group of a visitor.
-    pub(super) group: Option<GroupName>,
-    /// The bytes that a visitor's files take, or have taken in this run.
-    used: u64,
+    /// The groups of a visitor. The host has `None`.
+    pub(super) groups: Option<Vec<GroupName>>,
+    pub(super) quota: Quota,
 }
 
 impl Seat {
-    pub(super) fn new(snapshot: Snapshot, directories: PageDirectories, group: Option<GroupName>) -> Seat {
-        Seat { used: snapshot.stored_bytes(), snapshot, directories, lines: VecDeque::new(), group }
+    pub(super) fn new(
+        snapshot: Snapshot,
+        directories: PageDirectories,
+        groups: Option<Vec<GroupName>>,
+    ) -> Seat {
+        Seat { snapshot, directories, lines: VecDeque::new(), groups, quota: Quota::default() }
     }
 
     /// Returns the line that this user's pages get for an event, if they get one.
     pub(super) fn line(&self, at: u64, event: &SessionEvent) -> Vec<u8> {
-        let Some(group) = self.group else { return page_json::event(&self.snapshot, at, event) };
+        let Some(groups) = &self.groups else { return page_json::event(&self.snapshot, at, event) };
         let home = self.directories.uploads.parent().unwrap_or(&self.directories.uploads);
-        let allowed = visitor_rules::event(group, home, event.clone());
+        let allowed = visitor_rules::event(groups, home, event.clone());
         allowed.map(|event| page_json::event(&self.snapshot, at, &event)).unwrap_or_default()
     }
 
@@ -68,35 +69,67 @@ impl Seat {
     }
 
     /// Returns a command if this user may give it, and otherwise its refusal.
-    pub(super) fn allow(&mut self, command: Command) -> Command {
-        let Some(group) = self.group else { return command };
-        let bytes = match command {
-            Command::AcceptFile { number: None, .. } => u64::MAX,
-            Command::AcceptFile { number: Some(number), .. } => self.snapshot.size_of(number).unwrap_or(0),
-            Command::Export { .. } => VISITOR_HISTORY,
-            _ => 0,
-        };
-        match bytes == 0 || self.take_room(bytes, bytes) {
-            true => visitor_rules::command(group, command),
-            false => Command::Refuse { code: ErrorCode::TooLong, text: NO_ROOM.to_owned() },
+    pub(super) fn allow(&mut self, line: PageLine, command: Command) -> Command {
+        let Some(groups) = &self.groups else { return command };
+        let command = visitor_rules::command(groups, command);
+        match self.reserve(line, &command) {
+            Ok(()) => command,
+            Err(why) => Command::Refuse { code: ErrorCode::TooLong, text: why.to_owned() },
         }
     }
 
-    /// Returns a task for the disk if this user has room for it, and otherwise its refusal.
-    pub(super) fn allow_task(&mut self, task: PageFileTask) -> PageFileTask {
-        let PageFileTask::Append { at, bytes, .. } = &task else { return task };
-        // Even an empty file takes room.
-        let (size, more) = (at.saturating_add(bytes.len() as u64), bytes.len().max(4_096) as u64);
-        if self.group.is_none() || self.take_room(size, more) {
-            task
-        } else {
-            PageFileTask::Refuse { why: NO_ROOM }
+    /// Sets aside the room that a visitor's command needs on the disk.
+    fn reserve(&mut self, line: PageLine, command: &Command) -> Result<(), &'static str> {
+        match command {
+            Command::AcceptFile { number, .. } => {
+                let number = number.ok_or("name the file by its number; !files lists them")?;
+                // The session refuses a file that it has, as when two tabs fetch one image.
+                let is_stored = self.snapshot.stored_files().any(|file| file.number == number);
+                let size = self.snapshot.size_of(number).unwrap_or(0);
+                if !is_stored {
+                    self.make_room(None, size)?;
+                    self.quota.request(line, size);
+                }
+            }
+            Command::SendFile { path, .. } => {
+                let size = self.quota.release(path);
+                self.quota.request(line, size);
+            }
+            Command::Export { path, .. } => {
+                self.make_room(Some(path), VISITOR_HISTORY)?;
+                self.quota.hold(line.page, path, VISITOR_HISTORY);
+            }
+            _ => {}
         }
+        Ok(())
     }
 
-    fn take_room(&mut self, size: u64, more: u64) -> bool {
-        let has_room = size <= VISITOR_FILE_MAX && self.used.saturating_add(more) <= VISITOR_FILES_MAX;
-        self.used += if has_room { more } else { 0 };
-        has_room
+    /// Returns a page's task for the disk if this user has room for it, and otherwise its refusal.
+    pub(super) fn allow_task(&mut self, page: u64, task: PageFileTask) -> PageFileTask {
+        match &task {
+            PageFileTask::Append { path, at, bytes } if self.groups.is_some() => {
+                let size = at.saturating_add(bytes.len() as u64);
+                if let Err(why) = self.make_room(Some(path), size) {
+                    return PageFileTask::Refuse { why };
+                }
+                self.quota.hold(page, path, size);
+            }
+            PageFileTask::Delete { path } => _ = self.quota.release(path),
+            _ => {}
+        }
+        task
+    }
+
+    fn make_room(&mut self, path: Option<&Path>, size: u64) -> Result<(), &'static str> {
+        let evicted = self.quota.make_room(&self.snapshot, path, size)?;
+        for &number in &evicted {
+            self.lines.push_back(InputLine { re: Some(OWN_LINE), command: Command::CancelFile { number } });
+        }
+        if !evicted.is_empty() {
+            let notice = Notice::People(PeopleNotice::FilesDeleted(evicted.len()));
+            let command = Command::Report(Box::new(SessionEvent::Notice { re: None, notice }));
+            self.lines.push_back(InputLine { re: None, command });
+        }
+        Ok(())
     }
 }
