@@ -37,6 +37,7 @@ static FILES: &[PageFile] = &[
     script!("door.js"),
     script!("download.js"),
     script!("files.js"),
+    script!("geotag.js"),
     script!("icons.js"),
     script!("invite.js"),
     script!("keys.js"),

@@ -1,6 +1,6 @@
 //! Runs a session for each visitor, on a thread of its own, and keeps the visitors' data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -60,6 +60,8 @@ struct Running {
     thread: JoinHandle<()>,
     /// The invitations that the session has got.
     invitations: Vec<Invitation>,
+    /// The groups that the host has founded anew since the session began.
+    renewed: BTreeSet<GroupName>,
     is_ending: bool,
 }
 
@@ -74,6 +76,7 @@ impl Running {
                 Some(new) if new.key.is_some() != old.key.is_some() || new.addresses != old.addresses => {
                     return false;
                 }
+                Some(new) if new.key != old.key && self.renewed.contains(&old.group) => return false,
                 Some(_) => {}
             }
         }
@@ -150,6 +153,13 @@ impl Guests {
 
     pub(super) fn invite(&mut self, group: GroupName, invitation: Invitation) {
         self.invitations.insert(group, invitation);
+    }
+
+    /// Notes that a group's next key does not follow from its last one.
+    pub(super) fn renew(&mut self, group: GroupName) {
+        for running in self.running.values_mut() {
+            running.renewed.insert(group);
+        }
     }
 
     pub(super) fn ports(&self) -> impl Iterator<Item = (UserName, &Port)> {
@@ -237,7 +247,7 @@ impl Guests {
         };
         let thread =
             thread::Builder::new().name("visitor".to_owned()).spawn(move || run(driver, connector, guest))?;
-        Ok(Running { port, thread, invitations, is_ending: false })
+        Ok(Running { port, thread, invitations, renewed: BTreeSet::new(), is_ending: false })
     }
 
     /// Ends all sessions, because the program ends.

@@ -18,7 +18,7 @@ use super::guests::Guests;
 use super::listener::Listener;
 use super::server::{HOST, PageDirectories, PageServer, SeatId};
 use super::tls::Secured;
-use crate::model::{DoorRequest, ErrorCode, PeopleNotice, SessionEvent};
+use crate::model::{DoorRequest, ErrorCode, Notice, PeopleNotice, SessionEvent};
 use crate::status::print_status;
 use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
@@ -142,7 +142,16 @@ impl PageThread {
                         PageDirectories { uploads, downloads: download_dir },
                     );
                 }
-                News::Event(event) => self.server.inner.handle_event(seat, *event),
+                News::Event(event) => {
+                    if let SessionEvent::Notice {
+                        notice: Notice::People(PeopleNotice::Secured(group, _)),
+                        ..
+                    } = event.event
+                    {
+                        self.guests.renew(group);
+                    }
+                    self.server.inner.handle_event(seat, *event);
+                }
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(group, invitation) => self.guests.invite(group, *invitation),
                 News::Closing => self.guests.close(),

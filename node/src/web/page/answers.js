@@ -2,7 +2,7 @@
 
 import { showLink, showVisitors } from './invite.js';
 import { plain } from './markup.js';
-import { named } from './names.js';
+import { named, visitorMark } from './names.js';
 import { heading, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 
@@ -49,7 +49,7 @@ const flat = (fields) => Object.entries(fields).filter(([name, value]) => !/^(ev
 
 /** @type {Record<string, [title: string, list: string, row: (item: Answer) => string[]]>} */
 const LISTS = {
-  members: ['Members', 'members', (member) => [named(member.name), member.reached === 'self' ? 'you' : reach(member, true)]],
+  members: ['Members', 'members', (member) => [named(member.name), [member.reached === 'self' ? 'you' : reach(member, true), visitorMark(member.name)].filter(Boolean).join(' · ')]],
   groups: ['Groups', 'groups', ({ name, members, limit, order }) => [`#${name}`, `${members} of ${limit} · ${order} order`]],
   users: ['Users', 'users', ({ name, online }) => [named(name), online ? 'online' : 'away']],
   files: ['Files', 'files', ({ number, name, from, state }) => [`${number}. ${name}`, `from ${named(from)} · ${state}`]],

@@ -3,15 +3,18 @@
 import { make } from './dom.js';
 import { exportChat } from './download.js';
 import { ask } from './link.js';
-import { avatar, nameOf, named } from './names.js';
+import { avatar, hosts, nameOf, named, visitorMark } from './names.js';
 import { notice } from './notices.js';
-import { readersOfVisitor } from './privacy.js';
-import { action, closeSheet, command, confirmFirst, field, heading, paragraph, showSheet } from './sheet.js';
+import { READERS_THROUGH_VISITORS, readersOfVisitor } from './privacy.js';
+import { action, closeSheet, command, confirmFirst, field, heading, paragraph, run, showSheet } from './sheet.js';
 import { reach } from './sidebar.js';
 
 /** @import { Chat, Model } from './model.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
 /** @typedef {{ open: (key: string) => void, search: () => void, invite: () => void, order: () => void }} Screen */
+
+/** @type {(model: Model, group: string) => string[]} */
+const ownVisitors = (model, group) => model.visitors.filter((one) => one.group === group).map(({ user }) => user);
 
 /** @param {() => void} act */
 const outside = (act) => () => {
@@ -43,11 +46,12 @@ export function showDetails(model, chat, screen) {
  */
 function aboutGroup(model, chat, screen) {
   if (!chat.members.length) return [];
-  const away = [...model.visitors].filter(([, group]) => group === chat.name).map(([user]) => user);
+  const away = ownVisitors(model, chat.name);
   return [
     field('Title', { value: chat.topic, placeholder: chat.name }, (title) => command(`!topic ${title}`, chat.key)),
     heading(`${chat.members.length} of 10 members · ${chat.isOpen ? 'open to all' : 'by invitation'} · ${chat.order} order`),
     ...[...new Set([...chat.members, ...away, ...chat.absent])].sort().map((user) => member(model, chat, user, screen)),
+    !model.visitor && chat.members.some((user) => hosts.has(user)) && paragraph(READERS_THROUGH_VISITORS, 'soft'),
     !model.visitor && action('Invite', screen.invite),
   ];
 }
@@ -61,7 +65,7 @@ function aboutGroup(model, chat, screen) {
  */
 function member(model, chat, user, screen) {
   const isMe = user === model.me;
-  const about = [`@${user}`, isMe && 'you', model.visitors.get(user) === chat.name && 'your visitor', model.blocked.has(user) && 'blocked'].filter(Boolean).join(' · ');
+  const about = [`@${user}`, isMe && 'you', ownVisitors(model, chat.name).includes(user) ? 'your visitor' : visitorMark(user), model.blocked.has(user) && 'blocked'].filter(Boolean).join(' · ');
   const key = `member ${about} ${nameOf(user)}`;
   const how = model.people.get(user);
   // The button must stay while its figure changes.
@@ -83,14 +87,14 @@ function member(model, chat, user, screen) {
  * @param {Pick<Screen, 'open'>} screen
  */
 function showPerson(model, chat, user, { open }) {
-  const isOwnVisitor = model.visitors.get(user) === chat.name;
-  const sendAway = { title: `Send ${named(user)} away?`, text: 'The visit ends, and this computer deletes the visitor’s data.', yes: 'Send away' };
+  const isOwnVisitor = ownVisitors(model, chat.name).includes(user);
+  const sendAway = { title: `Send ${named(user)} away?`, text: 'The visit ends in all your groups, and this computer deletes the visitor’s data.', yes: 'Send away' };
   const removal = { title: `Remove ${named(user)}?`, text: 'This is for good. The others get a new key, and earlier invitations end.', yes: 'Remove' };
   showSheet(nameOf(user), () => [
     paragraph(`@${user}`, 'soft'),
     action('Message', outside(() => open(`@${user}`)), 'main'),
     blocking(model, user),
-    isOwnVisitor && action('Send away', () => confirmFirst(sendAway, () => command(`!deny ${user}`)), 'danger'),
+    isOwnVisitor && action('Send away', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
     !isOwnVisitor && !model.visitor && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),
   ]);
 }
@@ -100,9 +104,9 @@ function showPerson(model, chat, user, { open }) {
  * @param {string} user
  */
 function blocking(model, user) {
-  if (model.blocked.has(user)) return action('Unblock', () => command(`!unblock ${user}`));
+  if (model.blocked.has(user)) return action('Unblock', () => run(`!unblock ${user}`));
   const text = 'You will see no messages or files from this person, who is not told, and still reads your groups.';
-  return action('Block', () => confirmFirst({ title: `Block ${named(user)}?`, text, yes: 'Block' }, () => command(`!block ${user}`)), 'danger');
+  return action('Block', () => confirmFirst({ title: `Block ${named(user)}?`, text, yes: 'Block' }, () => run(`!block ${user}`)), 'danger');
 }
 
 /**
@@ -123,7 +127,7 @@ function remove({ key, isOpen }, user) {
  * @param {Chat} chat
  */
 function leave(model, { key, name }) {
-  const visitors = [...model.visitors.values()].includes(name) ? ' Your visitors leave with you.' : '';
-  const text = model.visitor ? 'Your visit ends, and your copy of the messages is deleted.' : `The messages that you have stay on this computer.${visitors}`;
+  const visitors = ownVisitors(model, name).length ? ' Your visitors leave with you.' : '';
+  const text = model.visitor ? 'Your visit to this group ends. With your last group, your copy of the messages is deleted.' : `The messages that you have stay on this computer.${visitors}`;
   confirmFirst({ title: `Leave ${key}?`, text, yes: 'Leave' }, () => command(`!e ${key}`));
 }

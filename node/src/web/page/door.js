@@ -81,7 +81,7 @@ function showEnd(title, text, choice) {
 /** @param {boolean} wasInside */
 export function showDenied(wasInside) {
   const [title, text] = wasInside
-    ? ['Your visit has ended', 'You have left the group, or the host has ended your visit.']
+    ? ['Your visit has ended', 'You have left the group, the host has ended your visit, or it continues in another browser.']
     : ['You were not let in', 'The host has declined, or has not answered within ten minutes.'];
   showEnd(title, text, ['Ask again', () => location.reload()]);
 }

@@ -16,6 +16,7 @@ const IMAGE = /\.(png|jpe?g|gif|webp|avif)$/i;
 const PART = 262144;
 /** A user who fetches a file reports every second. After this time, the transfer has stopped. */
 const STOPPED_MS = 5000;
+export const UNREADABLE = 'the browser cannot read it: it is a folder, or has changed or moved. It was not sent.';
 
 /** The addresses of the images on the screen. */
 const images = new Map();
@@ -141,9 +142,12 @@ export async function offer({ key }, file, report) {
     // A browser closes the socket if it cannot read what it should send.
     const part = await (file.size ? file.slice(at, at + PART) : file).arrayBuffer().catch(async () => {
       if (at) await exchange({ discard: { name: file.name } });
-      throw { text: 'the browser cannot read it: it is a folder, or has changed or moved. It was not sent.' };
+      throw { text: UNREADABLE };
     });
-    ({ at } = await exchange({ upload: { name: file.name, at } }, part));
+    ({ at } = await exchange({ upload: { name: file.name, at } }, part).catch(async (error) => {
+      if (error.isAnswer) await exchange({ discard: { name: file.name } }).catch(() => {});
+      throw error;
+    }));
     report(`${Math.floor((100 * at) / (file.size || 1))} %`);
   } while (at < file.size);
   await ask(JSON.stringify({ offer: file.name, in: key }));

@@ -48,7 +48,7 @@ export function showInvitation({ text }, key) {
  */
 export function showVisitors({ url, qr, group }) {
   if (!url) return showSheet('The code has ended', () => [paragraph('No one else can ask to join with it. Admitted visitors stay.')]);
-  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read that too.' : '';
+  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read that too, including all members’ messages.' : '';
   showSheet('Phones and browsers', () => [
     qr && qrCode(qr),
     paragraph('Visitors scan this and type a name. You admit each one here.'),
@@ -64,7 +64,7 @@ export function showVisitors({ url, qr, group }) {
  */
 export function showLink({ url, qr }) {
   if (!url) return showSheet('The link has ended', () => [paragraph('Phones that had it are disconnected.'), action('Done', closeSheet)]);
-  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read it, and take the link.' : '';
+  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read all your conversations, and take the link.' : '';
   showSheet('Your page on your phone', () => [
     qr && qrCode(qr),
     copyable(url),

@@ -1,6 +1,6 @@
 // The socket to the node: typed lines go out, events come in. It connects again by itself.
 
-import { forgetSecret, keepSecret, nextSecret, secretFor } from './secrets.js';
+import { forgetSecret, keepSecret, nextSecret, noteVisits, secretFor } from './secrets.js';
 
 const RETRY_MS = 500;
 /** Silence after which the page tests its connection, and the time for the answer. */
@@ -22,6 +22,11 @@ let [second, lines] = [0, 0];
 /** When the node was last heard, and when it must be heard again, if it was asked. */
 let [heard, deadline] = [0, Infinity];
 let [handlers, retry] = [null, 0];
+/** The number of attempts in a row at which the node's files could be read, but no socket opened. */
+let blocked = 0;
+
+/** Whether something on the way, such as a proxy, lets no WebSocket through. One failure may be the node's start. */
+export const isBlocked = () => blocked > 1;
 
 export const isConnected = () => isIn;
 
@@ -40,7 +45,12 @@ export function connect(given = handlers) {
   socket = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
   socket.binaryType = 'arraybuffer';
   deadline = performance.now() + ANSWER_MS;
-  socket.onopen = () => socket.send(secret);
+  let hasOpened = false;
+  socket.onopen = () => {
+    hasOpened = true;
+    blocked = 0;
+    socket.send(secret);
+  };
   socket.onmessage = ({ data }) => {
     [heard, deadline, isAccepted] = [performance.now(), Infinity, true];
     if (typeof data !== 'string') return transfer.resolve(new Uint8Array(data));
@@ -60,6 +70,7 @@ export function connect(given = handlers) {
       if (event.event === 'knocked') keepSecret(group, secret = event.secret);
       if (event.event === 'ready' && !isIn) {
         [isIn, typed] = [true, 0];
+        if (event.visits) noteVisits(secret, event.visits);
         handlers.open();
       }
       if (event.event !== 'pong') isIn ? receive(event, handlers) : handlers.outside(event);
@@ -67,9 +78,16 @@ export function connect(given = handlers) {
     send();
   };
   socket.onclose = ({ code, reason }) => {
+    if (!hasOpened) probe();
     if (code === 1008 && !isAccepted) forgetSecret(secret);
     drop(!nextSecret() ? 'refused' : code === 1000 && /elsewhere/.test(reason) ? 'elsewhere' : undefined, reason);
   };
+}
+
+/** A browser does not say why a socket has failed, so this tries plain HTTP. */
+async function probe() {
+  const answer = await fetch('icon.svg', { method: 'HEAD' }).catch(() => null);
+  blocked = answer?.ok && !isIn ? blocked + 1 : 0;
 }
 
 /** Gives the socket up. A dead one would take minutes to report its end. */

@@ -6,7 +6,7 @@ import { showFiles } from './files.js';
 import { icon } from './icons.js';
 import { markup, plain } from './markup.js';
 import { fileKey, isKeep } from './model.js';
-import { avatar, nameOf, named } from './names.js';
+import { avatar, nameOf, named, visitorMark } from './names.js';
 import { relate } from './order.js';
 import { choicesFor, reactionsTo } from './responses.js';
 import { direction, excerpt, isolated } from './words.js';
@@ -91,7 +91,7 @@ function items(chat, { me, blocked }, act) {
       // The row also changes with the time zone, and when the message that it answers has been read from the history.
       const news = [date.getTimezoneOffset(), message.reply_to && quote(chat, message.reply_to, blocked), isPending && text.length, message.progress, message.revision];
       const names = [from, ...(message.reactions ?? []).map((reaction) => reaction.from)].map(nameOf);
-      found.push([`${id} ${state} ${news} ${names}`, () => row(chat, message, { state, me, blocked }, act)]);
+      found.push([`${id} ${state} ${news} ${names} ${visitorMark(from)}`, () => row(chat, message, { state, me, blocked }, act)]);
       previous = message;
     }
     showNotes(id);
@@ -118,6 +118,7 @@ function row(chat, message, { state, me, blocked }, act) {
   const to = chat.isGroup ? chat.key : isOwn ? chat.name : me;
   const content = unsent ? ['This message was withdrawn.'] : file ? [make('bdi', {}, file_name), text.slice(text.lastIndexOf(' ('))] : markup(message);
   const isIntroduced = chat.isGroup && !isOwn && state.startsWith('first');
+  const remarks = [visitorMark(from), caught_up && 'written earlier'].filter(Boolean).join(' · ');
   const live = (name) => Object.assign(make('span', { class: name, 'aria-live': 'off' }), { chat, message });
   // Selecting text is no choice of a message.
   const onclick = (event) => {
@@ -131,7 +132,7 @@ function row(chat, message, { state, me, blocked }, act) {
     make(
       'div',
       { class: 'bubble' },
-      isIntroduced ? make('div', { class: 'name person', style: hue(from) }, make('bdi', {}, nameOf(from)), caught_up && make('small', {}, ' written earlier'))
+      isIntroduced ? make('div', { class: 'name person', style: hue(from) }, make('bdi', {}, nameOf(from)), remarks && make('small', {}, ` ${remarks}`))
         : state.startsWith('first') && make('span', { class: 'unseen' }, `${isOwn ? 'You' : nameOf(from)}:`),
       reply_to && make('q', { dir: 'ltr' }, quote(chat, reply_to, blocked)),
       make('div', { class: 'text', dir: file ? 'ltr' : direction(text) }, ...content),

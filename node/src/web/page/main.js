@@ -10,18 +10,20 @@ import { checkFiles } from './files.js';
 import { drawIcons } from './icons.js';
 import { showInvitation } from './invite.js';
 import { listen } from './keys.js';
-import { ask, connect, isConnected, query } from './link.js';
+import { ask, connect, isBlocked, isConnected, query } from './link.js';
 import { below, scrollToPicked, showHeld, showLog, summary } from './log.js';
 import { plain } from './markup.js';
 import { recall, remember, rememberFor } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
 import { Model, PART, counted } from './model.js';
-import { nameOf, named } from './names.js';
+import { nameOf, named, visitorMark } from './names.js';
 import { close, notice } from './notices.js';
 import { showOrder } from './order.js';
+import { readersOfPrivate } from './privacy.js';
 import { Reader, history } from './reading.js';
+import { isScanned, scannedGroup } from './secrets.js';
 import { applyTheme, showSettings } from './settings.js';
-import { command, drawSheet } from './sheet.js';
+import { drawSheet, run } from './sheet.js';
 import { badge, faceOf, showSidebar } from './sidebar.js';
 import { isolated } from './words.js';
 import { Writer } from './writing.js';
@@ -54,12 +56,14 @@ function handle(event) {
 
 const REACTIONS = {
   /** Reads what happened before the page connected. The node also names its groups, in the same message. */
-  ready({ user, users = [] }) {
+  ready({ user, users = [], visits }) {
     rememberFor(user, { changed: changedElsewhere, refused: forgets });
     applyTheme();
     hideDoor();
     // The node repeats those that still hold.
     close(({ standing }) => standing);
+    // A visitor of several groups has lost this one.
+    if (visits && model.current?.isGroup && !visits.includes(model.current.name)) shut(`Your visit to ${model.current.key} has ended`, CHOOSE);
     if (model.shut?.hasEnded) Object.assign(model.shut, { title: 'Welcome back', text: CHOOSE });
     setTimeout(start);
     reader.loadPrivate(users);
@@ -102,13 +106,15 @@ const REACTIONS = {
     if (to) reader.load(`@${to}`);
   },
   notice(event) {
-    const { kind, user, group, display_name } = event;
+    const { kind, user, group, display_name, seat } = event;
     if (kind === 'knock') {
-      const choices = [['Admit', () => command(`!admit ${user}`)], ['Deny', () => command(`!deny ${user}`)]];
+      const choices = [['Admit', () => run(`!admit ${seat ?? user}`)], seat && ['Someone else', () => run(`!admit ${user}`)], ['Deny', () => run(`!deny ${user}`)]];
       const title = `${isolated(display_name)} wants to join`;
       explain(notify({ title, body: `#${group}`, key: `knock ${user}`, onclick: () => window.focus() }));
-      return notice({ ...event, title, text: `#${group} as @${user}.`, choices });
+      const again = `#${group}, and has the name of your visitor @${seat}. Admit gives that seat back, with its groups and private messages. Someone else joins as @${user}.`;
+      return notice({ ...event, title, text: seat ? again : `#${group} as @${user}.`, choices });
     }
+    if (kind === 'visitor') return query(`!lm #${group}`);
     // A visitor's session sets the name from the door by itself.
     if (kind === 'nick' && !event.re) return;
     if (!/^(un)?blocked$/.test(kind)) return notice(event);
@@ -127,8 +133,8 @@ const REACTIONS = {
 function start() {
   const last = recall('last');
   // On a phone, the list is a better start than any conversation.
-  const first = model.visitor ? `#${model.visitor.group}` : narrow.matches ? null : model.sorted('#')[0]?.key;
-  const isThere = last?.startsWith('@') || model.chats.get(last)?.members.length;
+  const first = model.visitor ? `#${scannedGroup() ?? model.visitor.group}` : narrow.matches ? null : model.sorted('#')[0]?.key;
+  const isThere = last?.startsWith('@') || (!model.visitor && model.chats.get(last)?.members.length);
   if (!model.current && !model.shut) open(isThere ? last : first);
 }
 
@@ -141,8 +147,9 @@ function closed(end, reason) {
   model.chats.forEach((chat) => { chat.held = []; });
   changed();
   if (!end) {
+    if (isBlocked()) return notice({ kind: 'link', text: 'Decury answers, but its WebSocket does not get through. A proxy must pass WebSockets on, and --web-url must name this address.' });
     const isRemote = !model.isLocal || !model.me;
-    const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : isRemote ? 'Is its computer on, and in your network?' : 'Is it running?';
+    const advice = /too many pages/.test(reason) ? 'Too many pages are open. Close one.' : isRemote ? `Is its computer on, and in your network?${isScanned ? ' If its address has changed, scan a new code.' : ''}` : 'Is it running?';
     return notice({ kind: 'link', text: `Connecting to Decury … ${advice}` });
   }
   close(() => true);
@@ -241,7 +248,7 @@ function showContext(chat) {
 function about({ isGroup, isOpen, isPending, name, members }) {
   if (!isConnected()) return 'not connected';
   if (!isGroup && model.blocked.has(name)) return 'private · blocked';
-  if (!isGroup) return name.includes('~') ? `private · has another key than the ${name.split('~')[0]} you know` : 'private';
+  if (!isGroup) return name.includes('~') ? `private · has another key than the ${name.split('~')[0]} you know` : ['private', visitorMark(name)].filter(Boolean).join(' · ');
   if (!members.length) return model.visitor ? 'joining …' : 'you are not in this group';
   return `${isPending ? 'invitation pending' : [...members].sort().map(named).join(', ')} · ${isOpen ? 'open to all' : 'by invitation'}`;
 }
@@ -260,7 +267,7 @@ function welcome(chat) {
     const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or paste an invitation.';
     return empty(`Welcome, ${named(model.me)}`, text, 'Join or start a group', join);
   }
-  if (!chat.isGroup) return empty(`You and ${named(chat.name)}`, model.visitor ? `Other members cannot read this, but the computer of ${named(model.visitor.host)} can.` : 'This conversation is private.');
+  if (!chat.isGroup) return empty(`You and ${named(chat.name)}`, model.visitor ? `Other members cannot read this, but the computer of ${named(model.visitor.host)} can.` : readersOfPrivate(chat.name));
   if (!chat.members.length) return empty(`You are not in ${chat.key}`, 'Join it to read and write here.', 'Join or start a group', join);
   if (chat.isPending) return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
   const access = `${chat.isOpen ? 'Anyone who reaches a member can join' : 'Only people with an invitation can join'}, and new members see recent messages.`;

@@ -130,8 +130,8 @@ export class Model {
   current = null;
   /** @type {{ group: string, host: string } | null} Set if the user is a visitor. */
   visitor = null;
-  /** @type {Map<string, string>} The user's own visitors, with their groups. */
-  visitors = new Map();
+  /** @type {{ user: string, group: string }[]} The user's own visitors, once for each of their groups. */
+  visitors = [];
   /** @type {Set<string>} */
   blocked = new Set();
   /** Messages that were just read from the history, and may not be in their conversations yet. */
@@ -175,7 +175,7 @@ function revise(message, fields) {
 
 const CHANGES = {
   ready(model, { user, local = model.isLocal, visitor = null, visitors = [], blocked = [], unconfirmed = [] }) {
-    Object.assign(model, { me: user, isLocal: local, visitor, blocked: new Set(blocked), visitors: new Map(visitors.map((one) => [one.user, one.group])) });
+    Object.assign(model, { me: user, isLocal: local, visitor, blocked: new Set(blocked), visitors });
     model.files.clear();
     model.receipts.forEach((state, id) => { if (state === 'waiting') model.receipts.delete(id); });
     unconfirmed.forEach((id) => model.receipts.set(id, 'waiting'));
@@ -186,12 +186,13 @@ const CHANGES = {
   joined(model, { group, order, members, open }) {
     Object.assign(model.chat(`#${group}`), { order, members, isOpen: open });
   },
-  name(_, { user, display_name }) {
-    display_name ? displayNames.set(user, display_name) : displayNames.delete(user);
+  name(_, { user, display_name, look_alike }) {
+    const name = look_alike ? `${look_alike} (${user})` : display_name;
+    name ? displayNames.set(user, name) : displayNames.delete(user);
   },
   topic(model, { group, text, from }) {
     const chat = model.chat(`#${group}`);
-    if (from && chat.topic !== (text ?? '')) chat.note(() => `${named(from)} ${text ? `named the group “${isolated(text)}”` : 'removed the title'}`);
+    if (from && chat.topic !== (text ?? '')) chat.note(() => `${named(from)} ${model.blocked.has(from) ? 'changed the title' : text ? `named the group “${isolated(text)}”` : 'removed the title'}`);
     chat.topic = text ?? '';
   },
   history(model, { group, with: user, messages }) {
@@ -221,11 +222,12 @@ const CHANGES = {
   nearby(model, { users, groups }) {
     model.nearby = { users, groups };
   },
-  notice(model, { kind, group, user }) {
+  notice(model, { kind, group, user, text }) {
     if (kind === 'blocked') model.blocked.add(user);
     if (kind === 'unblocked') model.blocked.delete(user);
-    if (kind === 'admitted') model.visitors.set(user, group);
-    if (kind === 'denied') model.visitors.delete(user);
+    if (kind === 'admitted') model.visitors.push({ user, group });
+    if (kind === 'denied') model.visitors = model.visitors.filter((one) => one.user !== user || one.group !== group);
+    if (kind === 'visitor') model.chat(`#${group}`).note(() => text);
     if (kind === 'removed') model.chats.get(`#${group}`)?.absent.delete(user);
     if (kind === 'invitation_pending') model.chat(`#${group}`).isPending = true;
   },
@@ -271,6 +273,7 @@ const CHANGES = {
   members(model, { group, members }) {
     if (!model.chats.get(`#${group}`)?.members.length) return;
     for (const { name, ...how } of members) if (how.reached !== 'self') model.people.set(name, how);
+    for (const { name, host } of members) host ? hosts.set(name, host) : hosts.delete(name);
   },
 };
 

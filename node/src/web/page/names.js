@@ -4,7 +4,7 @@ import { hue, make } from './dom.js';
 import { isolated } from './words.js';
 
 /**
- * Display names by login name. The node withdraws those that look alike, so the name on an old message is not used.
+ * Display names by login name. One that looks like another user's has the login name behind it.
  * @type {Map<string, string>}
  */
 export const displayNames = new Map();
@@ -17,6 +17,21 @@ export const nameOf = (user) => displayNames.get(user) ?? user;
  * @param {string} user
  */
 export const named = (user) => isolated(nameOf(user));
+
+/**
+ * The hosts of those members who are visitors.
+ * @type {Map<string, string>}
+ */
+export const hosts = new Map();
+
+/**
+ * Says whose visitor a user is, if anyone's.
+ * @param {string} user
+ */
+export function visitorMark(user) {
+  const host = hosts.get(user);
+  return host && `visitor of ${named(host)}`;
+}
 
 /**
  * Returns a coloured circle with the first letter of a name.

@@ -1,16 +1,26 @@
 // Who could read along. Nodes always encrypt, so that depends on the way from a browser to its node.
 
+import { hosts, named, visitorMark } from './names.js';
+
+export const READERS_THROUGH_VISITORS = 'A visitor’s host can read all that the visitor gets. Unless the host uses HTTPS, so can its network.';
+
 /** @param {{ protocol: string, hostname: string }} address */
 export const isReadable = ({ protocol, hostname }) => protocol !== 'https:' && !/^(127\.[\d.]+|\[::1\]|localhost)$/.test(hostname);
 
 /** @param {string} host The name of the visitor's host. */
 export function readersOfVisitor(host) {
-  const network = isReadable(location) ? ' This connection is not encrypted, so others in the network can read it too.' : '';
+  const network = isReadable(location) ? ' This connection is not encrypted, so others in the network can read it too, including all members’ messages.' : '';
   return `You take part through the computer of ${host}, which can read all that you write and get, private messages too.${network}`;
 }
 
 /** @param {boolean} isLocal Whether the connection to the node begins on the node's computer. */
 export function readersOfOwner(isLocal) {
   if (isReadable(location)) return 'Not encrypted: others in the network can read this page.';
-  return isLocal ? 'Encrypted between the members’ computers.' : `Encrypted as far as ${location.hostname}, and between the members’ computers.`;
+  const way = isLocal ? 'Encrypted between the members’ computers.' : `Encrypted as far as ${location.hostname}, and between the members’ computers.`;
+  return hosts.size ? `${way} Visitors may use plain HTTP.` : way;
+}
+
+/** @param {string} user The other one in a private conversation. */
+export function readersOfPrivate(user) {
+  return hosts.has(user) ? `${named(user)} is a ${visitorMark(user)}. ${READERS_THROUGH_VISITORS}` : 'This conversation is private.';
 }

@@ -15,6 +15,8 @@ const refused = new Set();
  * @type {Visit[] | undefined}
  */
 let unsaved;
+/** Whether this page has been inside as a visitor. It then stays so while any of its secrets works. */
+let hasEntered = false;
 
 export const isScanned = code.length === SCANNED_LENGTH;
 
@@ -43,7 +45,9 @@ function save(all) {
  */
 export function nextSecret() {
   const all = visits();
-  return [all.find((visit) => visit.code === code)?.secret, code, ...all.map(({ secret }) => secret)].find((secret) => secret && !refused.has(secret));
+  const saved = all.map(({ secret }) => secret);
+  const others = hasEntered ? [...saved, code] : [code, ...saved];
+  return [all.find((visit) => visit.code === code)?.secret, ...others].find((secret) => secret && !refused.has(secret));
 }
 
 /** @param {string} secret */
@@ -63,3 +67,18 @@ export function keepSecret(group, secret) {
 
 /** @param {string} group */
 export const secretFor = (group) => visits().find((visit) => visit.group === group)?.secret;
+
+/** Returns the group whose code is in the address, if this browser has been admitted to it. */
+export const scannedGroup = () => visits().find((visit) => visit.code === code)?.group;
+
+/**
+ * Notes the groups that a secret opens, so that the code of any other one leads to its door.
+ * @param {string} secret
+ * @param {string[]} groups
+ */
+export function noteVisits(secret, groups) {
+  hasEntered = true;
+  const known = visits().filter((visit) => visit.secret !== secret || groups.includes(visit.group));
+  const added = groups.filter((group) => !secretFor(group)).map((group) => ({ code: '', group, secret }));
+  save([...known, ...added]);
+}

@@ -8,7 +8,7 @@ import { showLink } from './invite.js';
 import { recall, remember } from './memory.js';
 import { displayNames, named } from './names.js';
 import { notice } from './notices.js';
-import { action, command, drawSheet, field, heading, paragraph, showSheet } from './sheet.js';
+import { action, command, drawSheet, field, heading, paragraph, run, showSheet } from './sheet.js';
 
 /** @import { Model } from './model.js' */
 /** @import { Item } from './sheet.js' */
@@ -22,15 +22,15 @@ export function applyTheme() {
 /** @param {Model} model */
 export function showSettings(model) {
   showSheet('Settings', () => [
-    field('Your name', { value: displayNames.get(model.me) ?? '', placeholder: model.me }, (name) => command(`!nick ${name}`)),
-    paragraph(`Others mention you as @${model.me}.`, 'soft'),
+    field('Your name', { value: displayNames.get(model.me)?.replace(` (${model.me})`, '') ?? '', placeholder: model.me }, (name) => command(`!nick ${name}`)),
+    paragraph(`Others mention you as @${named(model.me)}.`, 'soft'),
     ['theme', theme],
     action(`Notifications: ${notifications()}`, toggleNotifications),
     !model.visitor && action('Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))),
     model.sorted('#').length + model.sorted('@').length > 0 && exporter(model),
     heading('Blocked people'),
     !model.blocked.size && paragraph('No one is blocked.', 'soft'),
-    ...[...model.blocked].map((user) => action(`Unblock ${named(user)}`, () => command(`!unblock ${user}`))),
+    ...[...model.blocked].map((user) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
     action('Help', () => command('!help').then((answer) => answer && showHelp(answer, Boolean(model.visitor)))),
   ]);
 }

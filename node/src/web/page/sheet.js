@@ -88,3 +88,9 @@ export function confirmFirst({ title, text, yes }, act) {
  * @param {string} [key] The conversation that it concerns.
  */
 export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).catch(notice);
+
+/**
+ * Does the same with a line as a script sends it, in which a login name never means another user's display name.
+ * @param {string} line
+ */
+export const run = (line) => ask(line).catch(notice);

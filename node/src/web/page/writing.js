@@ -3,7 +3,8 @@
 import { showAnswer } from './answers.js';
 import { $ } from './dom.js';
 import { downloadExport } from './download.js';
-import { offer } from './files.js';
+import { UNREADABLE, offer } from './files.js';
+import { withoutPosition } from './geotag.js';
 import { showInvitation } from './invite.js';
 import { ask, isConnected } from './link.js';
 import { recall, remember } from './memory.js';
@@ -329,16 +330,34 @@ export class Writer {
     const all = [...files];
     if (!chat) return all.length && notice({ text: 'Choose a conversation first. Nothing was sent.' });
     // One after the other, so that they arrive in this order.
-    for (const file of all) {
-      const pending = this.#begin(chat, { text: file.name });
-      if (chat === this.#model.current) this.#screen.toEnd();
-      /** @param {string} progress */
-      const report = (progress) => {
-        pending.progress = progress;
-        this.#screen.changed();
-      };
-      await offer(chat, file, report).catch(({ text }) => notice({ kind: 'file', user: file.name, text: `${file.name}: ${text}` }));
-      this.#end(chat, pending);
+    for (const file of all) await this.#sendFile(chat, file);
+  }
+
+  /**
+   * @param {Chat} chat
+   * @param {File} file
+   * @param {boolean} [isOriginal] Whether a photo keeps its position.
+   */
+  async #sendFile(chat, file, isOriginal) {
+    const pending = this.#begin(chat, { text: file.name });
+    if (chat === this.#model.current) this.#screen.toEnd();
+    /** @param {string} progress */
+    const report = (progress) => {
+      pending.progress = progress;
+      this.#screen.changed();
+    };
+    const about = { kind: 'file', user: file.name };
+    const choices = [['Send the original', () => this.#sendFile(chat, file, true)]];
+    try {
+      const sent = isOriginal ? file : await withoutPosition(file);
+      await offer(chat, sent, report);
+      // One notice replaces the other, or an album's would cover the page.
+      if (sent !== file) notice({ kind: 'position', title: file.name, text: 'was sent without its GPS position.', choices });
+    } catch (error) {
+      const text = error instanceof DOMException ? UNREADABLE : /** @type {{ text?: string }} */ (error).text;
+      if (text) notice({ ...about, text: `${file.name}: ${text}` });
+      else notice({ ...about, text: `${file.name} was not sent: the browser cannot check it for a GPS position.`, choices });
     }
+    this.#end(chat, pending);
   }
 }
