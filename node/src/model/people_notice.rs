@@ -1,6 +1,7 @@
 //! Notices about people: names, blocks, removals and visitors.
 
 use std::fmt;
+use std::net::IpAddr;
 
 use decury::base::id::{GroupName, UserName};
 
@@ -26,6 +27,12 @@ pub enum PeopleNotice {
     Secured(GroupName, Vec<UserName>),
     /// A person in a browser wants to join a group.
     Knock(GroupName, UserName, DisplayName),
+    /// The same under the name of a visitor, the last field. Admitting that one gives the person this visitor's seat.
+    KnockAgain(GroupName, UserName, DisplayName, UserName),
+    /// Phones reach this computer at another address than before, or at none.
+    PageAddress(Option<IpAddr>),
+    /// This number of a visitor's files were deleted to make room.
+    FilesDeleted(usize),
     /// A visitor is admitted.
     Admitted(GroupName, UserName),
     /// A person who has knocked, or a visitor, is gone.
@@ -55,7 +62,9 @@ impl PeopleNotice {
             PeopleNotice::NewKey(..) => "new_key",
             PeopleNotice::Admin(..) => "admin",
             PeopleNotice::Secured(..) => "secured",
-            PeopleNotice::Knock(..) => "knock",
+            PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..) => "knock",
+            PeopleNotice::PageAddress(_) => "page_address",
+            PeopleNotice::FilesDeleted(_) => "files_deleted",
             PeopleNotice::Admitted(..) => "admitted",
             PeopleNotice::Denied(..) => "denied",
             PeopleNotice::Visitor { .. } => "visitor",
@@ -67,17 +76,18 @@ impl PeopleNotice {
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, Knock, NewKey, Nick, Removed,
-            RosterFull, Secured, Visitor,
+            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, Knock, KnockAgain, NewKey,
+            Nick, PageAddress, Removed, RosterFull, Secured, Visitor,
         };
         match *self {
-            Nick(..) => (None, None),
+            Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
             Blocked(user, _) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) => (Some(group), None),
             Removed(group, user)
             | Expelled(group, user)
             | Admin(group, user)
             | Knock(group, user, _)
+            | KnockAgain(group, user, ..)
             | Admitted(group, user)
             | Visitor { group, user, .. }
             | RosterFull(group, user)
@@ -125,6 +135,24 @@ impl fmt::Display for PeopleNotice {
             PeopleNotice::Knock(group, user, name) => {
                 write!(f, "{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
             }
+            PeopleNotice::KnockAgain(group, user, name, seat) => write!(
+                f,
+                "{name} wants to join #{group}, and has the name of your visitor {seat}. If it is the same person, \
+                 !admit {seat} gives the seat back, with its groups and private messages; otherwise answer with \
+                 !admit {user} or !deny {user}"
+            ),
+            PeopleNotice::PageAddress(Some(ip)) => write!(
+                f,
+                "phones now reach this computer at {ip}, and must scan a new code; !visitors on or !link shows it"
+            ),
+            PeopleNotice::PageAddress(None) => {
+                write!(f, "this computer is in no network, so no phone can reach it")
+            }
+            PeopleNotice::FilesDeleted(count) => write!(
+                f,
+                "your files have filled their 1 GiB at the host, so the oldest were deleted there ({count}); members \
+                 who have them keep them"
+            ),
             PeopleNotice::Admitted(group, user) => write!(f, "{user} is your visitor in #{group}"),
             PeopleNotice::Denied(group, user) => write!(f, "{user} has no access to #{group} through you"),
             PeopleNotice::Visitor { group, user, host } => write!(

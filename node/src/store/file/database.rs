@@ -30,7 +30,7 @@ use crate::model::journal_record::{
     ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
     UnconfirmedMessage, UnshownMessages,
 };
-use crate::model::{Chat, Person, Restored, StoreReply, StoreTask};
+use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 
 /// The number of members of one group whose last message is remembered.
@@ -97,6 +97,10 @@ impl Database {
         &mut self,
         tasks: impl Iterator<Item = &'a (u64, StoreTask)>,
     ) -> Result<Vec<StoreReply>, Error> {
+        let mut forgets_file = false;
+        let tasks = tasks.inspect(|(_, task)| {
+            forgets_file |= matches!(task, StoreTask::Append(JournalRecord::FileForgotten { .. }));
+        });
         let transaction = self.connection.transaction()?;
         let done = Batch::new(&transaction, self.me, self.history, &mut self.cache)
             .and_then(|batch| batch.run(tasks))
@@ -106,7 +110,7 @@ impl Database {
         }
         let erases =
             |answer: &StoreReply| matches!(answer, StoreReply::Reviewed(review) if !review.erased.is_empty());
-        if done.iter().flatten().any(erases)
+        if (forgets_file || done.iter().flatten().any(erases))
             && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
         {
             log::warn!("a withdrawn text stays in the store's log for now: {error}");
