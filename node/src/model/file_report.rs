@@ -48,6 +48,8 @@ pub struct FileReport {
     pub modified_us: Option<u64>,
     /// The reason for a failure.
     pub why: Option<String>,
+    /// Whether this is the last report: the offer is withdrawn, or has made room for newer ones.
+    pub is_forgotten: bool,
 }
 
 impl FileReport {
@@ -75,6 +77,7 @@ impl FileReport {
             path: None,
             modified_us: None,
             why: None,
+            is_forgotten: false,
         }
     }
 }

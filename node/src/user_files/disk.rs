@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use decury_cli::typed_path;
 
@@ -19,6 +19,8 @@ use crate::session::{FileReply, FileTask, FoundFile};
 #[derive(Default)]
 pub(crate) struct UserFileDisk {
     parts: BTreeMap<u32, Box<PartFile>>,
+    /// The directory with the copies for pages, each in `PAGE/NUMBER/`.
+    page_copies: Option<PathBuf>,
 }
 
 /// The result of a task that reads a whole file.
@@ -78,6 +80,22 @@ fn open(path: Option<PathBuf>, former: Option<PathBuf>, offer: &FileOffer) -> io
 }
 
 impl UserFileDisk {
+    pub(super) fn new(page_copies: PathBuf) -> UserFileDisk {
+        UserFileDisk { parts: BTreeMap::new(), page_copies: Some(page_copies) }
+    }
+
+    /// Returns the directory that holds nothing but this file, if the file is a copy for a page.
+    fn folder_of_copy(&self, path: &Path) -> Option<PathBuf> {
+        let root = self.page_copies.as_ref()?;
+        match Vec::from_iter(path.strip_prefix(root).ok()?.components())[..] {
+            [Component::Normal(page), Component::Normal(number)]
+            | [Component::Normal(page), Component::Normal(number), Component::Normal(_)] => {
+                Some(root.join(page).join(number))
+            }
+            _ => None,
+        }
+    }
+
     /// Executes any task, for tests without threads.
     #[cfg(test)]
     pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
@@ -121,6 +139,17 @@ impl UserFileDisk {
                 match self.parts.remove(&number) {
                     Some(part) => part.delete(),
                     None => part_file::delete(path, &offer),
+                }
+                None
+            }
+            FileTask::Release { number, path } => {
+                if let Some(part) = self.parts.remove(&number) {
+                    part.delete();
+                }
+                if let Err(error) = fs::remove_dir_all(self.folder_of_copy(&path)?)
+                    && error.kind() != io::ErrorKind::NotFound
+                {
+                    log::warn!("the page's copy of file {number} stays until the next start: {error}");
                 }
                 None
             }
@@ -205,6 +234,18 @@ mod tests {
         assert!(matches!(again, Some(FileReply::Begun { done: 3, .. })), "{again:?}");
         UserFileDisk::default().handle(begin(&second, Some(&first), 10));
         assert_eq!((first.count(), second.count()), (0, 1));
+    }
+
+    #[test]
+    fn only_a_copy_for_the_page_is_released() {
+        let scratch = ScratchDir::new();
+        fs::create_dir_all(scratch.join("uploads/a/1")).unwrap();
+        let mut disk = UserFileDisk::new(scratch.join("uploads"));
+        for (name, stays) in [("saved", true), ("uploads/../saved", true), ("uploads/a/1/copy", false)] {
+            let path = scratch.write(name, 1);
+            disk.handle(FileTask::Release { number: 1, path: path.clone() });
+            assert_eq!(path.exists(), stays, "{name}");
+        }
     }
 
     #[test]

@@ -10,6 +10,7 @@ mod part_file;
 #[cfg(test)]
 mod scratch_dir;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::{io, thread};
 
@@ -46,8 +47,8 @@ enum PieceWork {
 }
 
 impl UserFiles {
-    /// Starts the threads. `waker` wakes the main loop when there are answers.
-    pub(crate) fn start(waker: Waker) -> io::Result<UserFiles> {
+    /// Starts the threads. `waker` wakes the main loop when there are answers. Released files in `page_copies` are deleted.
+    pub(crate) fn start(waker: Waker, page_copies: PathBuf) -> io::Result<UserFiles> {
         let ((whole_files, unread), (pieces, work)) = (unbounded::<FileTask>(), unbounded());
         let (sender, replies) = unbounded();
         let loop_waker = LoopWaker::new(waker);
@@ -70,7 +71,7 @@ impl UserFiles {
             thread::Builder::new().name(format!("read-file-{number}")).spawn(read)?;
         }
         let read_and_write = move || {
-            let mut disk = UserFileDisk::default();
+            let mut disk = UserFileDisk::new(page_copies);
             for work in work {
                 let done = match work {
                     PieceWork::Task(task) => disk.handle_short(task),

@@ -37,8 +37,8 @@ impl KnownFiles {
         self.files.get_mut(&number)
     }
 
-    pub(super) fn remove(&mut self, number: u32) {
-        self.files.remove(&number);
+    pub(super) fn remove(&mut self, number: u32) -> Option<FileReport> {
+        self.files.remove(&number)
     }
 
     /// Returns all files, the oldest first.
@@ -47,16 +47,16 @@ impl KnownFiles {
     }
 
     /// Adds a file. If there are too many, the oldest one of the user who offers most is forgotten, so that no one can
-    /// push out the files of others. Returns its number.
-    pub(super) fn add(&mut self, file: FileReport) -> Option<u32> {
+    /// push out the files of others. Returns that file.
+    pub(super) fn add(&mut self, file: FileReport) -> Option<FileReport> {
         let mut forgotten = None;
         if self.files.len() >= FILES_MAX {
             let mut counts = BTreeMap::<UserName, usize>::new();
             let finished = || self.iter().filter(|file| file.state != FileState::Running);
             finished().for_each(|file| *counts.entry(file.from).or_default() += 1);
             let busiest = counts.into_iter().max_by_key(|(_, count)| *count).map(|(user, _)| user);
-            forgotten = finished().find(|file| Some(file.from) == busiest).map(|file| file.number);
-            forgotten.map(|number| self.files.remove(&number));
+            let oldest = finished().find(|file| Some(file.from) == busiest).map(|file| file.number);
+            forgotten = oldest.and_then(|number| self.files.remove(&number));
         }
         self.files.insert(file.number, file);
         forgotten

@@ -19,7 +19,7 @@ mod task;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::{GroupName, Incarnation, UserName};
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{Message, ReceivedDatagram};
 use decury::machine::Wakeup;
@@ -45,6 +45,8 @@ pub(crate) struct Files {
     unread: BTreeMap<u32, UnreadFile>,
     /// The files whose offers may still be refused, by input line.
     unsent: BTreeMap<u64, u32>,
+    /// The latest withdrawn offers. The store may report a withdrawal before the offer is shown.
+    withdrawn: VecDeque<(Chat, MessageId)>,
     incoming: BTreeMap<u32, IncomingFile>,
     outgoing: OutgoingFiles,
     tasks: VecDeque<FileTask>,
@@ -104,14 +106,21 @@ impl Files {
 
     /// Makes the files known that an event offers, and withdraws those that it refuses.
     pub(crate) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
-        let (from, to, text, is_old) = match event {
+        let (message, from, to, text, is_old) = match event {
             SessionEvent::Message {
-                message: Message { from, group, caught_up, .. }, text, again, ..
-            } => (*from, Chat::Group(*group), text, *caught_up || *again),
-            SessionEvent::Private { from, to, text, again, .. } => (*from, Chat::User(*to), text, *again),
+                message: Message { id, from, group, caught_up, .. },
+                text,
+                again,
+                ..
+            } => ((Chat::Group(*group), *id), *from, Chat::Group(*group), text, *caught_up || *again),
+            SessionEvent::Private { id, from, to, text, again, .. } => {
+                ((Chat::User(*from), *id), *from, Chat::User(*to), text, *again)
+            }
             _ => return self.note_answer(core, event),
         };
-        if let Some(offer) = text.offer() {
+        if let Some(offer) = text.offer()
+            && !self.withdrawn.contains(&message)
+        {
             self.handle_offer(core, from, to, offer, is_old);
         }
     }
@@ -127,8 +136,26 @@ impl Files {
     fn add(&mut self, core: &mut Core, re: Option<u64>, file: FileReport) {
         core.append(JournalRecord::File(Box::new(file.clone())));
         core.emit(SessionEvent::File { re, file: Box::new(file.clone()) });
-        if let Some(number) = self.known.add(file) {
-            core.append(JournalRecord::FileForgotten { number });
+        if let Some(oldest) = self.known.add(file) {
+            self.forget(core, &oldest);
+            if oldest.state == FileState::Offered {
+                report_forgotten(core, oldest);
+            }
+        }
+    }
+
+    /// Removes the traces of a file that is no longer among the known ones.
+    fn forget(&mut self, core: &mut Core, file: &FileReport) {
+        core.append(JournalRecord::FileForgotten { number: file.number });
+        self.release(file.number, file.path.clone());
+    }
+
+    /// Lets the disk delete a page's copy of a file, unless another offer needs it.
+    fn release(&mut self, number: u32, path: Option<PathBuf>) {
+        if let Some(path) = path
+            && !self.known.iter().any(|file| file.is_offered_at(&path))
+        {
+            self.tasks.push_back(FileTask::Release { number, path });
         }
     }
 
@@ -175,9 +202,11 @@ impl Files {
         }
         file.modified_us = None;
         set_state(core, re, file, FileState::Cancelled);
+        let path = file.path.clone();
+        self.release(number, path);
     }
 
-    /// Forgets a file whose offer is withdrawn. A copy that has arrived stays on the disk.
+    /// Forgets a file whose offer is withdrawn. A copy that the user has saved stays on the disk.
     pub(crate) fn withdraw(
         &mut self,
         core: &mut Core,
@@ -190,14 +219,18 @@ impl Files {
             offer.chat
         };
         let is_it = |file: &&FileReport| (file.from, file.to, file.offer.hash) == (offer.from, to, hash);
-        let is_arriving =
-            |number: &u32| self.incoming.get(number).is_some_and(|it| it.download.is_complete());
-        let found = self.known.iter().rfind(is_it).map(|file| file.number);
-        if let Some(number) = found.filter(|number| !is_arriving(number)) {
-            self.cancel(core, None, number);
-            self.known.remove(number);
-            core.append(JournalRecord::FileForgotten { number });
+        if self.withdrawn.len() == FILES_MAX {
+            self.withdrawn.pop_front();
         }
+        self.withdrawn.push_back((offer.chat, offer.id));
+        let found = self.known.iter().rfind(is_it).map(|file| file.number);
+        let Some(file) = found.and_then(|number| self.known.remove(number)) else { return };
+        self.incoming.remove(&file.number);
+        if matches!(file.state, FileState::Running | FileState::Failed) && file.from != core.config.name {
+            self.tasks.push_back(discard(&file));
+        }
+        self.forget(core, &file);
+        report_forgotten(core, file);
     }
 
     /// Returns the next task for the disk.
@@ -214,7 +247,7 @@ impl Files {
                 None => self.handle_changed(core, now, number, to, request),
             },
             FileReply::Begun { number, path, done } => {
-                let Some(file) = self.known.get_mut(number) else { return };
+                let Some(file) = self.known.get_mut(number) else { return self.release(number, Some(path)) };
                 if file.state == FileState::Running {
                     file.path = Some(path);
                     core.append(JournalRecord::File(Box::new(file.clone())));
@@ -238,6 +271,8 @@ impl Files {
                     (file.path, file.done, file.modified_us) =
                         (Some(path), file.offer.bytes, Some(modified_us));
                     set_state(core, None, file, FileState::Complete);
+                } else {
+                    self.release(number, Some(path));
                 }
                 self.pump(core, now);
             }
@@ -255,6 +290,8 @@ impl Files {
         if let Some(file) = self.known.get_mut(number).filter(|file| file.state != FileState::Cancelled) {
             (file.why, file.done, file.modified_us) = (Some(why), 0, None);
             set_state(core, None, file, FileState::Failed);
+            let path = file.path.clone();
+            self.release(number, path);
         }
     }
 
@@ -470,6 +507,18 @@ fn set_state(core: &mut Core, re: Option<u64>, file: &mut FileReport, state: Fil
     }
     core.append(JournalRecord::File(Box::new(file.clone())));
     core.emit(SessionEvent::File { re, file: Box::new(file.clone()) });
+}
+
+fn report_forgotten(core: &mut Core, file: FileReport) {
+    let file = FileReport {
+        state: FileState::Cancelled,
+        bytes_per_s: None,
+        modified_us: None,
+        why: None,
+        is_forgotten: true,
+        ..file
+    };
+    core.emit(SessionEvent::File { re: None, file: Box::new(file) });
 }
 
 fn no_such_file(core: &mut Core, re: Option<u64>, number: Option<u32>) {

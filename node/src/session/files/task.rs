@@ -62,6 +62,13 @@ pub enum FileTask {
         /// The file's number.
         number: u32,
     },
+    /// Delete a file that is no longer needed, if it is only a copy for the page. The user's own files stay.
+    Release {
+        /// The file's number.
+        number: u32,
+        /// The file, or the directory in which it was to arrive.
+        path: PathBuf,
+    },
     /// Delete what has arrived of a file.
     Discard {
         /// The file's number.

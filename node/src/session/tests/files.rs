@@ -253,3 +253,18 @@ fn a_transfer_that_fails_halfway_leaves_nothing_behind() {
         assert_eq!(bob.count(), 0);
     }
 }
+
+#[test]
+fn the_oldest_of_too_many_offers_ends_with_a_report() {
+    let ann = ScratchDir::new();
+    let path = ann.write("a", 1);
+    let mut world = SessionWorld::with(&["ann"]);
+    world.join(0, "!j lobby");
+    for number in 1..=1_001 {
+        world.nodes[0].events.clear();
+        offer(&mut world, 0, "lobby", &path);
+        assert_eq!(wait_for(&mut world, 0, FileState::Offered).number, number);
+    }
+    let oldest = wait_for(&mut world, 0, FileState::Cancelled);
+    assert!(oldest.number == 1 && oldest.is_forgotten && path.exists());
+}

@@ -4,7 +4,7 @@ use decury::base::id::MessageId;
 use rusqlite::{Error, params};
 
 use super::reading::Talk;
-use crate::model::Review;
+use crate::model::{Chat, Review};
 
 impl Talk<'_> {
     /// Reviews a message after the message `new` was stored, which is that one or an amendment of it.
@@ -28,6 +28,16 @@ impl Talk<'_> {
             growth += content.len() as i64 - self.db.query_row(sql, [place], |row| row.get::<_, i64>(0))?;
             let sql = "UPDATE messages SET text = ?, proof = NULL WHERE number = ?";
             self.db.execute(sql, params![&content[..], place])?;
+        }
+        if let Some(hash) = review.file {
+            // The session forgets the file too, but the program may end before that is stored.
+            let (kind, recipient) = match &self.chat {
+                Chat::Group(group) => (0, Some(group.as_str())),
+                Chat::User(user) => (1, (*user != line.from).then_some(user.as_str())),
+            };
+            let sql = "DELETE FROM files WHERE number = (SELECT max(number) FROM files \
+                WHERE sender = ? AND hash = ? AND kind = ? AND recipient = coalesce(?, recipient))";
+            self.db.execute(sql, params![line.from.as_str(), hash.0, kind, recipient])?;
         }
         Ok(Some((review, growth)))
     }
