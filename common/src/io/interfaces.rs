@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use if_addrs::Interface;
+use if_addrs::{IfAddr, Interface};
 use socket2::{Domain, Socket, Type};
 
 /// Internet addresses reserved for documentation. Nothing is ever sent there.
@@ -13,6 +13,25 @@ const FAR: [SocketAddr; 2] = [
 
 /// How the names of tunnels begin.
 const TUNNELS: [&str; 7] = ["tun", "utun", "tap", "wg", "tailscale", "zt", "ppp"];
+/// Words in the names that VPN clients, mobile networks and hypervisors give their interfaces.
+const NOT_NEARBY: [&str; 16] = [
+    "vpn",
+    "tun",
+    "wireguard",
+    "tailscale",
+    "zerotier",
+    "nordlynx",
+    "mullvad",
+    "proton",
+    "warp",
+    "ipsec",
+    "wwan",
+    "cellular",
+    "virtualbox",
+    "vmware",
+    "(wsl",
+    "(default switch",
+];
 /// How the names begin that containers and virtual machines give to their networks.
 const GUEST_NETWORKS: [&str; 16] = [
     "docker", "podman", "cni", "flannel", "cali", "cilium", "kube", "weave", "lxc", "lxd", "incus", "virbr",
@@ -68,6 +87,37 @@ pub fn reachable_at(bound: SocketAddr) -> Vec<SocketAddr> {
     let own: Vec<_> = interfaces().iter().map(|interface| (interface.ip(), Reach::of(interface))).collect();
     let useful = useful(&own, &talks_from, bound.is_ipv6());
     useful.into_iter().map(|ip| SocketAddr::new(ip, bound.port())).collect()
+}
+
+/// Returns the address at which a device in the same room most likely reaches this machine, if it is in any network.
+///
+/// Unlike in [`reachable_at`], a tunnel comes after all real networks even if it is the route to the internet.
+pub fn nearby_address(has_ipv6: bool) -> Option<IpAddr> {
+    let talks_from: Vec<IpAddr> = FAR.into_iter().filter_map(source_toward).collect();
+    let mut own = Vec::new();
+    for interface in interfaces().iter().filter(|interface| has_ipv6 || interface.ip().is_ipv4()) {
+        let name = interface.name.to_lowercase();
+        let has_no_neighbours = matches!(&interface.addr, IfAddr::V4(address) if address.prefixlen >= 31);
+        let mut reach = Reach::of(interface);
+        if reach < Reach::Guests && (has_no_neighbours || NOT_NEARBY.iter().any(|word| name.contains(word))) {
+            reach = Reach::Tunnel;
+        }
+        own.push((interface.ip(), reach));
+    }
+    nearest(&own, &talks_from)
+}
+
+fn nearest(own: &[(IpAddr, Reach)], talks_from: &[IpAddr]) -> Option<IpAddr> {
+    // A link-local IPv6 address needs a zone, which browsers do not take. One of IPv4 works in a network without DHCP.
+    let usable = own.iter().filter(|&&(ip, reach)| {
+        reach != Reach::Nobody && !ip.is_loopback() && (ip.is_ipv4() || !is_link_local(ip))
+    });
+    let best = usable.min_by_key(|&&(ip, reach)| {
+        // A machine that runs a hotspot is its gateway.
+        let kind = if reach == Reach::Gateway { Reach::Network } else { reach };
+        (kind, is_link_local(ip), ip.is_ipv6(), !talks_from.contains(&ip), reach)
+    });
+    best.map(|&(ip, _)| ip)
 }
 
 /// Whether a socket bound to this address can still be reached there.
@@ -178,6 +228,26 @@ mod tests {
         let both = ["192.0.2.7", "2001:db8:1::bbbb", "fd00::7", "172.17.0.1", "172.18.0.1"];
         assert_eq!(chosen(&own, &talks_from, true), both);
         assert_eq!(chosen(&own, &talks_from[..1], false), ["192.0.2.7", "172.17.0.1", "172.18.0.1"]);
+    }
+
+    #[test]
+    fn a_device_in_the_room_gets_any_real_network_before_a_tunnel() {
+        let worst_first = [
+            ("172.17.0.1", Reach::Guests),
+            ("10.8.0.2", Reach::Tunnel),
+            ("169.254.3.4", Reach::Network),
+            ("fd00::7", Reach::Network),
+            ("10.42.0.1", Reach::Gateway),
+            ("192.168.1.20", Reach::Network),
+        ];
+        let useless =
+            [("127.0.0.1", Reach::Network), ("fe80::1", Reach::Network), ("10.0.0.7", Reach::Nobody)];
+        let mut own = Vec::from(useless.map(|(ip, reach)| (ip.parse().unwrap(), reach)));
+        assert_eq!(nearest(&own, &[]), None);
+        for (ip, reach) in worst_first {
+            own.push((ip.parse().unwrap(), reach));
+            assert_eq!(nearest(&own, &["10.8.0.2".parse().unwrap()]), ip.parse().ok());
+        }
     }
 
     #[test]
