@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isAccessible, world } from './steps.js';
 
-const DECURY = fileURLToPath(new URL(`../../target/${process.env.PROFILE ?? 'release'}/decury`, import.meta.url));
+const DECURY = fileURLToPath(new URL(`../../target/${process.env.PROFILE ?? 'debug'}/decury`, import.meta.url));
 const NAMES = ['ann', 'bob', 'cid'];
 const [QUESTION, ANSWER, TEA, COFFEE] = ['Is anybody hungry?', 'Yes, me!', 'Tea is ready.', 'Coffee is ready.'];
 

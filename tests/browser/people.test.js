@@ -56,7 +56,7 @@ test('names, titles, reactions and edits reach everyone, and stay text', async (
   await bob.getByRole('option', { name }).waitFor();
   await isAccessible(bob);
   await bob.keyboard.press('Enter');
-  assert.equal(await bob.locator('#line').inputValue(), 'hi @ann ');
+  assert.equal(await bob.locator('#line').inputValue(), `hi @${name} `);
   await write(bob, '!keep lobby on');
   await ann.locator('#log > p').getByText('bob also gets these messages while away').waitFor();
   await write(bob, '!lm');

@@ -125,3 +125,54 @@ test('the link opens my own page on my phone, until I end it', async (t) => {
   await button(page, 'End this link').click();
   await heading(phone, 'This code no longer works');
 });
+
+test('a visitor whose browser has lost its storage gets her seat back', async (t) => {
+  const { node, page } = await host(t, '--join', 'lobby');
+  const old = await visitor(page);
+  node.types('!p pia psst');
+  const phone = await knock(await showCode(page), 'Pia');
+  await page.getByRole('status').getByText('Admit gives that seat back').waitFor();
+  await isAccessible(page);
+  await button(page, 'Admit').click();
+  await button(page, 'Someone else').waitFor({ state: 'detached' });
+  await Promise.all([sees(phone, 'ann', 'Pia'), heading(old, 'Your visit has ended')]);
+  await button(phone, /Show all conversations/).tap();
+  await button(phone, /psst/).waitFor();
+});
+
+test('one phone keeps its name in two groups, and leaves one of them', async (t) => {
+  const { node, page } = await host(t, '--join', 'lobby');
+  const phone = await visitor(page);
+  node.types('!j boat\n!visitors on');
+  const [, url] = await node.says(/"url":"([^"]+)"/);
+  const board = async () => {
+    await phone.goto('about:blank');
+    await phone.goto(url);
+    await phone.getByRole('textbox', { name: 'Your name' }).fill('Pia');
+    await phone.keyboard.press('Enter');
+    await button(page, 'Admit').click();
+    await phone.getByRole('textbox', { name: 'Message #boat' }).waitFor();
+    await sees(phone, 'ann', 'Pia');
+  };
+  await board();
+  await write(phone, '!e');
+  await heading(phone, 'Your visit to #boat has ended');
+  await button(phone, /Show all conversations/).tap();
+  await button(phone, '# lobby').tap();
+  await write(phone, 'still here');
+  await says(page, 'still here');
+  await board();
+});
+
+test('members see who is a visitor, and whose', async (t) => {
+  const { page } = await host(t, '--join', 'lobby');
+  const phone = await visitor(page);
+  const bob = await world.page(await world.node('bob', '--join', 'lobby'), PHONE);
+  await button(bob, '# lobby').tap();
+  await write(phone, 'hello');
+  await bob.locator('.msg', { hasText: 'hello' }).getByText('visitor of ann').waitFor();
+  await button(bob, 'Details').tap();
+  await bob.getByRole('dialog').getByText('@pia · visitor of ann').waitFor();
+  await bob.getByRole('dialog').getByText('Unless the host uses HTTPS').waitFor();
+  await suitsFingers(bob);
+});

@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
-/** `PROFILE=debug` uses the programs of `cargo build`. */
-const PROGRAMS = join(PROJECT, 'target', process.env.PROFILE ?? 'release');
+/** `PROFILE=release` uses the optimised programs. */
+const PROGRAMS = join(PROJECT, 'target', process.env.PROFILE ?? 'debug');
 const BROWSER = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
 /** With `LIVE=1`, the browser gets the page's files from here, so that a change needs no new build. */
 const FILES = process.env.LIVE && join(PROJECT, 'node/src/web/page');
@@ -59,8 +59,13 @@ export class World {
     return this.#node('decury', name, ['--no-discover', '--stay', '--web=127.0.35.2:0', ...options]);
   }
 
+  /** Starts another program, which ends with the test. */
+  program(path, ...options) {
+    return this.#start(path, options);
+  }
+
   async #node(program, name, options) {
-    const node = this.#start(join(PROGRAMS, program), ['--name', name, '--bind', '127.0.0.1:0', '--ui', 'json', ...options]);
+    const node = this.#start(join(PROGRAMS, program), ['--name', name, ...(options.includes('--bind') ? [] : ['--bind', '127.0.0.1:0']), '--ui', 'json', ...options]);
     [, node.url] = await node.says(/open (\S+) in your browser/);
     await node.says(/"event":"ready"/);
     return node;

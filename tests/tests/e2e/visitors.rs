@@ -1,6 +1,8 @@
 //! Visitors and HTTPS at the page's socket. With `--web-url`, the server stays on loopback.
 
+use std::fs;
 use std::io::Write as _;
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
@@ -99,26 +101,144 @@ fn the_link_opens_the_users_own_page() {
 }
 
 #[test]
-fn the_page_is_served_over_https_with_a_given_certificate() {
+fn a_visitor_joins_a_host_that_does_not_reach_its_own_advertised_address() {
     let world = TestWorld::new();
-    let [chain, key] = ["chain.pem", "key.pem"].map(|name| world.data(name).display().to_string());
-    let options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=camp -addext subjectAltName=IP:127.0.0.1";
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let advertised = silent.local_addr().unwrap().to_string();
+    let mut ann = world.node("ann", &[&HOST[..], &["--advertise", &advertised, "--join", "camp"]].concat());
+    admit(&mut ann, "Pia", "pia");
+    ann.sees("camp", &["ann", "pia"]);
+}
+
+#[test]
+fn a_visitor_of_two_groups_is_one_user_also_after_a_restart() {
+    let world = TestWorld::new();
+    let mut ann = world.node("ann", &HOST);
+    ask(&mut ann, "!j camp --secret");
+    admit(&mut ann, "Pia", "pia");
+    ask(&mut ann, "!j boat --secret");
+    let (_, secret) = admit(&mut ann, "Pia", "pia2");
+    ann.sees("boat", &["ann", "pia"]);
+    ann.types("!q");
+    assert_eq!(ann.ended().code, Some(0));
+
+    let mut ann = world.node("ann", &HOST);
+    ann.sees("camp", &["ann", "pia"]);
+    ann.sees("boat", &["ann", "pia"]);
+    assert_eq!(ask(&mut ann, "!remove pia #camp")["kind"], "removed");
+    ann.notice("denied");
+    let mut pia = connect(&ann, &secret);
+    pia.types("!p #camp hello");
+    assert_eq!(pia.event(|event| event["re"] == 1)["code"], "not_allowed");
+    pia.types("!p #boat hello");
+    assert_eq!(ann.hears("boat", "pia", "hello")["display_name"], "Pia");
+}
+
+const NEW_KEY: &str = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=camp";
+
+fn openssl(world: &TestWorld, arguments: &str) {
     let made =
-        Command::new("openssl").args(options.split(' ')).args(["-out", &chain, "-keyout", &key]).output();
-    let Ok(made) = made else { return println!("skipped: openssl is missing") };
+        Command::new("openssl").args(arguments.split(' ')).current_dir(world.data("")).output().unwrap();
     assert!(made.status.success(), "{made:?}");
-    let ann =
-        world.node("ann", &["--no-tracker", "--web", "127.0.0.1:0", "--web-cert", &chain, "--web-key", &key]);
-    let line =
-        ann.until("the address", |said| said.errors.iter().find(|line| line.contains("https://")).cloned());
+}
+
+/// Creates `NAME.pem` and `NAME.key`.
+fn certify(world: &TestWorld, name: &str) {
+    openssl(
+        world,
+        &format!(
+            "req -x509 {NEW_KEY} -addext subjectAltName=IP:127.0.0.1 -out {name}.pem -keyout {name}.key"
+        ),
+    );
+}
+
+fn serve(world: &TestWorld, chain: &str, key: &str) -> RunningNode {
+    let [chain, key] = [chain, key].map(|name| world.data(name).display().to_string());
+    world.start("ann", &["--no-tracker", "--web", "127.0.0.1:0", "--web-cert", &chain, "--web-key", &key])
+}
+
+/// Whether a client that trusts only this certificate gets the page.
+fn is_served_with(node: &RunningNode, trusted: &Path) -> bool {
+    let line = node.says("https://");
     let address = line.split('/').nth(2).unwrap();
     let mut client = Command::new("openssl");
-    client.args(["s_client", "-quiet", "-verify_return_error", "-CAfile", &chain, "-connect", address]);
+    client.args(["s_client", "-quiet", "-verify_return_error", "-connect", address, "-CAfile"]).arg(trusted);
     let mut client =
         client.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-    write!(client.stdin.take().unwrap(), "GET / HTTP/1.1\r\nHost: {address}\r\n\r\n").unwrap();
+    // A client that refuses the certificate may have ended already.
+    _ = write!(client.stdin.take().unwrap(), "GET / HTTP/1.1\r\nHost: {address}\r\n\r\n");
     let page = String::from_utf8(client.wait_with_output().unwrap().stdout).unwrap();
-    assert!(page.starts_with("HTTP/1.1 200 ") && page.contains("</html>"), "{page}");
-    let ended = world.start("bob", &["--no-tracker", "--web-cert", &key, "--web-key", &key]).ended();
-    assert_eq!(ended.code, Some(1));
+    page.starts_with("HTTP/1.1 200 ") && page.contains("</html>")
+}
+
+#[test]
+#[cfg_attr(not(has_openssl), ignore = "needs openssl")]
+fn the_page_is_served_over_https_and_follows_a_renewal() {
+    let world = TestWorld::new();
+    certify(&world, "old");
+    certify(&world, "new");
+    let copy = |from: &str, to: &str| fs::copy(world.data(from), world.data(to)).unwrap();
+    copy("old.pem", "chain");
+    copy("old.key", "key");
+    let ann = serve(&world, "chain", "key");
+    assert!(is_served_with(&ann, &world.data("old.pem")));
+    copy("new.pem", "chain");
+    assert!(ann.says("keeps its previous certificate").contains("does not belong"));
+    assert!(is_served_with(&ann, &world.data("old.pem")));
+    copy("new.key", "key");
+    ann.says("now uses the new certificate");
+    assert!(is_served_with(&ann, &world.data("new.pem")) && !is_served_with(&ann, &world.data("old.pem")));
+}
+
+#[test]
+#[cfg_attr(not(has_openssl), ignore = "needs openssl")]
+fn a_certificate_outside_of_its_dates_is_reported() {
+    let world = TestWorld::new();
+    let settings = "[own]\ndatabase=index\nserial=serial\npolicy=any\n[any]\ncommonName=supplied\n[v3]\nsubjectAltName=IP:127.0.0.1\n";
+    fs::write(world.data("ca.cnf"), settings).unwrap();
+    openssl(&world, &format!("req -new {NEW_KEY} -out request -keyout key"));
+    for (year, fault) in
+        [(2020, "expired on 2020-02-01 at 00:00 UTC"), (2200, "is not valid before 2200-01-01")]
+    {
+        fs::write(world.data("index"), "").unwrap();
+        let sign =
+            "ca -batch -config ca.cnf -name own -extensions v3 -md sha256 -create_serial -outdir . -selfsign";
+        let dates = format!("-startdate {year}0101000000Z -enddate {year}0201000000Z");
+        openssl(&world, &format!("{sign} {dates} -in request -keyfile key -out chain"));
+        let mut ann = serve(&world, "chain", "key");
+        assert!(ann.says("browsers refuse the page").contains(fault));
+        ann.kill();
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_openssl), ignore = "needs openssl")]
+fn an_unusable_certificate_or_key_gets_its_cause() {
+    let world = TestWorld::new();
+    certify(&world, "a");
+    certify(&world, "b");
+    openssl(&world, "pkey -in a.key -aes128 -passout pass:secret -out locked.key");
+    openssl(&world, "genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-521 -out rare.key");
+    openssl(&world, "x509 -in a.pem -outform der -out a.der");
+    fs::write(world.data("cut.pem"), &fs::read(world.data("a.pem")).unwrap()[..200]).unwrap();
+    // Newer versions of openssl write no old certificate, so this changes the field.
+    let mut old = fs::read(world.data("a.der")).unwrap();
+    let version = old.windows(5).position(|field| field == [0xa0, 3, 2, 1, 2]).unwrap();
+    old[version + 4] = 1;
+    fs::write(world.data("old.der"), old).unwrap();
+    openssl(&world, "x509 -inform der -in old.der -out old.pem");
+    for (chain, key, cause) in [
+        ("a.key", "a.key", "a.key has no certificate"),
+        ("a.pem", "a.pem", "a.pem has no private key"),
+        ("a.pem", "b.key", "b.key does not belong to the first certificate"),
+        ("a.pem", "locked.key", "has a pass phrase"),
+        ("a.pem", "rare.key", "use ECDSA with P-256"),
+        ("a.der", "a.key", "convert it to PEM"),
+        ("cut.pem", "a.key", "damaged or incomplete"),
+        ("old.pem", "a.key", "X.509 version 3"),
+    ] {
+        let ended = serve(&world, chain, key).ended();
+        assert_eq!(ended.code, Some(1));
+        assert!(ended.said.errors.iter().any(|line| line.contains(cause)), "{:?}", ended.said.errors);
+    }
 }

@@ -93,5 +93,5 @@ export function showRefused() {
 
 /** @param {() => void} resume */
 export function showElsewhere(resume) {
-  showEnd('This page is open elsewhere', 'It can be open three times at once.', ['Use it here', resume]);
+  showEnd('This page is open elsewhere', 'Too many are open at once, so this one has made room.', ['Use it here', resume]);
 }

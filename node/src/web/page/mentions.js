@@ -35,7 +35,7 @@ function offer(users, index = 0) {
 
 /** @param {string} user */
 function complete(user) {
-  line.setRangeText(`${user} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
+  line.setRangeText(`${nameOf(user)} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
   line.dispatchEvent(new Event('input'));
 }
 
@@ -48,7 +48,7 @@ export function completeMentions(members) {
     /** @param {string} user */
     const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => folded(word).startsWith(folded(start ?? '')));
     // After a whole name, Enter sends.
-    offer(start === undefined || members().includes(start) ? [] : members().filter(fits).sort());
+    offer(start === undefined || members().some((user) => user === start || nameOf(user) === start) ? [] : members().filter(fits).sort());
   });
   line.addEventListener('blur', endCompletion);
   line.form?.addEventListener('submit', endCompletion);

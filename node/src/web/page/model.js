@@ -1,6 +1,6 @@
 // The state of the page. Events change it, and nothing here touches the screen.
 
-import { displayNames, nameOf, named } from './names.js';
+import { displayNames, hosts, nameOf, named } from './names.js';
 import { isolated } from './words.js';
 
 /**

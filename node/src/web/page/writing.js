@@ -330,13 +330,26 @@ export class Writer {
     const all = [...files];
     if (!chat) return all.length && notice({ text: 'Choose a conversation first. Nothing was sent.' });
     // One after the other, so that they arrive in this order.
-    for (const file of all) await this.#sendFile(chat, file);
+    /** @type {File[]} */
+    const tagged = [];
+    for (const file of all) {
+      if (await this.#sendFile(chat, file)) tagged.push(file);
+    }
+    if (!tagged.length) return;
+    const sendOriginals = async () => {
+      for (const file of tagged) await this.#sendFile(chat, file, true);
+    };
+    const [title, text, choice] = tagged.length === 1
+      ? [tagged[0].name, 'was sent without its GPS position.', 'Send the original']
+      : [`${tagged.length} photos`, 'were sent without their GPS positions.', 'Send the originals'];
+    notice({ kind: 'position', title, text, choices: [[choice, sendOriginals]] });
   }
 
   /**
    * @param {Chat} chat
    * @param {File} file
    * @param {boolean} [isOriginal] Whether a photo keeps its position.
+   * @returns {Promise<boolean>} Whether it was sent with its position removed.
    */
   async #sendFile(chat, file, isOriginal) {
     const pending = this.#begin(chat, { text: file.name });
@@ -351,13 +364,14 @@ export class Writer {
     try {
       const sent = isOriginal ? file : await withoutPosition(file);
       await offer(chat, sent, report);
-      // One notice replaces the other, or an album's would cover the page.
-      if (sent !== file) notice({ kind: 'position', title: file.name, text: 'was sent without its GPS position.', choices });
+      return sent !== file;
     } catch (error) {
       const text = error instanceof DOMException ? UNREADABLE : /** @type {{ text?: string }} */ (error).text;
       if (text) notice({ ...about, text: `${file.name}: ${text}` });
       else notice({ ...about, text: `${file.name} was not sent: the browser cannot check it for a GPS position.`, choices });
+      return false;
+    } finally {
+      this.#end(chat, pending);
     }
-    this.#end(chat, pending);
   }
 }

@@ -384,3 +384,27 @@ fn pages_learn_why_they_are_disconnected() {
     test.server.end();
     assert!(test.closes(&page).contains("the node has ended"));
 }
+
+#[test]
+fn a_page_that_has_fallen_silent_makes_room() {
+    let mut test = TestServer::new();
+    let mut pages: Vec<TestPage> = (0..PAGES_MAX).map(|_| test.page()).collect();
+    test.now += STALE_AFTER;
+    test.types(&mut pages[0], PING);
+    let new = test.page();
+    assert!(test.closes(&pages[1]).contains("open elsewhere"));
+    assert!(!test.gets(new.stream).1 && !test.gets(pages[0].stream).1);
+}
+
+#[test]
+fn pages_get_their_answers_after_the_last_number() {
+    let mut test = TestServer::new();
+    test.server.pages = routing::LAST_PAGE - 1;
+    for _ in 0..3 {
+        let mut page = test.page();
+        test.types(&mut page, "!g");
+        let re = test.server.poll_line(seat::HOST).unwrap().re;
+        assert_eq!(test.happens(SessionEvent::Groups { re, groups: Vec::new() }), None);
+        assert_eq!(test.events(&mut page)[0]["re"], 1);
+    }
+}

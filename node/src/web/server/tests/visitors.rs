@@ -3,7 +3,9 @@
 use serde_json::json;
 
 use super::*;
-use crate::model::{DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, Notice};
+use crate::model::{
+    DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, FileState, Notice, PeopleNotice,
+};
 use crate::user_files::ScratchDir;
 
 impl TestServer {
@@ -33,8 +35,12 @@ impl TestServer {
 
     /// Knocks at `camp`. Returns the page and the answer.
     fn knock(&mut self, person: &str) -> (TestPage, Value) {
+        self.knock_at("camp", person)
+    }
+
+    fn knock_at(&mut self, group: &str, person: &str) -> (TestPage, Value) {
         self.reports();
-        let code = self.secret_for(DoorRequest::Visitors(name("camp"), true));
+        let code = self.secret_for(DoorRequest::Visitors(name(group), true));
         let mut page = self.enter(&code);
         self.types(&mut page, &json!({ "knock": person }).to_string());
         let answer = self.events(&mut page).pop().unwrap();
@@ -215,4 +221,126 @@ fn the_end_of_the_link_closes_only_its_pages() {
     assert!(test.closes(&linked).contains("the link has ended") && !test.gets(own.stream).1);
     let late = test.enter(&link);
     assert!(test.closes(&late).contains("wrong secret"));
+}
+
+fn notice(re: Option<u64>, notice: PeopleNotice) -> SessionEvent {
+    SessionEvent::Notice { re, notice: Notice::People(notice) }
+}
+
+#[test]
+fn a_visitor_without_her_secret_gets_her_seat_back_even_in_a_full_group() {
+    let home = ScratchDir::new();
+    let (mut test, old) = visited(&home);
+    let old_secret = test.server.register().visitors()[0].secret.clone();
+    for number in 0..8 {
+        test.knock(&format!("p{number}"));
+        test.host_asks(DoorRequest::Admit(format!("p{number}")));
+    }
+    let (mut new, _) = test.knock("PIA");
+    let knock = PeopleNotice::KnockAgain(name("camp"), name("pia2"), name("PIA"), name("pia"));
+    assert_eq!(test.reports(), [notice(None, knock)]);
+    assert_eq!(test.events(&mut new), [Value::Null; 0]);
+    let answer = test.host_asks(DoorRequest::Admit("Pia".to_owned()));
+    assert_eq!(answer, [notice(Some(1), PeopleNotice::Admitted(name("camp"), name("pia")))]);
+    assert!(matches!(command_of(&mut test, &mut new, "hello"), Command::Send { .. }));
+    assert!(test.closes(&old).contains("denied"));
+    let late = test.enter(&old_secret);
+    assert!(test.closes(&late).contains("wrong secret"));
+    assert_eq!(test.server.register().visitors().len(), 9);
+}
+
+#[test]
+fn a_namesake_takes_nothing_from_a_visitor() {
+    let home = ScratchDir::new();
+    let (mut test, mut pia) = visited(&home);
+    test.knock("Pia");
+    let (third, _) = test.knock("Pia");
+    let ambiguous = test.host_asks(DoorRequest::Admit("pia".to_owned())).pop();
+    assert!(matches!(ambiguous, Some(SessionEvent::Error { text, .. }) if text.contains("pia2 and pia3")));
+    test.host_asks(DoorRequest::Admit("pia2".to_owned()));
+    test.host_asks(DoorRequest::Deny("pia".to_owned()));
+    assert!(test.closes(&third).contains("denied"));
+    let visitors = test.server.register().visitors().iter().map(|it| it.name.as_str());
+    assert_eq!(Vec::from_iter(visitors), ["pia", "pia2"]);
+    assert!(matches!(command_of(&mut test, &mut pia, "hello"), Command::Send { .. }));
+}
+
+#[test]
+fn a_host_without_free_seats_learns_who_is_absent() {
+    let home = ScratchDir::new();
+    let (mut test, pia) = visited(&home);
+    test.server.handle_closed(test.now, pia.stream);
+    let mut answer = None;
+    for number in 0..18 {
+        test.knock_at(&format!("g{}", number % 3), &format!("p{number}"));
+        answer = test.host_asks(DoorRequest::Admit(format!("p{number}"))).pop();
+    }
+    assert!(
+        matches!(answer, Some(SessionEvent::Error { text, .. }) if text.ends_with("(not connected: pia)"))
+    );
+    test.host_asks(DoorRequest::Deny("pia".to_owned()));
+    assert_eq!(
+        test.host_asks(DoorRequest::Admit("p17".to_owned())),
+        [notice(Some(1), PeopleNotice::Admitted(name("g2"), name("p17")))]
+    );
+}
+
+#[test]
+fn the_door_opens_again_after_too_many_knocks() {
+    let mut test = TestServer::new();
+    for _ in 0..30 {
+        test.knock("Eve");
+        test.host_asks(DoorRequest::Deny("eve".to_owned()));
+    }
+    assert_eq!(test.knock("Pia").1["code"], "busy");
+    test.now += crate::web::reception::ANSWER_WITHIN;
+    assert_eq!(test.knock("Pia").1["event"], "knocked");
+}
+
+fn large_file(number: u32, from: &str, state: FileState, re: Option<u64>) -> SessionEvent {
+    let offer = FileOffer { name: "film".to_owned(), bytes: 250 << 20, hash: FileHash([1; 32]) };
+    let file = FileReport::new(number, name(from), Chat::Group(name("camp")), offer);
+    let modified_us = (state == FileState::Complete).then_some(1);
+    SessionEvent::File { re, file: Box::new(FileReport { state, modified_us, ..file }) }
+}
+
+#[test]
+fn a_visitors_oldest_copies_make_room_for_new_files() {
+    let home = ScratchDir::new();
+    let (mut test, mut page) = visited(&home);
+    // This file is from the user that `ready` has named, so it stays.
+    test.visitor_gets(large_file(1, "ann", FileState::Complete, None));
+    for number in 2..20 {
+        test.visitor_gets(large_file(number, "bob", FileState::Offered, None));
+        test.types(&mut page, &format!("!accept {number}"));
+        let mut lines = Vec::from_iter(std::iter::from_fn(|| test.server.poll_line(Some(name("pia")))));
+        let accept = lines.pop().unwrap();
+        assert!(matches!(accept.command, Command::AcceptFile { .. }), "{accept:?}");
+        let before = Vec::from_iter(lines.into_iter().map(|line| line.command));
+        if number > 4 {
+            let told = Command::Report(Box::new(notice(None, PeopleNotice::FilesDeleted(1))));
+            assert_eq!(before, [Command::CancelFile { number: number - 3 }, told]);
+            test.visitor_gets(large_file(number - 3, "bob", FileState::Cancelled, None));
+        } else {
+            assert_eq!(before, []);
+        }
+        test.visitor_gets(large_file(number, "bob", FileState::Complete, accept.re));
+    }
+}
+
+#[test]
+fn files_on_their_way_count_and_discarded_exports_do_not() {
+    let home = ScratchDir::new();
+    let (mut test, mut page) = visited(&home);
+    for _ in 0..200 {
+        assert!(matches!(command_of(&mut test, &mut page, "!export text all"), Command::Export { .. }));
+        page.socket.send_bytes(br#"{"discard":{"name":"all"}}"#.to_vec());
+        test.receives(&mut page);
+        assert!(matches!(test.server.poll_file_task(), Some((_, PageFileTask::Delete { .. }))));
+    }
+    for number in 1..=5 {
+        test.visitor_gets(large_file(number, "bob", FileState::Offered, None));
+        let command = command_of(&mut test, &mut page, &format!("!accept {number}"));
+        assert_eq!(matches!(command, Command::Refuse { .. }), number == 5);
+    }
 }

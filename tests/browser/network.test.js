@@ -1,0 +1,96 @@
+// Phones reach a host in many kinds of network. The tests build these in a network namespace of their own.
+
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { afterEach, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+const ISOLATE = ['--net', '--map-root-user'];
+
+if (process.argv.includes('--isolated')) {
+  await inNamespace();
+} else {
+  const skip = spawnSync('unshare', [...ISOLATE, 'ip', 'link', 'add', 'type', 'veth']).status !== 0 && 'needs network namespaces';
+  test('phones reach the host', { skip }, () => {
+    const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+    const { status, stdout, stderr } = spawnSync('unshare', [...ISOLATE, process.execPath, fileURLToPath(import.meta.url), '--isolated'], { env });
+    assert.equal(status, 0, `${stdout}${stderr}`);
+  });
+}
+
+/** @param {string[]} commands */
+function ip(...commands) {
+  execFileSync('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` });
+}
+
+async function inNamespace() {
+  ip('link set lo up');
+  const { knock } = await import('./phone.js');
+  const steps = await import('./steps.js');
+  /** @type {string[]} */
+  const links = [];
+  afterEach(() => ip(...links.splice(0).map((name) => `link delete ${name}`)));
+
+  /** @type {(name: string, address: string) => void} */
+  const plug = (name, address) => {
+    links.push(name);
+    ip(`link add ${name} type veth peer name to-${name}`, `link set ${name} addrgenmode none`, `link set to-${name} addrgenmode none`);
+    ip(`address add ${address} dev ${name}`, `link set ${name} up`, `link set to-${name} up`);
+  };
+  /** @param {string[]} options */
+  const start = (...options) => steps.world.bareNode('ann', '--no-tracker', '--web', '127.0.0.1:0', '--join', 'camp', ...options);
+  /** @typedef {Awaited<ReturnType<start>>} Host */
+  /** @type {(node: Host, address: string) => Promise<string>} */
+  const codeAt = async (node, address) => {
+    node.types('!visitors on');
+    return (await node.says(new RegExp(`"url":"(http://\\[?${address}\\]?:[^"]+)"`)))[1];
+  };
+  /** @type {(node: Host, url: string, name: string, login: string) => Promise<import('playwright-core').Page>} */
+  const admit = async (node, url, name, login) => {
+    const phone = await knock(url, name);
+    await node.says(new RegExp(`"knock".*"user":"${login}"`));
+    node.types(`!admit ${name}`);
+    return phone;
+  };
+
+  for (const [kind, address, options] of [
+    ['a home network', '192.168.1.20/24', []],
+    ['the host’s own hotspot', '10.42.0.1/24', []],
+    ['a network without DHCP', '169.254.7.7/16', []],
+    ['a network without IPv4', 'fd00:7::20/64 nodad', []],
+    ['--advertise', '192.168.1.20/24', ['--advertise', '10.8.0.2']],
+  ]) {
+    test(`beside a VPN: ${kind}`, async () => {
+      plug('tun0', '10.8.0.2/24');
+      plug('docker0', '172.17.0.1/16');
+      plug('wlan0', address);
+      ip('route add default dev tun0');
+      const node = await start('--bind', '[::]:0', ...options);
+      const url = await codeAt(node, options[1] ?? address.split('/')[0]);
+      await steps.sees(await admit(node, url, 'Pia', 'pia'), 'ann', 'Pia');
+    });
+  }
+
+  test('a host without a network is told so', async () => {
+    const node = await start();
+    node.types('!visitors on');
+    await node.says(/no phone can reach it/);
+  });
+
+  for (const bind of ['[::]:0', '192.168.1.20:0']) {
+    test(`old and new visitors join after the address has changed, with --bind ${bind}`, async () => {
+      plug('wlan0', '192.168.1.20/24');
+      const node = await start('--bind', bind);
+      await steps.sees(await admit(node, await codeAt(node, '192.168.1.20'), 'Pia', 'pia'), 'ann', 'Pia');
+      ip('address add 192.168.2.30/24 dev wlan0', 'address delete 192.168.1.20/24 dev wlan0');
+      await node.says(/phones now reach this computer at 192.168.2.30/);
+      const url = await codeAt(node, '192.168.2.30');
+      const tom = await admit(node, url, 'Tom', 'tom');
+      await steps.sees(tom, 'ann', 'Pia', 'Tom');
+      const pia = await admit(node, url, 'Pia', 'pia2');
+      await steps.sees(pia, 'ann', 'Pia', 'Tom');
+      await steps.write(pia, 'back again');
+      await steps.says(tom, 'back again');
+    });
+  }
+}
