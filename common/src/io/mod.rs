@@ -56,7 +56,7 @@ pub use clock::SystemClock;
 pub use dialable::dialable;
 pub use driver::Driver;
 pub use entropy::{NoEntropy, random_bytes, random_u64};
-pub use interfaces::{is_own, reachable_at};
+pub use interfaces::{is_own, nearby_address, reachable_at};
 pub use local_network::LocalNetwork;
 pub(crate) use resolver::{LookUp, ask_system};
 pub use resolver::{ResolvedName, Resolver};
