@@ -265,6 +265,8 @@ struct JsonMember {
     why: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     verified: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<UserName>,
 }
 
 #[derive(Serialize)]
@@ -578,7 +580,7 @@ fn member(member: &MemberSummary) -> JsonMember {
     };
     let why = member.obstacle.map(|obstacle| obstacle.to_string());
     let (rtt_us, verified) = (member.rtt.map(|rtt| rtt.as_micros()), member.is_verified);
-    JsonMember { name: member.name, reached, rtt_us, why, verified }
+    JsonMember { name: member.name, reached, rtt_us, why, verified, host: member.host }
 }
 
 #[cfg(test)]

@@ -25,7 +25,10 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
     // If this node is not in the group, it has no contact with many of the members and needs none.
     let outside = members.iter().all(|member| member.reached != Reached::Me);
     let line = |member: &MemberSummary| {
-        let name = model.name(member.name);
+        let mut name = model.name(member.name);
+        if let Some(host) = member.host {
+            name += &format!(", visitor of {}", model.short_name(host));
+        }
         let how = match member.reached {
             Reached::Me => return format!("{name} (you)"),
             _ if member.obstacle.is_some() => {

@@ -69,7 +69,8 @@ impl Core {
     /// Sends the card to the members of all groups, ahead of this node's next messages.
     pub(crate) fn show_card(&mut self, now: Instant) {
         if let Some(micros) = self.people.epoch {
-            self.endpoint.set_card(now, Stamp { micros, name: self.own_name().cloned() }.encode());
+            let card = self.own_card(&Stamp { micros, name: self.own_name().cloned() });
+            self.endpoint.set_card(now, card);
         }
     }
 
@@ -198,8 +199,11 @@ impl Core {
         };
         let is_blocked = |key| self.people.get(key).is_some_and(|person| person.is_blocked);
         let blocked = logins().filter(|(_, key)| is_blocked(*key)).map(|(user, _)| user).collect();
-        let named: Vec<_> =
-            persons().filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?))).collect();
+        // A display name is its owner's words too.
+        let named: Vec<_> = persons()
+            .filter(|(_, it)| !it.is_blocked)
+            .filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?)))
+            .collect();
         let mut owners = BTreeMap::<String, BTreeSet<UserKey>>::new();
         let logins =
             logins().filter(|_| !named.is_empty()).map(|(user, key)| (looks(user.unmarked().as_str()), key));

@@ -156,8 +156,14 @@ fn every_other_event_has_exactly_its_fields() {
     let id = MessageId { sender: ANN, count: 5 };
     let (udp, tracker) = (name("10.0.0.1:5000"), name("127.0.0.1:7400"));
     let summary = GroupSummary::open(group, Order::Fifo, 2);
-    let reached =
-        |name, reached, rtt| MemberSummary { name, reached, rtt, obstacle: None, is_verified: false };
+    let reached = |name, reached, rtt| MemberSummary {
+        name,
+        reached,
+        rtt,
+        obstacle: None,
+        is_verified: false,
+        host: None,
+    };
     let members = vec![
         reached(name("ann"), Reached::Me, None),
         reached(name("bob"), Reached::Direct, Some(Duration::from_micros(120))),

@@ -369,8 +369,14 @@ fn an_invitation_has_a_line_of_its_own_and_a_code_at_a_terminal() {
 #[test]
 fn lists_and_notices_are_shown_one_item_a_line() {
     let summary = GroupSummary::open(name("lobby"), Order::Fifo, 2);
-    let member =
-        |of, reached, rtt| MemberSummary { name: name(of), reached, rtt, obstacle: None, is_verified: false };
+    let member = |of, reached, rtt| MemberSummary {
+        name: name(of),
+        reached,
+        rtt,
+        obstacle: None,
+        is_verified: false,
+        host: None,
+    };
     let members = vec![
         member("ann", Reached::Me, None),
         member("bob", Reached::Direct, Some(Duration::from_micros(300))),

@@ -210,6 +210,11 @@ impl App {
                     Some(group) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
                         facts.push(if talk.is_secret { "by invitation" } else { "open to all" }.to_owned());
+                        match talk.members.iter().filter(|member| member.host.is_some()).count() {
+                            0 => {}
+                            1 => facts.push("1 visitor".to_owned()),
+                            visitors => facts.push(format!("{visitors} visitors")),
+                        }
                         facts.extend(talk.has_visitors.then(|| "visitors may ask".to_owned()));
                         facts.push(group.order.to_string());
                     }
@@ -291,10 +296,15 @@ impl App {
         };
         let mut here = group.members.clone();
         here.sort_unstable();
-        [(Line::raw(" Here").dim(), None)]
-            .into_iter()
-            .chain(here.iter().chain(&talk.absent).map(row))
-            .collect()
+        let mut rows = vec![(Line::raw(" Here").dim(), None)];
+        for user in here.iter().chain(&talk.absent) {
+            rows.push(row(user));
+            if let Some(host) = talk.members.iter().find(|it| it.name == *user).and_then(|it| it.host) {
+                let words = format!("   visitor of {}", state.model.short_name(host));
+                rows.extend(wrap(&[words.dim()], columns, 3).into_iter().map(|row| (row, None)));
+            }
+        }
+        rows
     }
 }
 

@@ -60,6 +60,7 @@ fn camp() -> (Stage, FileReport) {
         rtt: None,
         obstacle: None,
         is_verified: false,
+        host: None,
     }];
     stage.hears(SessionEvent::Members {
         re: stage.asked(|it| matches!(it, Command::Members { .. })),
