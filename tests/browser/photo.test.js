@@ -76,7 +76,7 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   await attach(phone, 'regret.jpg', photo('tagged.jpg'));
   await button(phone, 'Send the original').waitFor();
   await suitsFingers(phone);
-  await page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth > 0);
+  for (const screen of [page, phone]) await screen.waitForFunction(() => document.querySelector('.file img')?.naturalWidth > 0);
   await bob.says(/"state":"offered"/);
   bob.types('!accept');
   await bob.says(/"state":"complete"/);

@@ -137,7 +137,8 @@ test('a visitor whose browser has lost its storage gets her seat back', async (t
   await button(page, 'Someone else').waitFor({ state: 'detached' });
   await Promise.all([sees(phone, 'ann', 'Pia'), heading(old, 'Your visit has ended')]);
   await button(phone, /Show all conversations/).tap();
-  await button(phone, /psst/).waitFor();
+  await phone.locator('#private').getByRole('button').tap();
+  await says(phone, 'psst');
 });
 
 test('one phone keeps its name in two groups, and leaves one of them', async (t) => {
