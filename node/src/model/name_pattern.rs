@@ -7,6 +7,9 @@ use decury::base::id::UserName;
 use regex::bytes::{Regex, RegexBuilder};
 use thiserror::Error;
 
+use super::fold::fold;
+use super::person::Names;
+
 /// The size limit of a compiled pattern in bytes. Matching takes linear time in the name's length for every pattern.
 const COMPILED_MAX: usize = 256 * 1024;
 
@@ -29,9 +32,12 @@ pub enum BadPattern {
 }
 
 impl Pattern {
-    /// Whether the pattern matches this name.
-    pub fn matches(&self, name: UserName) -> bool {
-        self.regex.is_match(name.as_str().as_bytes())
+    /// Whether the pattern matches a user's login name or display name.
+    pub fn matches(&self, user: UserName, names: &Names) -> bool {
+        let is_match = |name: &str| self.regex.is_match(name.as_bytes());
+        let chosen = names.shown().get(&user).map(|name| name.chosen());
+        is_match(user.as_str())
+            || chosen.is_some_and(|name| is_match(name.as_str()) || is_match(&fold(name.as_str())))
     }
 }
 
@@ -45,10 +51,11 @@ impl FromStr for Pattern {
             None => {
                 let part = |c: char| match c {
                     '*' => ".*".to_owned(),
-                    '?' => ".".to_owned(),
+                    // One character of UTF-8.
+                    '?' => r"[^\x80-\xbf][\x80-\xbf]*".to_owned(),
                     c => regex::escape(c.encode_utf8(&mut [0; 4])),
                 };
-                format!("^(?:{})$", text.chars().map(part).collect::<String>())
+                format!("^(?:{})$", fold(text).chars().map(part).collect::<String>())
             }
         };
         let built = RegexBuilder::new(&expression)
@@ -84,7 +91,14 @@ mod tests {
 
     #[test]
     fn wildcards_mean_whole_names_and_expressions_any_part() {
+        let mut names = Names::default();
+        names.set("u1".parse().unwrap(), "李明".parse().ok());
+        names.set("u2".parse().unwrap(), "Émile".parse().ok());
         for (pattern, name, is_meant) in [
+            ("李?", "u1", true),
+            ("李??", "u1", false),
+            ("ém*", "u2", true),
+            ("/^É/", "u2", true),
             ("ann", "ann", true),
             ("ann", "anna", false),
             ("a*", "anna", true),
@@ -101,7 +115,7 @@ mod tests {
             ("*", "x", true),
         ] {
             let parsed: Pattern = pattern.parse().unwrap();
-            assert_eq!(parsed.matches(name.parse().unwrap()), is_meant, "{pattern} {name}");
+            assert_eq!(parsed.matches(name.parse().unwrap(), &names), is_meant, "{pattern} {name}");
         }
     }
 

@@ -1,9 +1,14 @@
-//! What a node remembers about a person, by key.
+//! What a node remembers about a person, and what people are called.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
 
-use super::short_text::DisplayName;
+use super::short_text::{DisplayName, caseless};
+
+/// The number of login names that [`Names`] remembers: as many known users as a node stores, and as many again in one run.
+const LOGINS_MAX: usize = 8_192;
 
 /// Another user, or this node's own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,4 +25,52 @@ pub struct Person {
     pub has_card: bool,
     /// Whether this node's user has blocked this one.
     pub is_blocked: bool,
+}
+
+/// The names that people see, and the way from these back to login names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Names {
+    shown: BTreeMap<UserName, DisplayName>,
+    /// The known users. No display name can stand in for one of them.
+    logins: BTreeSet<UserName>,
+}
+
+impl Names {
+    /// Notes that these users exist.
+    pub fn meet(&mut self, users: impl IntoIterator<Item = UserName>) {
+        for user in users {
+            if self.logins.len() < LOGINS_MAX {
+                self.logins.insert(user);
+            }
+        }
+    }
+
+    /// Shows a user under this display name, or else under the login name.
+    pub fn set(&mut self, user: UserName, name: Option<DisplayName>) {
+        self.meet([user]);
+        match name {
+            Some(name) => self.shown.insert(user, name),
+            None => self.shown.remove(&user),
+        };
+    }
+
+    /// Returns the display names.
+    pub fn shown(&self) -> &BTreeMap<UserName, DisplayName> {
+        &self.shown
+    }
+
+    /// Returns a user's display name, or else the login name. No two users have the same one.
+    pub fn of(&self, user: UserName) -> String {
+        self.shown.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
+    }
+
+    /// Returns the users that a typed name may mean: the one with that login name, or else all with that display name.
+    pub fn called(&self, typed: &str) -> Vec<UserName> {
+        if let Some(user) = typed.parse().ok().filter(|user| self.logins.contains(user)) {
+            return vec![user];
+        }
+        let typed = caseless(typed);
+        let bearers = self.shown.iter().filter(|(_, name)| caseless(name.chosen().as_str()) == typed);
+        bearers.map(|(user, _)| *user).collect()
+    }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use caseless::Caseless as _;
 use decury::base::id::UserName;
 use ring::digest;
 use serde::{Deserialize, Serialize};
@@ -137,15 +138,44 @@ impl DisplayName {
 
     /// Returns this name with the user's login name behind it, unless that can be guessed.
     pub fn beside(&self, user: UserName) -> String {
-        if fold(&self.0) == user.as_str() { self.0.clone() } else { format!("{self} ({user})") }
+        let is_clear = self.is_look_alike() || fold(&self.0) == user.as_str();
+        if is_clear { self.0.clone() } else { format!("{self} ({user})") }
+    }
+
+    /// Returns this name as it is shown if it looks like another user's: `Sara (eve)`. No one can choose such a name.
+    pub(crate) fn set_apart(&self, user: UserName) -> DisplayName {
+        DisplayName(format!("{self} ({user})"))
+    }
+
+    /// Whether the login name is attached, because the chosen name looks like another user's.
+    pub fn is_look_alike(&self) -> bool {
+        self.0.ends_with(')')
+    }
+
+    /// Returns the name as its owner has chosen it. Only that form is stored and sent.
+    pub fn chosen(&self) -> DisplayName {
+        DisplayName(self.0.split(" (").next().unwrap_or_default().to_owned())
     }
 }
 
-/// Returns the forms in which a name is compared. Two names look alike if they share one (Unicode TS 39).
+/// Returns what can be seen of a name, with single spaces.
+fn visible(name: &str) -> String {
+    let name = name.replace('\u{2800}', " ").replace(is_invisible, "");
+    name.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns a name without differences of case, width and normal form. Accents stay, since they tell names apart.
+pub(super) fn caseless(name: &str) -> String {
+    visible(name).nfkd().default_case_fold().nfkd().collect()
+}
+
+/// Returns the forms in which a name is compared. Two names look alike if they share one.
+///
+/// These are the skeletons of Unicode TS 39, without case, because login names have none.
 pub(crate) fn looks(name: &str) -> [String; 2] {
-    let skeleton = |text: &str| fold(&unicode_security::skeleton(text).collect::<String>()).replace(' ', "");
+    let skeleton = |text: &str| unicode_security::skeleton(text).default_case_fold().collect();
     // A capital I looks like an l, and is the same name as an i.
-    [skeleton(name), skeleton(&fold(name))]
+    [skeleton(&visible(name)), skeleton(&caseless(name))]
 }
 
 #[cfg(test)]
@@ -183,12 +213,16 @@ mod tests {
             ("Аnn", "ann"),
             ("BiIl", "bill"),
             ("IAN", "ian"),
-            ("José", "Jose"),
+            ("José", "Jose\u{301}"),
+            ("Ann\u{2800}", "Ａｎｎ"),
             ("b\u{200b}ob", "B0b"),
             ("Tom", "torn"),
         ] {
             assert!(alike(a, b), "{a} {b}");
         }
-        assert!(!alike("Ann", "Anna") && !alike("李", "王"));
+        for (a, b) in [("Ann", "Anna"), ("李", "王"), ("Hùng", "Hưng"), ("Hùng", "hung"), ("An Na", "Anna")]
+        {
+            assert!(!alike(a, b), "{a} {b}");
+        }
     }
 }

@@ -10,7 +10,7 @@ use super::Core;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    DisplayName, ErrorCode, JournalRecord, Notice, PeopleNotice, Person, SessionEvent, looks,
+    DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent, looks,
 };
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
@@ -20,8 +20,7 @@ const STEP: u64 = 50_000;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct People {
     persons: BTreeMap<UserKey, Person>,
-    /// The display names that look like no other user's name.
-    shown: BTreeMap<UserName, DisplayName>,
+    names: Names,
     blocked: BTreeSet<UserName>,
     /// The nodes that show a card.
     nodes: BTreeSet<Incarnation>,
@@ -39,7 +38,7 @@ impl People {
 
     /// Returns the display names to show.
     pub(crate) fn names(&self) -> &BTreeMap<UserName, DisplayName> {
-        &self.shown
+        self.names.shown()
     }
 
     /// Returns the blocked users.
@@ -54,6 +53,11 @@ impl People {
 }
 
 impl Core {
+    /// Returns what people are called.
+    pub(crate) fn names(&self) -> &Names {
+        &self.people.names
+    }
+
     /// Returns the time in microseconds since 1970, or 0 if it is unknown.
     pub(crate) fn time_of_day(&self, now: Instant) -> u64 {
         self.people.epoch.map_or(0, |epoch| epoch.saturating_add(now.as_micros()))
@@ -128,7 +132,7 @@ impl Core {
         self.update_person(self.config.name, self.me, |me| me.display_name.clone_from(&name));
         self.show_card(now);
         self.show_names();
-        let is_ambiguous = self.people.shown.get(&self.config.name) != name.as_ref();
+        let is_ambiguous = self.people.names().get(&self.config.name) != name.as_ref();
         self.emit_when_stored(SessionEvent::Notice {
             re,
             notice: Notice::People(PeopleNotice::Nick(name, is_ambiguous)),
@@ -187,7 +191,7 @@ impl Core {
         true
     }
 
-    /// Works out which names to show and to hide, and reports the changes.
+    /// Works out which names to show and who is blocked, and reports the changes.
     fn show_names(&mut self) {
         let persons =
             || self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
@@ -204,17 +208,23 @@ impl Core {
             .filter(|(_, it)| !it.is_blocked)
             .filter_map(|(user, it)| Some((user, it.key, it.display_name.as_ref()?)))
             .collect();
+        let mut names = Names::default();
+        names.meet(logins().map(|(user, _)| user));
         let mut owners = BTreeMap::<String, BTreeSet<UserKey>>::new();
         let logins =
             logins().filter(|_| !named.is_empty()).map(|(user, key)| (looks(user.unmarked().as_str()), key));
         for (forms, key) in logins.chain(named.iter().map(|(_, key, name)| (looks(name.as_str()), *key))) {
-            forms.into_iter().for_each(|form| _ = owners.entry(form).or_default().insert(key));
+            for form in forms {
+                owners.entry(form).or_default().insert(key);
+            }
         }
-        let is_unique = |name: &DisplayName| looks(name.as_str()).iter().all(|form| owners[form].len() == 1);
-        let shown =
-            named.iter().filter(|(.., name)| is_unique(name)).map(|&(user, _, name)| (user, name.clone()));
-        let shown: BTreeMap<UserName, DisplayName> = shown.collect();
-        let before = std::mem::replace(&mut self.people.shown, shown.clone());
+        for (user, _, name) in named {
+            let is_unique = looks(name.as_str()).iter().all(|form| owners[form].len() == 1);
+            names.set(user, Some(if is_unique { name.clone() } else { name.set_apart(user) }));
+        }
+        let shown = names.shown().clone();
+        let before = std::mem::replace(&mut self.people.names, names);
+        let before = before.shown();
         self.people.blocked = blocked;
         for &user in before.keys().chain(shown.keys()).collect::<BTreeSet<_>>() {
             if before.get(&user) != shown.get(&user) {
@@ -225,7 +235,8 @@ impl Core {
 
     /// Adds the display names to the messages in an event.
     pub(crate) fn add_names(&self, event: &mut SessionEvent) {
-        let name = |user: &UserName| self.people.shown.get(user).cloned();
+        let name =
+            |user: &UserName| self.people.names().get(user).filter(|name| !name.is_look_alike()).cloned();
         match event {
             SessionEvent::Message { message, text, .. } => text.display_name = name(&message.from),
             SessionEvent::Private { from, text, .. } => text.display_name = name(from),

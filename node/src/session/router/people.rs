@@ -9,7 +9,7 @@ use crate::model::journal_record::Lookup;
 use crate::model::payload::note::Note;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, PeopleCommand, Response,
+    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, Names, PeopleCommand, Response,
     Review, SessionEvent,
 };
 use crate::session::Session;
@@ -17,6 +17,11 @@ use crate::session::context::Part as _;
 use crate::session::facts::Request;
 
 impl Session {
+    /// Returns what people are called now.
+    pub fn names(&self) -> &Names {
+        self.core.names()
+    }
+
     pub(super) fn route_people(&mut self, now: Instant, re: Option<u64>, command: PeopleCommand) {
         match command {
             PeopleCommand::Nick(name) => self.core.set_nick(now, re, name),
@@ -61,7 +66,8 @@ impl Session {
         let (chat, lookup) = match (message, chat.or(current)) {
             (MessageRef::Id(id), _) => (chat, Lookup::Id(chat, id)),
             (MessageRef::LatestOf(user), Some(chat)) => (Some(chat), Lookup::Latest(chat, user)),
-            (MessageRef::LatestOf(_), None) => {
+            (MessageRef::Last, Some(chat)) => (Some(chat), Lookup::Last(chat, self.core.people.blocked())),
+            (MessageRef::LatestOf(_) | MessageRef::Last, None) => {
                 let text = "no current conversation; use !w GROUP or !w @USER".to_owned();
                 return self.core.error(re, ErrorCode::NoCurrentGroup, text);
             }

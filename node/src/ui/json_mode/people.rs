@@ -62,6 +62,10 @@ impl<'a> From<&'a Text> for JsonText<'a> {
 pub(super) fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Value) {
     match event {
         SessionEvent::Talking { re, user } => ("current", *re, json!({ "group": null, "with": user })),
+        // Programs rely on a `display_name` to be unmistakable.
+        SessionEvent::Named { user, name: Some(name) } if name.is_look_alike() => {
+            ("name", None, json!({ "user": user, "display_name": null, "look_alike": name.chosen() }))
+        }
         SessionEvent::Named { user, name } => ("name", None, json!({ "user": user, "display_name": name })),
         SessionEvent::Titled { group, from, title } => {
             ("topic", None, json!({ "group": group, "from": from, "text": title }))
