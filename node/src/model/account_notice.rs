@@ -4,6 +4,8 @@ use std::fmt;
 
 use decury::base::id::{GroupName, UserName};
 
+use super::person::Names;
+
 /// A notice about the user's account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AccountNotice {
@@ -96,8 +98,8 @@ impl AccountNotice {
     }
 }
 
-impl fmt::Display for AccountNotice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl AccountNotice {
+    pub(super) fn write(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
         match self {
             AccountNotice::NotStored { user } => write!(
                 f,
@@ -111,14 +113,14 @@ impl fmt::Display for AccountNotice {
             AccountNotice::Mailbox { .. } => f.write_str("messages came while you were away"),
             AccountNotice::LetterMissing { user } => write!(
                 f,
-                "the tracker has lost a message from {user}; it comes with the later ones when {user} is back"
+                "the tracker has lost a message from {who}; it comes with the later ones when {who} is back", who = names.of(*user)
             ),
             AccountNotice::LetterDelayed { user } => write!(
                 f,
-                "the tracker cannot save your message to {user} now; it waits on this computer and will be sent later"
+                "the tracker cannot save your message to {who} now; it waits on this computer and will be sent later", who = names.of(*user)
             ),
             AccountNotice::MessageWaits { user } => {
-                write!(f, "{user} is out of reach; your message waits on this computer until {user} is back")
+                write!(f, "{who} is out of reach; your message waits on this computer until {who} is back", who = names.of(*user))
             }
             AccountNotice::GroupLettersWait => f.write_str(
                 "your mailbox has messages of a group that you joined on another computer; join it here to read them",

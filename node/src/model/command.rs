@@ -25,6 +25,8 @@ pub enum MessageRef {
     Id(MessageId),
     /// The latest message of this user in the group, which is the current one if the command names none.
     LatestOf(UserName),
+    /// The latest message of anyone there.
+    Last,
 }
 
 /// One line of input.

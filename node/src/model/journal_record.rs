@@ -209,12 +209,14 @@ pub struct HistoryQuery {
 }
 
 /// A request for one message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Lookup {
     /// The message with this id, in this conversation or in any. Groups come first.
     Id(Option<Chat>, MessageId),
     /// The latest message of a user in a conversation that is not withdrawn.
     Latest(Chat, UserName),
+    /// The latest message in a conversation that is neither withdrawn nor from one of these users.
+    Last(Chat, Vec<UserName>),
 }
 
 /// A part of a conversation's history. It exists only where its message is stored.

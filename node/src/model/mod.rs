@@ -53,7 +53,7 @@ pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;
 pub use obstacle::Obstacle;
 pub use people_notice::PeopleNotice;
-pub use person::Person;
+pub use person::{Names, Person};
 pub use program::Program;
 pub use review::Review;
 pub use sanitise::{is_invisible, sanitise};

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use decury::base::id::{GroupName, UserName};
 
 use super::charter::ROSTER_MAX;
+use super::person::Names;
 use super::short_text::DisplayName;
 
 /// A notice about a person.
@@ -96,41 +97,51 @@ impl PeopleNotice {
     }
 }
 
-fn listed(users: &[UserName]) -> String {
+fn listed(users: &[UserName], names: &Names) -> String {
     match users {
         [] => "no one else".to_owned(),
-        _ => users.iter().map(UserName::as_str).collect::<Vec<_>>().join(", "),
+        _ => users.iter().map(|user| names.of(*user)).collect::<Vec<_>>().join(", "),
     }
 }
 
-impl fmt::Display for PeopleNotice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl PeopleNotice {
+    pub(super) fn write(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
         match self {
             PeopleNotice::Nick(None, _) => write!(f, "others now see your login name"),
             PeopleNotice::Nick(Some(name), false) => write!(f, "others now see you as {name}"),
             PeopleNotice::Nick(Some(name), true) => {
-                write!(
-                    f,
-                    "{name} looks like another user's name, so both of you are shown by your login names"
-                )
+                write!(f, "{name} looks like another user's name, so your login name is shown beside it")
             }
             PeopleNotice::Blocked(user, true) => {
                 write!(
                     f,
-                    "{user} is blocked: you see no messages or files from this user until !unblock {user}"
+                    "{who} is blocked: you see no messages or files from this user until !unblock {user}",
+                    who = names.of(*user)
                 )
             }
-            PeopleNotice::Blocked(user, false) => write!(f, "{user} is no longer blocked"),
+            PeopleNotice::Blocked(user, false) => {
+                write!(f, "{who} is no longer blocked", who = names.of(*user))
+            }
             PeopleNotice::Removed(group, user) => {
-                write!(f, "{user} has been removed from #{group}; earlier invitations no longer work")
+                write!(
+                    f,
+                    "{who} has been removed from #{group}; earlier invitations no longer work",
+                    who = names.of(*user)
+                )
             }
             PeopleNotice::Expelled(group, _) => write!(f, "you have been removed from #{group}"),
             PeopleNotice::NewKey(group, users) => {
-                write!(f, "the new key of #{group} goes to {}", listed(users))
+                write!(f, "the new key of #{group} goes to {}", listed(users, names))
             }
-            PeopleNotice::Admin(group, user) => write!(f, "{user} may remove members from #{group}"),
+            PeopleNotice::Admin(group, user) => {
+                write!(f, "{who} may remove members from #{group}", who = names.of(*user))
+            }
             PeopleNotice::Secured(group, users) => {
-                write!(f, "#{group} is now your secret group; a private invitation goes to {}", listed(users))
+                write!(
+                    f,
+                    "#{group} is now your secret group; a private invitation goes to {}",
+                    listed(users, names)
+                )
             }
             PeopleNotice::Knock(group, user, name) => {
                 write!(f, "{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
@@ -153,16 +164,23 @@ impl fmt::Display for PeopleNotice {
                 "your files have filled their 1 GiB at the host, so the oldest were deleted there ({count}); members \
                  who have them keep them"
             ),
-            PeopleNotice::Admitted(group, user) => write!(f, "{user} is your visitor in #{group}"),
-            PeopleNotice::Denied(group, user) => write!(f, "{user} has no access to #{group} through you"),
+            PeopleNotice::Admitted(group, user) => {
+                write!(f, "{who} is your visitor in #{group}", who = names.of(*user))
+            }
+            PeopleNotice::Denied(group, user) => {
+                write!(f, "{who} has no access to #{group} through you", who = names.of(*user))
+            }
             PeopleNotice::Visitor { group, user, host } => write!(
                 f,
-                "{user} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}"
+                "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}",
+                who = names.of(*user),
+                host = names.of(*host)
             ),
             PeopleNotice::RosterFull(group, user) => write!(
                 f,
-                "#{group} remembers {ROSTER_MAX} users, and {user} has been away longest; after the next removal, \
-                 {user} may need a new invitation"
+                "#{group} remembers {ROSTER_MAX} users, and {who} has been away longest; after the next removal, \
+                 {who} may need a new invitation",
+                who = names.of(*user)
             ),
             PeopleNotice::CharterFull(group) => write!(
                 f,

@@ -298,7 +298,7 @@ impl Memory {
 
     /// Finds one message, and the highest version among the user's own amendments of it.
     pub fn look_up(&self, lookup: Lookup) -> Option<(Original, u64)> {
-        self.chats.values().find_map(|stored| stored.look_up(self.me, lookup))
+        self.chats.values().find_map(|stored| stored.look_up(self.me, &lookup))
     }
 
     fn note_unshown(&mut self, chat: Chat, message: StoredMessage) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
+use crate::model::person::Names;
 
 fn progress(is_on: bool) -> &'static str {
     match is_on {
@@ -15,21 +16,51 @@ fn progress(is_on: bool) -> &'static str {
     }
 }
 
+/// A notice with the names that people see.
+struct Worded<'a>(&'a Notice, &'a Names);
+
+impl fmt::Display for Worded<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.write(f, self.1)
+    }
+}
+
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, &Names::default())
+    }
+}
+
+impl Notice {
+    /// Returns the notice with display names. The commands in it keep the login names.
+    pub fn worded(&self, names: &Names) -> String {
+        Worded(self, names).to_string()
+    }
+
+    fn write(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
         match self {
             Notice::PeerSuspected { group, user } => {
-                write!(f, "{user} is not responding in #{group} and will be removed soon")
+                write!(
+                    f,
+                    "{who} is not responding in #{group} and will be removed soon",
+                    who = names.of(*user)
+                )
             }
-            Notice::PeerBack { group, user } => write!(f, "{user} is responding again in #{group}"),
+            Notice::PeerBack { group, user } => {
+                write!(f, "{who} is responding again in #{group}", who = names.of(*user))
+            }
             Notice::Alone { group } => {
                 write!(f, "no other member of #{group} is reachable; they rejoin when the connection is back")
             }
             Notice::Unreachable { group, user, obstacle } => {
-                write!(f, "{user} is in #{group}, but your computers cannot connect: {obstacle}")
+                write!(
+                    f,
+                    "{who} is in #{group}, but your computers cannot connect: {obstacle}",
+                    who = names.of(*user)
+                )
             }
             Notice::WaitingFor { group, user } => {
-                write!(f, "#{group} is waiting for {user} to respond")
+                write!(f, "#{group} is waiting for {who} to respond", who = names.of(*user))
             }
             Notice::TrackerLost
             | Notice::TrackerBack { .. }
@@ -39,7 +70,7 @@ impl fmt::Display for Notice {
             | Notice::NotInYet { .. }
             | Notice::NameTaken { .. }
             | Notice::SignedInElsewhere => self.fmt_tracker(f),
-            Notice::Account(account) => account.fmt(f),
+            Notice::Account(account) => account.write(f, names),
             Notice::OrderDiffers { group, order, wanted } => {
                 write!(f, "#{group} already exists and keeps its order: {order}, not {wanted}")
             }
@@ -53,11 +84,11 @@ impl fmt::Display for Notice {
             | Notice::AddressChanged { .. }
             | Notice::AddressLost { .. }
             | Notice::Stranger { .. } => self.fmt_network(f),
-            Notice::PeerMet { user, address } => write!(f, "found {user} at {address}"),
+            Notice::PeerMet { user, address } => write!(f, "found {who} at {address}", who = names.of(*user)),
             Notice::PeerSilent { address, from } => f.write_str(&silent(*address, *from)),
             Notice::NoLocalPeers { from } => f.write_str(&no_local_peers(*from)),
             Notice::KeyChanged { .. } | Notice::VerifyCode { .. } | Notice::Verified { .. } => {
-                self.fmt_keys(f)
+                self.fmt_keys(f, names)
             }
             Notice::LeftUnheard { group } => {
                 write!(f, "left #{group} before the others confirmed your last messages; some may be lost")
@@ -67,17 +98,15 @@ impl fmt::Display for Notice {
             | Notice::StoreBack { .. }
             | Notice::Exported { .. }
             | Notice::HistoryExcess(_)
-            | Notice::Outbox { .. } => self.fmt_store(f),
-            Notice::People(people) => people.fmt(f),
+            | Notice::Outbox { .. } => self.fmt_store(f, names),
+            Notice::People(people) => people.write(f, names),
             Notice::Progress { is_on } => f.write_str(progress(*is_on)),
             Notice::Alerts { of } => of.fmt(f),
             Notice::Away { slept } => write!(f, "you were away for {}", in_words(*slept)),
             Notice::Settled => f.write_str("up to date again after being away"),
         }
     }
-}
 
-impl Notice {
     /// Formats notices about the tracker.
     fn fmt_tracker(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -109,7 +138,7 @@ impl Notice {
     }
 
     /// Formats notices about users' keys.
-    fn fmt_keys(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt_keys(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
         match self {
             Notice::KeyChanged { user } => {
                 let known = user.unmarked();
@@ -121,16 +150,17 @@ impl Notice {
             }
             Notice::VerifyCode { user, code } => write!(
                 f,
-                "your code with {user} is {code}; if {user} reads the same to you, for example by phone, type \
-                 !verify {user} {code}"
+                "your code with {who} is {code}; if {who} reads the same to you, for example by phone, type \
+                 !verify {user} {code}",
+                who = names.of(*user)
             ),
-            Notice::Verified { user } => write!(f, "{user} is verified; !lm shows it"),
+            Notice::Verified { user } => write!(f, "{who} is verified; !lm shows it", who = names.of(*user)),
             _ => Ok(()),
         }
     }
 
     /// Formats notices about the store.
-    fn fmt_store(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt_store(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
         match self {
             Notice::StoreTrouble { trouble } => {
                 write!(f, "cannot save messages: {trouble}; still trying")
@@ -148,11 +178,16 @@ impl Notice {
             }
             Notice::HistoryExcess(excess) => write!(f, "{excess}"),
             Notice::Outbox { user, count: 1 } => {
-                write!(f, "sending 1 private message to {user} again; it was not confirmed before you quit")
+                write!(
+                    f,
+                    "sending 1 private message to {who} again; it was not confirmed before you quit",
+                    who = names.of(*user)
+                )
             }
             Notice::Outbox { user, count } => write!(
                 f,
-                "sending {count} private messages to {user} again; they were not confirmed before you quit"
+                "sending {count} private messages to {who} again; they were not confirmed before you quit",
+                who = names.of(*user)
             ),
             _ => Ok(()),
         }

@@ -9,10 +9,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 
 use super::duplicates::DuplicateFilter;
-use crate::model::{JournalRecord, Restored, StoreTask};
+use crate::model::{Chat, JournalRecord, Restored, StoreTask, payload};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
 #[derive(Clone, Debug)]
@@ -24,6 +25,8 @@ pub(crate) struct Journal {
     stored: u64,
     /// How many of them no event waits for any more: they are durable, or a reported problem prevents that.
     released: u64,
+    /// The number of records up to the last amendment.
+    amended: u64,
     /// The groups that this node returns to after a restart.
     groups: BTreeSet<GroupName>,
     /// The private messages that have arrived.
@@ -39,6 +42,7 @@ impl Journal {
             records: 0,
             stored: 0,
             released: 0,
+            amended: 0,
             groups: restored.groups.iter().map(|place| place.group).collect(),
             duplicates: DuplicateFilter::new(&restored.last_private),
             unaccepted: VecDeque::new(),
@@ -55,10 +59,28 @@ impl Journal {
         match &record {
             JournalRecord::Joined { group, .. } => _ = self.groups.insert(*group),
             JournalRecord::Left { group } => _ = self.groups.remove(group),
+            JournalRecord::Delivered { group, message, .. } => {
+                self.note_message(Chat::Group(*group), &message.payload)
+            }
+            JournalRecord::PrivateSent { to: user, text, .. }
+            | JournalRecord::PrivateReceived { from: user, text, .. } => {
+                self.note_message(Chat::User(*user), text)
+            }
             _ => {}
         }
         self.records += 1;
         self.tasks.push_back(StoreTask::Append(record));
+    }
+
+    fn note_message(&mut self, chat: Chat, payload: &Bytes) {
+        if payload::hidden(chat, payload).is_some() {
+            self.amended = self.records + 1;
+        }
+    }
+
+    /// Whether the store has reported the effects of all amendments, or cannot.
+    pub(crate) fn is_reviewed(&self) -> bool {
+        self.is_released(self.amended)
     }
 
     /// Returns the number of records so far.

@@ -46,7 +46,10 @@ impl Core {
     /// Puts the labels of a former run behind their messages.
     pub(crate) fn restore_labels(&self, restored: &mut Restored) {
         let labelled = |message: StoredMessage| {
-            let stamp = |&micros| Stamp { micros, name: self.people.names().get(&message.from).cloned() };
+            let stamp = |&micros| Stamp {
+                micros,
+                name: self.people.names().get(&message.from).map(|name| name.chosen()),
+            };
             let label = restored.written.get(&message.id).map(|at| message.label(stamp(at).encode()));
             std::iter::once(message).chain(label)
         };

@@ -45,6 +45,10 @@ pub(crate) struct Groups {
     private: BTreeSet<UserName>,
     /// The latest message of each user in each group since the start, so that a name can stand for it.
     latest: BTreeMap<(GroupName, UserName), MessageId>,
+    /// The latest message of anyone in each group.
+    last: BTreeMap<GroupName, MessageId>,
+    /// Whether the last message that the user has seen was private.
+    is_last_private: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups whose name conflict the user knows of.
@@ -58,6 +62,7 @@ pub(crate) fn unknown(message: MessageRef) -> String {
     match message {
         MessageRef::Id(id) => format!("unknown message {id}"),
         MessageRef::LatestOf(user) => format!("{user} has written nothing here since you started"),
+        MessageRef::Last => "no one has written here since you started".to_owned(),
     }
 }
 
@@ -220,11 +225,15 @@ impl Groups {
     /// Notes who has written what the user sees.
     pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
         match event {
-            SessionEvent::Private { from, .. } if self.private.len() < LATEST_MAX => {
-                self.private.insert(*from);
+            SessionEvent::Private { from, .. } => {
+                self.is_last_private = true;
+                if self.private.len() < LATEST_MAX {
+                    self.private.insert(*from);
+                }
             }
-            SessionEvent::Message { message: Message { from, .. }, .. } if !self.private.is_empty() => {
-                _ = self.private.remove(from)
+            SessionEvent::Message { message: Message { from, .. }, .. } => {
+                self.is_last_private = false;
+                self.private.remove(from);
             }
             _ => {}
         }
@@ -250,6 +259,9 @@ impl Groups {
                      {user}"
                 ))
             }
+(MessageRef::Last, _) if group.is_none() && self.is_last_private => {
+Err("the latest message is private; answer with !p USER, or name the group, as in !re #lobby last".to_owned())
+}
             _ => self.resolve(group, message).ok_or_else(|| unknown(message)),
         }
     }
@@ -258,6 +270,7 @@ impl Groups {
     pub(crate) fn resolve(&self, group: Option<GroupName>, message: MessageRef) -> Option<MessageId> {
         match message {
             MessageRef::Id(id) => Some(id),
+            MessageRef::Last => self.last.get(&group.or(self.current)?).copied(),
             MessageRef::LatestOf(user) => self.latest.get(&(group.or(self.current)?, user)).copied(),
         }
     }
@@ -284,6 +297,7 @@ impl Groups {
 
     /// Notes a user's latest message in a group, so that the name can stand for it.
     pub(crate) fn note_latest(&mut self, group: GroupName, from: UserName, id: MessageId) {
+        self.last.insert(group, id);
         if self.latest.len() < LATEST_MAX || self.latest.contains_key(&(group, from)) {
             self.latest.insert((group, from), id);
         }

@@ -186,7 +186,7 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
     let end = found.last().filter(|_| more).map(|last| last.name);
     let is_wanted = |user: &UserSummary| {
         let is_in_part = Some(user.name) > search.after && end.is_none_or(|end| user.name <= end);
-        is_in_part && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name))
+        is_in_part && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name, core.names()))
     };
     let mut wanted = all.into_values().filter(is_wanted);
     let users: Vec<UserSummary> = wanted.by_ref().take(USERS_LISTED).collect();

@@ -37,7 +37,7 @@ impl Responses {
         response: Response,
         missing: ErrorCode,
     ) {
-        core.journal.request(StoreTask::Lookup(lookup));
+        core.journal.request(StoreTask::Lookup(lookup.clone()));
         self.pending = Some(Pending { re, lookup, response, missing });
     }
 
@@ -58,7 +58,11 @@ impl Responses {
             (_, Lookup::Id(_, id)) => {
                 return core.error(re, missing, format!("there is no message {id} here"));
             }
+            (_, Lookup::Last(..)) => {
+                return core.error(re, missing, "there is no message here yet".to_owned());
+            }
             (_, Lookup::Latest(_, user)) => {
+                let user = core.names().of(user);
                 return core.error(re, missing, format!("{user} has written nothing here"));
             }
         };
@@ -84,7 +88,10 @@ fn refusal(core: &Core, original: &Original, response: &Response) -> Option<(Err
         }
         Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
             ErrorCode::NotAllowed,
-            format!("this message is from {from}; only its author can edit or withdraw it"),
+            format!(
+                "this message is from {}; only its author can edit or withdraw it",
+                core.names().of(from)
+            ),
         ),
         Response::Amend(Change::Edit(_)) if !original.is_text => {
             (ErrorCode::NotAllowed, "the offer of a file cannot be edited; !unsend withdraws it".to_owned())

@@ -205,7 +205,7 @@ impl Session {
         let may_be_private = match (self.groups.current_chat(), to) {
             (Some(Chat::User(_)), _) | (None, MessageRef::Id(_)) => true,
             (_, MessageRef::Id(_)) => answered.is_err(),
-            (_, MessageRef::LatestOf(_)) => false,
+            (_, MessageRef::LatestOf(_) | MessageRef::Last) => false,
         };
         match answered {
             _ if group.is_none() && may_be_private => self.respond(re, None, Some(to), Response::Reply(text)),

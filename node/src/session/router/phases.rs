@@ -38,7 +38,10 @@ impl Session {
     ///
     /// A group accepts the messages sent to it before this node leaves it.
     fn has_left(&self) -> bool {
-        self.groups.is_empty() && !self.core.endpoint.has_unconfirmed() && self.core.journal.is_accepted()
+        self.groups.is_empty()
+            && !self.core.endpoint.has_unconfirmed()
+            && self.core.journal.is_accepted()
+            && self.core.journal.is_reviewed()
     }
 
     /// Starts to accept input.

@@ -100,7 +100,7 @@ impl<'a> Batch<'a> {
                 StoreTask::Lookup(lookup) => self.answers.push(StoreReply::LookedUp(Ok(reading::look_up(
                     self.transaction,
                     self.me,
-                    *lookup,
+                    lookup,
                 )?))),
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => {}

@@ -171,8 +171,8 @@ impl Store {
                 StoreTask::Append(record) => {
                     memory.append(at, record);
                     *records += 1;
-                    replies.push_back(StoreReply::Stored(*records));
                     replies.extend(memory.take_reviews());
+                    replies.push_back(StoreReply::Stored(*records));
                 }
                 StoreTask::Query(query) => replies.push_back(StoreReply::History(memory.query(&query))),
                 StoreTask::Export(request) => {

@@ -160,15 +160,18 @@ pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMe
 pub(super) fn look_up(
     db: &Connection,
     me: UserName,
-    lookup: Lookup,
+    lookup: &Lookup,
 ) -> Result<Option<(Original, u64)>, Error> {
-    let talks = match lookup {
+    let talks = match *lookup {
         Lookup::Id(None, _) => Talk::all(db)?,
-        Lookup::Id(Some(chat), _) | Lookup::Latest(chat, _) => Vec::from_iter(Talk::of(db, chat)?),
+        Lookup::Id(Some(chat), _) | Lookup::Latest(chat, _) | Lookup::Last(chat, _) => {
+            Vec::from_iter(Talk::of(db, chat)?)
+        }
     };
     for talk in talks {
-        let line = match lookup {
+        let line = match *lookup {
             Lookup::Id(_, id) => talk.find(id)?.and_then(|(_, line)| line),
+            Lookup::Last(_, ref hidden) => talk.latest(1, hidden, |line| !line.text.is_withdrawn())?.pop(),
             Lookup::Latest(_, user) => {
                 talk.latest(1, &[], |line| line.from == user && !line.text.is_withdrawn())?.pop()
             }

@@ -111,8 +111,12 @@ impl Worker {
         match self.database.write(self.waiting.iter()) {
             Ok(answers) => {
                 let last = self.waiting.drain(..).next_back();
-                self.reply(StoreReply::Stored(self.records));
-                answers.into_iter().for_each(|answer| self.reply(answer));
+                // A session may end once its records are stored, so it must know their effects by then.
+                let (reviews, others): (Vec<_>, Vec<_>) =
+                    answers.into_iter().partition(|answer| matches!(answer, StoreReply::Reviewed(_)));
+                for answer in reviews.into_iter().chain([StoreReply::Stored(self.records)]).chain(others) {
+                    self.reply(answer);
+                }
                 if let Some(Failed { lost, .. }) = self.failed.take() {
                     log::info!("the data file is writable again");
                     self.reply(StoreReply::Working { lost });

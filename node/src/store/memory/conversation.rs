@@ -113,9 +113,12 @@ impl StoredChat {
         Some(lines)
     }
 
-    pub(super) fn look_up(&self, me: UserName, lookup: Lookup) -> Option<(Original, u64)> {
-        let line = self.lines.iter().rfind(|line| match lookup {
+    pub(super) fn look_up(&self, me: UserName, lookup: &Lookup) -> Option<(Original, u64)> {
+        let line = self.lines.iter().rfind(|line| match *lookup {
             Lookup::Id(chat, id) => chat.is_none_or(|chat| chat == self.chat) && line.id == id,
+            Lookup::Last(chat, ref hidden) => {
+                chat == self.chat && !hidden.contains(&line.from) && !line.text.is_withdrawn()
+            }
             Lookup::Latest(chat, user) => chat == self.chat && line.from == user && !line.text.is_withdrawn(),
         })?;
         let own = self.amendments_of(line.id).into_iter().filter(|one| one.from == me);
