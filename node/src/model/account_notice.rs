@@ -48,6 +48,13 @@ pub enum AccountNotice {
         /// Whether that is so from now on.
         is_on: bool,
     },
+    /// A group has too many subscriptions, so that of the member who has been away longest has ended here.
+    KeepFull {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+    },
     /// The account is deleted, and the program ends.
     Deleted {
         /// This node's user.
@@ -68,6 +75,7 @@ impl AccountNotice {
             AccountNotice::GroupLettersWait => "group_letters_wait",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
+            AccountNotice::KeepFull { .. } => "keep_full",
             AccountNotice::Deleted { .. } => "account_deleted",
         }
     }
@@ -79,7 +87,11 @@ impl AccountNotice {
 
     /// Returns the group that the notice concerns.
     pub fn group(self) -> Option<GroupName> {
-        if let AccountNotice::Keep { group, .. } = self { Some(group) } else { None }
+        if let AccountNotice::Keep { group, .. } | AccountNotice::KeepFull { group, .. } = self {
+            Some(group)
+        } else {
+            None
+        }
     }
 
     /// Returns the user that the notice concerns.
@@ -90,6 +102,7 @@ impl AccountNotice {
             | AccountNotice::LetterMissing { user }
             | AccountNotice::LetterDelayed { user }
             | AccountNotice::MessageWaits { user }
+            | AccountNotice::KeepFull { user, .. }
             | AccountNotice::Deleted { user } => Some(user),
             AccountNotice::Mailbox { .. } | AccountNotice::GroupLettersWait | AccountNotice::Keep { .. } => {
                 None
@@ -132,6 +145,12 @@ impl AccountNotice {
             AccountNotice::Keep { group, is_on: false } => {
                 write!(f, "what is said in #{group} is no longer stored for you while you are away")
             }
+            AccountNotice::KeepFull { group, user } => write!(
+                f,
+                "too many members of #{group} use !keep; nothing more is stored for {who}, who has been away longest, \
+                 until {who} is back",
+                who = names.of(*user)
+            ),
             AccountNotice::Deleted { user } => write!(
                 f,
                 "your account is deleted; the name {user} stays reserved for you for 30 days, and the next start \
@@ -139,4 +158,12 @@ impl AccountNotice {
             ),
         }
     }
+}
+
+/// Explains that the tracker knows this user's name under another key, and the ways out.
+pub(crate) fn name_taken(user: UserName) -> String {
+    format!(
+        "the name {user} belongs to another user at the tracker, or to a key that you have lost; restore your key with \
+         `identity import FILE`, ask the operator to run `tracker forget {user}`, or choose another --name"
+    )
 }

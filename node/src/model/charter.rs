@@ -214,8 +214,10 @@ impl Charter {
 
     /// Adds the genuine entries of another member's charter for the same group.
     ///
-    /// An admin's entries leave room for the founder's, so that the founder can still remove that admin.
-    pub fn merge(&mut self, other: &Charter) {
+    /// An admin's entries leave room for the founder's, so that the founder can still remove that admin. Returns whether
+    /// there was room for all.
+    pub fn merge(&mut self, other: &Charter) -> bool {
+        let mut is_whole = true;
         let (founders, admins): (Vec<&Entry>, _) =
             other.entries.iter().partition(|entry| entry.by == self.founder);
         for entry in founders.into_iter().chain(admins) {
@@ -226,13 +228,17 @@ impl Charter {
             };
             let room = CHARTER_MAX + if is_founders { CONCURRENT_MAX } else { CONCURRENT_MAX / 2 };
             if is_entitled
-                && self.entries.len() < room
                 && !self.entries.contains(entry)
                 && entry.by.verifies(PURPOSE, &self.signed(&entry.decision), &entry.signature)
             {
-                self.entries.push(entry.clone());
+                if self.entries.len() < room {
+                    self.entries.push(entry.clone());
+                } else {
+                    is_whole = false;
+                }
             }
         }
+        is_whole
     }
 
     /// Whether the founder may still add a removal, although there is no room for other decisions.
@@ -276,6 +282,17 @@ mod tests {
             Charter::founded(user(1).key(), Charter::first_key(user(1).key(), [7; 16])).unwrap();
         charter.decide(&user(1), Decision::Admin(user(2).key(), "bob".parse().unwrap()));
         charter
+    }
+
+    #[test]
+    fn a_merge_says_when_concurrent_removals_do_not_fit() {
+        let side =
+            |by, users: std::ops::Range<u8>| users.fold(with_admin(), |it, whom| removing(&it, by, whom));
+        let mut full = side(1, 10..33);
+        assert!(!full.has_room());
+        assert!(full.merge(&side(2, 40..44)));
+        assert!(!full.merge(&side(2, 40..45)));
+        assert!(full.has_reserve() && full.is_bounded());
     }
 
     #[test]

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::charter::{Charter, ROSTER_MAX};
 use super::short_text::Title;
+use super::visit::Visit;
 
 /// The number of earlier ids that a group remembers.
 pub(crate) const EARLIER_MAX: usize = 64;
@@ -23,6 +24,20 @@ pub struct GroupFacts {
     pub roster: BTreeMap<UserKey, UserName>,
     /// The ids that the group had under earlier keys. Signatures name them.
     pub earlier: BTreeSet<GroupId>,
+    /// These are encoded behind all else, where release 0.2.0 does not read.
+    #[serde(skip)]
+    pub details: Details,
+}
+
+/// The facts that release 0.2.0 neither stores nor passes on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Details {
+    /// The user who has set the title.
+    pub title_by: Option<UserKey>,
+    /// When each user of the roster was last in a view, in seconds since 1970.
+    pub seen: BTreeMap<UserKey, u64>,
+    /// The visitors among the users who have the key, or were promised it.
+    pub visits: BTreeMap<UserKey, Visit>,
 }
 
 /// The facts of a group as a node stores them.
@@ -32,11 +47,35 @@ pub struct StoredFacts {
     pub facts: GroupFacts,
     /// The absent users whose mailboxes still lack a removal that this user has made.
     pub unposted: BTreeMap<UserKey, UserName>,
+    /// The title to show while the author of the present one is blocked, and its own author.
+    #[serde(skip)]
+    pub former_title: Option<(Title, Option<UserKey>)>,
+}
+
+impl StoredFacts {
+    /// Encodes the facts for the store.
+    pub fn encode(&self) -> Vec<u8> {
+        // Encoding into memory cannot fail.
+        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title)).unwrap_or_default()
+    }
+
+    /// Decodes stored facts. Those of release 0.2.0 end before the details.
+    pub fn decode(bytes: &[u8]) -> Result<StoredFacts, postcard::Error> {
+        let (mut stored, rest) = postcard::take_from_bytes::<StoredFacts>(bytes)?;
+        if !rest.is_empty() {
+            let (details, former_title) = postcard::from_bytes(rest)?;
+            stored.facts.details = details;
+            stored.former_title = former_title;
+        }
+        Ok(stored)
+    }
 }
 
 impl GroupFacts {
     pub(super) fn is_bounded(&self) -> bool {
         let is_small = self.roster.len() <= ROSTER_MAX && self.earlier.len() <= EARLIER_MAX;
-        is_small && self.charter.as_ref().is_none_or(Charter::is_bounded)
+        is_small
+            && self.details.seen.len() <= ROSTER_MAX
+            && self.charter.as_ref().is_none_or(Charter::is_bounded)
     }
 }

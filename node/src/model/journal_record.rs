@@ -126,6 +126,13 @@ pub enum JournalRecord {
         /// The last such message of each sender.
         last: Vec<MessageId>,
     },
+    /// The messages that wait for this node to enter their groups have changed.
+    Unsent {
+        /// The number of stored ones that still wait, counted from the first.
+        kept: usize,
+        /// Those that follow.
+        added: Vec<UnsentLine>,
+    },
     /// A private message from this node, to be sent until it is settled.
     PrivateSent {
         /// The receiver.
@@ -395,6 +402,8 @@ pub struct Restored {
     /// The history of this node's former memberships in groups. For groups that it had not left, this includes the
     /// last messages, which it can send to other members.
     pub former: BTreeMap<GroupName, Former>,
+    /// The messages that waited for this node to enter their groups, in the order of writing.
+    pub unsent: Vec<UnsentLine>,
     /// The unsettled private messages from this node, in the order of writing.
     pub outbox: Vec<UnconfirmedMessage>,
     /// The last private message from each sender, the one with the oldest last message first: at most
@@ -469,6 +478,19 @@ pub struct KnownUser {
     pub is_verified: bool,
 }
 
+/// A message that waits for this node to enter its group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnsentLine {
+    /// The group.
+    pub group: GroupName,
+    /// The group's order, if it is known.
+    pub order: Option<Order>,
+    /// The key of a secret group, so that the message never reaches an open one of that name.
+    pub key: Option<GroupKey>,
+    /// The encoded message.
+    pub payload: Bytes,
+}
+
 /// An unsettled private message from this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnconfirmedMessage {
@@ -495,6 +517,7 @@ impl Restored {
             tracker_tokens: BTreeMap::new(),
             pending: BTreeMap::new(),
             former: BTreeMap::new(),
+            unsent: Vec::new(),
             outbox: Vec::new(),
             last_private: Vec::new(),
             unshown: Vec::new(),

@@ -1,6 +1,6 @@
 //! The plain data that a session exchanges with front ends, the store and other nodes. It has no state and no I/O.
 
-mod account_notice;
+pub(crate) mod account_notice;
 mod alerts;
 mod amendment;
 mod answer;

@@ -190,3 +190,9 @@ impl PeopleNotice {
         }
     }
 }
+
+impl fmt::Display for PeopleNotice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, &Names::default())
+    }
+}

@@ -114,6 +114,10 @@ impl Memory {
                 return self.delivered(at, group, *message, caught_up, written_at);
             }
             JournalRecord::Known { group, last } => note_known(restored, group, &last),
+            JournalRecord::Unsent { kept, added } => {
+                restored.unsent.truncate(kept);
+                restored.unsent.extend(added);
+            }
             JournalRecord::PrivateSent { to, id, text } => {
                 restored.outbox.push(UnconfirmedMessage { to, id, text: text.clone() });
                 return self.add_message(

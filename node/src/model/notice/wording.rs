@@ -7,6 +7,7 @@ use std::time::Duration;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
+use crate::model::account_notice::name_taken;
 use crate::model::person::Names;
 
 fn progress(is_on: bool) -> &'static str {
@@ -101,7 +102,7 @@ impl Notice {
             | Notice::Outbox { .. } => self.fmt_store(f, names),
             Notice::People(people) => people.write(f, names),
             Notice::Progress { is_on } => f.write_str(progress(*is_on)),
-            Notice::Alerts { of } => of.fmt(f),
+            Notice::Alerts { of } => write!(f, "{of}"),
             Notice::Away { slept } => write!(f, "you were away for {}", in_words(*slept)),
             Notice::Settled => f.write_str("up to date again after being away"),
         }
@@ -126,10 +127,7 @@ impl Notice {
                 f.write_str("the tracker cannot reach its database at the moment, so this may be out of date:")
             }
             Notice::TrackerFull { tracker } => f.write_str(&too_many_connections(*tracker)),
-            Notice::NameTaken { user } => write!(
-                f,
-                "another user has signed in at the tracker as {user}; still trying. You can restart with another --name"
-            ),
+            Notice::NameTaken { user } => write!(f, "{}. Your groups continue without the tracker", name_taken(*user)),
             Notice::SignedInElsewhere => f.write_str(
                 "you have signed in with another program, so this one is not signed in any more; your groups continue here",
             ),
@@ -281,8 +279,8 @@ fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
 fn no_local_peers(from: Option<SocketAddr>) -> String {
     let from = origin(from);
     format!(
-        "no peers found in the local network by multicast{from}; still trying. \
-         If you know an address, use !peer ADDR"
+        "no peers found in the local network{from}; still trying. Some networks hide computers from each \
+         other: use !invite in a group and send the invitation, or !peer ADDR"
     )
 }
 

@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 use decury::base::id::GroupId;
+use decury::base::limits::MESSAGE_MAX;
 use serde::{Deserialize, Serialize};
 
 use super::private_codec::{self, GroupContent};
-use crate::model::group_facts::GroupFacts;
+use crate::model::group_facts::{Details, GroupFacts};
 use crate::model::short_text::DisplayName;
 use crate::model::subscription::Ticket;
 
@@ -29,13 +30,25 @@ impl Note {
     /// Encodes the note as a private message.
     pub fn encode(&self) -> Bytes {
         // Encoding into memory cannot fail.
-        postcard::to_extend(self, vec![NOTE]).unwrap_or_default().into()
+        let mut bytes = postcard::to_extend(self, vec![NOTE]).unwrap_or_default();
+        if let Note::Facts(_, facts) = self {
+            bytes.extend(encode_details(facts, MESSAGE_MAX.saturating_sub(bytes.len())));
+        }
+        bytes.into()
     }
 
     /// Decodes a private message, if it is a valid note.
     pub fn decode(payload: &[u8]) -> Option<Note> {
-        let note = postcard::from_bytes(payload.strip_prefix(&[NOTE])?).ok();
-        note.filter(|note| !matches!(note, Note::Facts(_, facts) if !facts.is_bounded()))
+        let (mut note, rest) = postcard::take_from_bytes(payload.strip_prefix(&[NOTE])?).ok()?;
+        if let Note::Facts(_, facts) = &mut note {
+            if !rest.is_empty() {
+                facts.details = postcard::from_bytes(rest).ok()?;
+            }
+            if !facts.is_bounded() {
+                return None;
+            }
+        }
+        Some(note)
     }
 
     pub(crate) fn to_letter(&self) -> Vec<u8> {
@@ -45,6 +58,16 @@ impl Note {
     pub(crate) fn from_letter(letter: &GroupContent) -> Option<Note> {
         Note::decode(&letter.messages).filter(|_| letter.ticket == NO_GROUP)
     }
+}
+
+/// Encodes the details in at most `room` bytes. Visitors who are no longer in the roster give way first.
+fn encode_details(facts: &GroupFacts, room: usize) -> Vec<u8> {
+    let encode = |details: &Details| postcard::to_stdvec(details).ok().filter(|bytes| bytes.len() <= room);
+    encode(&facts.details).unwrap_or_else(|| {
+        let mut details = facts.details.clone();
+        details.visits.retain(|visitor, _| facts.roster.contains_key(visitor));
+        encode(&details).unwrap_or_default()
+    })
 }
 
 #[cfg(test)]
@@ -57,6 +80,7 @@ mod tests {
     use crate::model::charter::{Charter, Decision, ROSTER_MAX, Removal};
     use crate::model::group_facts::EARLIER_MAX;
     use crate::model::payload::stamp::Stamp;
+    use crate::model::visit::{HostTag, Visit};
 
     /// Returns the largest facts with this many removals.
     fn facts(removals: u8) -> Note {
@@ -72,7 +96,24 @@ mod tests {
         let roster = keys(ROSTER_MAX).into_iter().map(|key| (key, name)).collect();
         let earlier = (0..EARLIER_MAX as u64).map(|n| GroupId(u64::MAX - n)).collect();
         let title = (u64::MAX, "🙂".repeat(100).parse().ok());
-        Note::Facts(GroupId(1), Box::new(GroupFacts { title, charter: Some(charter), roster, earlier }))
+        let visit = Visit::signed(&founder, HostTag::of(founder.key()));
+        let details = Details {
+            title_by: Some(founder.key()),
+            seen: keys(ROSTER_MAX).into_iter().map(|key| (key, u32::MAX.into())).collect(),
+            visits: keys(ROSTER_MAX).into_iter().map(|key| (key, visit.clone())).collect(),
+        };
+        Note::Facts(
+            GroupId(1),
+            Box::new(GroupFacts { title, charter: Some(charter), roster, earlier, details }),
+        )
+    }
+
+    #[test]
+    fn facts_pass_between_programs_with_and_without_details() {
+        let Note::Facts(id, whole) = facts(2) else { unreachable!() };
+        let plain = Note::Facts(id, Box::new(GroupFacts { details: Details::default(), ..*whole }));
+        assert_eq!(postcard::from_bytes(&facts(2).encode()[1..]), Ok(plain.clone()));
+        assert_eq!(Note::decode(&postcard::to_extend(&plain, vec![NOTE]).unwrap()), Some(plain));
     }
 
     #[test]

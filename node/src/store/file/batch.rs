@@ -14,7 +14,7 @@ use rusqlite::{Error, Statement, ToSql, Transaction, params};
 use super::offered_files;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, id_columns, number, parsed, proof_column};
-use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress};
+use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
 use crate::model::payload::{self, extra::Extra};
 use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
@@ -117,9 +117,7 @@ impl<'a> Batch<'a> {
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(*group, *order, *key),
             JournalRecord::Rekeyed { group, key } => self.set_of_group("secret", *group, &key.to_bytes()),
-            JournalRecord::Facts { group, facts } => {
-                self.set_of_group("facts", *group, &postcard::to_stdvec(facts).unwrap_or_default())
-            }
+            JournalRecord::Facts { group, facts } => self.set_of_group("facts", *group, &facts.encode()),
             JournalRecord::Person(person) => self.person(person),
             JournalRecord::Left { group } => self.left(*group),
             JournalRecord::Invited { group, addresses } => {
@@ -153,6 +151,7 @@ impl<'a> Batch<'a> {
                 last.iter().for_each(|&id| stored.note_known(id));
                 Ok(())
             }
+            JournalRecord::Unsent { kept, added } => self.unsent(*kept, added),
             JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
@@ -178,6 +177,22 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::Shown { chat, id } => self.shown(*chat, *id),
         }
+    }
+
+    fn unsent(&self, kept: usize, added: &[UnsentLine]) -> Result<(), Error> {
+        self.transaction.execute("DELETE FROM unsent WHERE number >= ?", [kept as i64])?;
+        for (number, line) in (kept as i64..).zip(added) {
+            let order = line.order.map(|order| order.as_str());
+            let row = params![
+                number,
+                line.group.as_str(),
+                order,
+                line.key.map(GroupKey::to_bytes),
+                &line.payload[..]
+            ];
+            self.transaction.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?)", row)?;
+        }
+        Ok(())
     }
 
     fn private_sent(&mut self, to: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {

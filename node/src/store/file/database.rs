@@ -28,7 +28,7 @@ use super::{limit, offered_files};
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
-    UnconfirmedMessage, UnshownMessages,
+    UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
@@ -208,6 +208,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         known_peers,
         port: port.into_iter().next(),
         former: former(db)?,
+        unsent: unsent(db)?,
         outbox,
         last_private,
         unshown: unshown(db, me)?,
@@ -230,6 +231,18 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     })
 }
 
+fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
+    list(db, "SELECT talk, group_order, secret, text FROM unsent ORDER BY number", |row| {
+        let order = row.get::<_, Option<String>>(1)?.map(|_| parsed(row, 1)).transpose()?;
+        Ok(UnsentLine {
+            group: parsed(row, 0)?,
+            order,
+            key: key(row, 2)?,
+            payload: row.get::<_, Vec<u8>>(3)?.into(),
+        })
+    })
+}
+
 fn read(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
     let sql = "SELECT kind, name, read FROM talks WHERE read IS NOT NULL";
     Ok(list(db, sql, |row| Ok((chat(row, 0)?, parsed(row, 2)?)))?.into_iter().collect())
@@ -245,7 +258,7 @@ fn people(db: &Connection) -> Result<Vec<Person>, Error> {
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
     let all = list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
-        let facts = postcard::from_bytes(&row.get::<_, Vec<u8>>(1)?);
+        let facts = StoredFacts::decode(&row.get::<_, Vec<u8>>(1)?);
         Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
     });
     Ok(all?.into_iter().collect())

@@ -16,6 +16,7 @@ pub(crate) const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-10.sql"),
         include_str!("formats/to-11.sql"),
         include_str!("formats/to-12.sql"),
+        include_str!("formats/to-13.sql"),
     ],
 };
 

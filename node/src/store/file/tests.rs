@@ -15,11 +15,13 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::database::Database;
 use super::{FileStore, Store};
+use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     FoundMessage, HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX,
-    SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnshownMessages,
+    SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use crate::model::payload::group_codec;
+use crate::model::visit::{HostTag, Visit};
 use crate::model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
     StoreTask, Subscription, Ticket,
@@ -543,4 +545,37 @@ fn a_batch_that_does_not_fit_leaves_no_trace() {
     drop(database);
     let chat = Chat::Group(name("lobby"));
     assert_eq!(texts(&history(&mut scratch.open(PLENTY), chat, 9)), ["hello"]);
+}
+
+#[test]
+fn unsent_lines_are_kept_in_order_with_their_keys() {
+    let open = |text: &'static str| UnsentLine {
+        group: name("lobby"),
+        order: None,
+        key: None,
+        payload: text.into(),
+    };
+    let secret =
+        UnsentLine { order: Some(Order::Total), key: Some(GroupKey::from_bytes([3; 32])), ..open("three") };
+    let scratch = StoreDir::new();
+    let first = JournalRecord::Unsent { kept: 0, added: vec![open("one"), open("two")] };
+    write(&mut scratch.open(PLENTY), [first, JournalRecord::Unsent { kept: 1, added: vec![secret.clone()] }]);
+    assert_eq!(scratch.open(PLENTY).restored().unwrap().unsent, [open("one"), secret]);
+}
+
+#[test]
+fn facts_open_with_and_without_details() {
+    let mut stored = StoredFacts::default();
+    stored.facts.title = (7, Some(name("Camp")));
+    assert_eq!(StoredFacts::decode(&postcard::to_stdvec(&stored).unwrap()), Ok(stored.clone()));
+    stored.former_title = Some((name("Trip"), Some(secret(1).key())));
+    stored
+        .facts
+        .details
+        .visits
+        .insert(secret(2).key(), Visit::signed(&secret(2), HostTag::of(secret(1).key())));
+    let scratch = StoreDir::new();
+    let record = JournalRecord::Facts { group: name("camp"), facts: Box::new(stored.clone()) };
+    write(&mut scratch.open(PLENTY), [joined("camp", Order::Fifo), record]);
+    assert_eq!(scratch.open(PLENTY).restored().unwrap().facts, [(name("camp"), stored)].into());
 }

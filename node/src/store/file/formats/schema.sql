@@ -8,7 +8,7 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- joined its groups, and is 0 after it has left. `last` is the number of messages so far, and `bytes` the size of those
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
--- `facts` has a group's title, charter and members (`StoredFacts` in postcard). `read` is the id of the last message that
+-- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
 -- the user has read.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
@@ -147,3 +147,13 @@ CREATE TABLE people (
     has_card INTEGER NOT NULL,
     blocked INTEGER NOT NULL
 ) WITHOUT ROWID;
+
+-- This user's messages that wait for the node to enter their groups, numbered from 0. The other columns are as in `talks`
+-- and `messages`.
+CREATE TABLE unsent (
+    number INTEGER PRIMARY KEY,
+    talk TEXT NOT NULL,
+    group_order TEXT,
+    secret BLOB,
+    text BLOB NOT NULL
+);
