@@ -25,6 +25,8 @@ const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(30);
 pub(super) struct KeptGroup {
     /// The subscriptions by user, this node's one included.
     pub(super) subscriptions: BTreeMap<UserName, Subscription>,
+    /// The subscribers who have written or been in a view, the latest last.
+    active: Vec<UserName>,
     /// This member's rank.
     pub(super) rank: u32,
     /// The users in the current view.
@@ -41,6 +43,20 @@ pub(super) struct KeptGroup {
 }
 
 impl KeptGroup {
+    /// Notes a sign of life of a user.
+    pub(super) fn note_active(&mut self, user: UserName) {
+        if self.active.last() != Some(&user) && self.subscriptions.contains_key(&user) {
+            self.active.retain(|other| *other != user && self.subscriptions.contains_key(other));
+            self.active.push(user);
+        }
+    }
+
+    /// Returns the absent subscriber whose last sign of life is the oldest.
+    pub(super) fn longest_away(&self, me: UserName) -> Option<UserName> {
+        let away = self.subscriptions.keys().filter(|user| **user != me && !self.here.contains(user));
+        away.min_by_key(|user| self.active.iter().position(|other| other == *user)).copied()
+    }
+
     /// Queues again what a former run had not stored for a user: the history from the message `first` on.
     pub(super) fn restore_backlog(
         &mut self,
@@ -98,6 +114,9 @@ impl KeptGroup {
         left: &[UserName],
         latest: &LatestMessages,
     ) {
+        for user in view.names() {
+            self.note_active(user);
+        }
         let is_here = |user: &UserName| view.names().any(|name| name == *user);
         let is_me = |rank: &usize| view.members[*rank].id.incarnation == core.endpoint.incarnation();
         let rank = (0..view.members.len()).find(is_me).unwrap_or_default();

@@ -35,7 +35,7 @@ use latest::LatestMessages;
 use report::KeeperReport;
 
 /// Users in one group whose subscriptions are remembered.
-const SUBSCRIPTIONS_MAX: usize = 32;
+pub(super) const SUBSCRIPTIONS_MAX: usize = 32;
 /// Time for all members to be in a new view.
 const REPORT_AFTER: Duration = Duration::from_millis(500);
 /// Time for others to report which messages the user has of those that this member gets as history.
@@ -60,6 +60,11 @@ impl Keeper {
         }
         for (&(group, user), &subscription) in &restored.subscriptions {
             keeper.groups.entry(group).or_default().subscriptions.insert(user, subscription);
+        }
+        for (group, kept) in &mut keeper.groups {
+            for message in restored.former.get(group).into_iter().flat_map(|former| &former.messages) {
+                kept.note_active(message.from);
+            }
         }
         for (&(group, user), &first) in &restored.backlogs {
             let former = restored.former.get(&group);
@@ -125,7 +130,13 @@ impl Keeper {
         caught_up: bool,
     ) {
         if let Some(subscription) = group_codec::subscription(&message.payload).filter(|_| message.proven) {
+            if subscription.is_some() {
+                self.make_room(core, now, group, message.from);
+            }
             self.note_subscription(core, now, group, message.from, subscription);
+        }
+        if let Some(kept) = self.groups.get_mut(&group) {
+            kept.note_active(message.from);
         }
         self.latest.entry(group).or_default().note(message.id);
         if caught_up {
@@ -139,6 +150,18 @@ impl Keeper {
             && kept.subscriptions.keys().any(|user| *user != core.config.name)
         {
             kept.push(core, group, KeptMessage::of(message, label, now));
+        }
+    }
+
+    /// Ends the subscription of the member who has been away longest, if a new one of this user would not fit.
+    fn make_room(&mut self, core: &mut Core, now: Instant, group: GroupName, new: UserName) {
+        if let Some(kept) = self.groups.get(&group)
+            && kept.subscriptions.len() >= SUBSCRIPTIONS_MAX
+            && !kept.subscriptions.contains_key(&new)
+            && let Some(user) = kept.longest_away(core.config.name)
+        {
+            self.note_subscription(core, now, group, user, None);
+            core.notice(None, Notice::Account(AccountNotice::KeepFull { group, user }));
         }
     }
 
@@ -206,10 +229,14 @@ impl Keeper {
         let KeeperReport { group, user, subscription, stored } = report;
         let view = core.endpoint.view(group);
         let is_member =
-            view.is_some_and(|view| view.members.iter().any(|m| m.id.incarnation == datagram.from));
+            view.as_ref().is_some_and(|view| view.members.iter().any(|m| m.id.incarnation == datagram.from));
         if is_member && user != core.config.name {
             let is_known = self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&user));
             if !is_known {
+                // Reports about absent users would displace each other for ever.
+                if view.is_some_and(|view| view.names().any(|name| name == user)) {
+                    self.make_room(core, now, group, user);
+                }
                 self.note_subscription(core, now, group, user, Some(subscription));
             }
             if let Some(kept) = self.groups.get_mut(&group)

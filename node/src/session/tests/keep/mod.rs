@@ -16,6 +16,7 @@ use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
+use crate::session::keeper::SUBSCRIPTIONS_MAX;
 use crate::session::keeper::report::KeeperReport;
 use crate::store::memory::Memory;
 
@@ -495,4 +496,26 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
     world.start_tracker();
     world.pass(10 * SECOND);
     keep(&mut world, 0, true);
+}
+
+#[test]
+fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_until_that_one_is_back() {
+    let subscribers = |world: &SessionWorld| -> Vec<String> {
+        world.nodes[0].memory.restored().subscriptions.keys().map(|(_, user)| user.to_string()).collect()
+    };
+    let mut world = with_subscription(&["ann", "zoe"], "fifo");
+    let mut last = 1;
+    for number in 0..SUBSCRIPTIONS_MAX {
+        quit(&mut world, last);
+        world.kill(last);
+        last = world.add(&format!("user{number}"), true);
+        world.wait(last, |event| matches!(event, SessionEvent::Ready { .. }));
+        world.join(last, "!j lobby");
+        keep(&mut world, last, true);
+    }
+    world.wait(0, |event| is_notice(event, "keep_full"));
+    assert_eq!(subscribers(&world).iter().filter(|user| user.starts_with("user")).count(), SUBSCRIPTIONS_MAX);
+    returns(&mut world, 1);
+    let after = subscribers(&world);
+    assert!(after.contains(&"zoe".to_owned()) && !after.contains(&"user0".to_owned()), "{after:?}");
 }
