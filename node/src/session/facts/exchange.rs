@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Correspondent, ViewInfo};
+use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 use decury_tracker::client::QuestionFailure;
 
-use super::{Facts, KnownGroup};
+use super::{Facts, KnownGroup, reader};
 use crate::model::charter::Charter;
 use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
 use crate::model::payload::note::Note;
@@ -27,13 +27,6 @@ pub(super) struct ReceivedFacts {
     facts: Box<GroupFacts>,
 }
 
-/// Returns a user's node and key, if the node is in reach and reads notes.
-pub(super) fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
-    let node = core.endpoint.find(user).filter(|node| core.endpoint.card(node.incarnation).is_some())?;
-    let key = core.endpoint.certificate(node.incarnation)?.user;
-    Some((node, key))
-}
-
 impl KnownGroup {
     fn note(&self, id: GroupId) -> Note {
         Note::Facts(id, Box::new(self.stored.facts.clone()))
@@ -48,25 +41,33 @@ fn present_id(core: &Core, groups: &Groups, group: GroupName) -> Option<GroupId>
 }
 
 impl Facts {
+    /// Reports the titles and the visitors that have changed with blocks and cards.
+    pub(crate) fn show_changes(&mut self, core: &mut Core, groups: &Groups) {
+        for (&group, known) in &mut self.groups {
+            if let Some(view) = groups.view(core, group) {
+                known.refresh_title(core, group);
+                known.show_visitors(core, group, &view);
+            }
+        }
+    }
+
     /// Sends the facts to the members of each view that lack them, and a new key to all who are entitled to it.
     pub(crate) fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
         for (&group, known) in &mut self.groups {
             let GroupFacts { title, charter, .. } = &known.stored.facts;
             let has_content = title.0 > 0 || charter.is_some();
+            let has_new_key = charter.as_ref().and_then(Charter::key).is_some();
             let Some(id) = present_id(core, groups, group).filter(|_| has_content) else { continue };
             let view = groups.view(core, group);
             let is_member = |node: Incarnation| {
                 view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node)
             };
-            let entitled = if charter.as_ref().and_then(Charter::key).is_some() {
-                known.entitled()
-            } else {
-                BTreeSet::new()
-            };
             let mut users: BTreeSet<UserName> = view.iter().flat_map(ViewInfo::names).collect();
-            if !entitled.is_empty() {
+            if has_new_key {
                 users.extend(core.endpoint.users_in_reach());
             }
+            known.read_cards(core, group, &users);
+            let entitled = if has_new_key { known.entitled() } else { BTreeSet::new() };
             known.told.retain(|node, _| core.endpoint.card(*node).is_some());
             for user in users {
                 if let Some((node, key)) = reader(core, user)
@@ -158,13 +159,19 @@ impl Facts {
             return self.early.push_back(received);
         };
         let before = known.stored.clone();
-        known.entitle(core, now, group, None, facts.title.clone());
+        // A blocked sender could name anyone as the author.
+        let is_believed = core.people.get(*from).is_none_or(|person| !person.is_blocked);
+        let by = facts.details.title_by.filter(|_| is_believed);
+        known.take_title(core, now, group, None, by, facts.title.clone());
         if core.secrets.contains(group) {
-            known.enrol(facts.roster.clone());
+            known.enrol_theirs(core, now, group, facts, |_| true);
+            known.merge_visits(facts, &BTreeSet::new());
+            known.prune_details();
             known.succeed(facts.earlier.iter().copied().filter(|earlier| earlier != id));
         }
         if known.stored != before {
             known.save(core, group);
+            core.push(Effect::ShareFacts);
         }
     }
 }
@@ -179,10 +186,10 @@ impl KnownGroup {
         }
     }
 
-    /// Notes the id that this node leaves.
+    /// Notes an id that this node or the author of a removal has left.
     pub(super) fn leave_id(&mut self, id: GroupId) {
         let earlier = &mut self.stored.facts.earlier;
-        if earlier.len() == EARLIER_MAX {
+        if earlier.len() == EARLIER_MAX && !earlier.contains(&id) {
             earlier.pop_first();
         }
         earlier.insert(id);

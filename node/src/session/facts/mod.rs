@@ -5,27 +5,24 @@
 
 mod exchange;
 mod removal;
+mod roster;
+mod title;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::ViewInfo;
-use decury::identity::UserKey;
+use decury::endpoint::{Correspondent, ViewInfo};
+use decury::identity::{GroupKey, UserKey};
+use decury::order::Order;
 
-use crate::model::charter::{Charter, ROSTER_MAX};
-use crate::model::group_facts::{GroupFacts, StoredFacts};
-use crate::model::payload::extra::Extra;
-use crate::model::payload::group_codec;
-use crate::model::{JournalRecord, Restored, SessionEvent, Title};
+use crate::model::charter::Charter;
+use crate::model::group_facts::StoredFacts;
+use crate::model::{JournalRecord, Restored, Title};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::groups::Groups;
 use exchange::ReceivedFacts;
 pub(crate) use removal::Request;
-
-/// How far a title's version may be ahead of this node's clock: a century. No member can then keep others from setting one.
-const AHEAD_MAX: u64 = 100 * 365 * 24 * 3_600 * 1_000_000;
 
 /// The facts of all groups that this node is in, or returns to.
 #[derive(Clone, Debug, Default)]
@@ -44,47 +41,32 @@ struct KnownGroup {
     told: BTreeMap<Incarnation, UserName>,
     /// The nodes in the last view.
     present: BTreeSet<Incarnation>,
+    /// Their users, if the group is secret.
+    members: BTreeSet<UserKey>,
+    /// The title that the front ends have.
+    shown_title: Option<Title>,
+    /// The nodes of visitors that the user has been told of.
+    shown_visitors: BTreeSet<Incarnation>,
+    /// Whether the user knows that the charter lacks removals.
+    has_overflowed: bool,
+}
+
+/// Returns a user's node and key, if the node is in reach and reads notes.
+fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
+    let node = core.endpoint.find(user).filter(|node| core.endpoint.card(node.incarnation).is_some())?;
+    let key = core.endpoint.certificate(node.incarnation)?.user;
+    Some((node, key))
 }
 
 impl KnownGroup {
-    /// Returns the users who may have the group's key.
-    fn entitled(&self) -> BTreeSet<UserKey> {
-        let GroupFacts { charter, roster, .. } = &self.stored.facts;
-        let Some(charter) = charter else { return roster.keys().copied().collect() };
-        &(&charter.staying() | &roster.keys().copied().collect()) - &charter.gone()
-    }
-
-    fn enrol(&mut self, users: impl IntoIterator<Item = (UserKey, UserName)>) {
-        let roster = &mut self.stored.facts.roster;
-        for (key, name) in users {
-            if roster.len() < ROSTER_MAX {
-                roster.entry(key).or_insert(name.unmarked());
-            }
-        }
-    }
-
     fn publish(&self, core: &mut Core, group: GroupName) {
         core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
     }
 
-    fn save(&self, core: &mut Core, group: GroupName) {
+    fn save(&mut self, core: &mut Core, group: GroupName) {
+        self.prune_details();
         self.publish(core, group);
         core.append(JournalRecord::Facts { group, facts: Box::new(self.stored.clone()) });
-    }
-
-    /// Takes a title if it is the latest one.
-    fn entitle(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        from: Option<UserName>,
-        new: (u64, Option<Title>),
-    ) {
-        if new > self.stored.facts.title && new.0 < core.time_of_day(now).saturating_add(AHEAD_MAX) {
-            core.emit(SessionEvent::Titled { group, from, title: new.1.clone() });
-            self.stored.facts.title = new;
-        }
     }
 }
 
@@ -99,7 +81,10 @@ impl Facts {
                 place.key = Some(key);
                 core.append(JournalRecord::Rekeyed { group, key });
             }
-            let known = KnownGroup { stored, ..KnownGroup::default() };
+            let mut known = KnownGroup { stored, ..KnownGroup::default() };
+            if let Some(former) = restored.former.get(&group) {
+                known.find_title_author(core, group, &former.messages);
+            }
             known.publish(core, group);
             groups.insert(group, known);
         }
@@ -111,11 +96,26 @@ impl Facts {
         self.groups.remove(&group);
     }
 
-    /// Reports the title of a group that this node has just joined.
-    pub(crate) fn show_title(&self, core: &mut Core, group: GroupName) {
-        if let Some(title) = self.groups.get(&group).and_then(|known| known.stored.facts.title.1.clone()) {
-            core.emit(SessionEvent::Titled { group, from: None, title: Some(title) });
-        }
+    /// Continues a group, with its title and history, under a key that does not follow from its charter.
+    pub(crate) fn replace_key(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        key: GroupKey,
+        order: Order,
+    ) {
+        let known = self.groups.entry(group).or_default();
+        let facts = &mut known.stored.facts;
+        facts.charter = Charter::founded(core.me, key);
+        facts.roster = [(core.me, core.config.name)].into();
+        // The new charter needs the room for its own ids.
+        facts.earlier = [core.secrets.id(group, order)].into();
+        known.stored.unposted.clear();
+        known.has_overflowed = false;
+        core.change_key(now, group, key, order);
+        known.save(core, group);
+        core.push(Effect::Rekeyed(group));
     }
 
     /// Handles a view of a group that this node is in under its present key.
@@ -137,7 +137,7 @@ impl Facts {
             let charter = &mut known.stored.facts.charter;
             *charter =
                 charter.take().filter(|charter| charter.fits(key)).or_else(|| Charter::founded(core.me, key));
-            known.enrol(view.members.iter().filter_map(|member| Some((member.key?, member.name))));
+            known.enrol_view(core, now, group, view);
         }
         if known.stored != before {
             known.save(core, group);
@@ -146,27 +146,6 @@ impl Facts {
             self.receive(core, groups, now, facts);
         }
         core.push(Effect::ShareFacts);
-    }
-
-    /// Returns the message that gives a group this title.
-    pub(crate) fn retitle(&self, core: &Core, now: Instant, group: GroupName, title: Option<Title>) -> Bytes {
-        let next = self.groups.get(&group).map_or(0, |known| known.stored.facts.title.0) + 1;
-        group_codec::encode_extra(&Extra::Title(next.max(core.time_of_day(now)), title))
-    }
-
-    /// Handles such a message.
-    pub(crate) fn handle_title(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        from: UserName,
-        new: (u64, Option<Title>),
-    ) {
-        if let Some(known) = self.groups.get_mut(&group) {
-            known.entitle(core, now, group, Some(from), new);
-            known.save(core, group);
-        }
     }
 }
 

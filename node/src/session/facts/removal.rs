@@ -1,15 +1,18 @@
 //! Removes users from secret groups, and follows the removals of others to the group's new key.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 
-use super::exchange::reader;
-use super::{Facts, KnownGroup};
+use super::{Facts, KnownGroup, reader};
 use crate::model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use crate::model::group_facts::GroupFacts;
 use crate::model::payload::note::Note;
+use crate::model::payload::private_codec;
+use crate::model::visit::HostTag;
 use crate::model::{ErrorCode, Notice, PeopleNotice, SessionEvent};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
@@ -31,9 +34,7 @@ fn report(core: &mut Core, re: Option<u64>, notice: PeopleNotice) {
 /// Invites a user whose node cannot follow by itself.
 fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
     let invitation = core.invitation(*group, view.order);
-    let text =
-        format!("#{group} continues with a new key. To follow, type !e {group} and then !j {invitation}");
-    core.push(Effect::Tell(user, text.into()));
+    core.push(Effect::Tell(user, private_codec::follow_text(&invitation)));
 }
 
 impl Request {
@@ -45,6 +46,38 @@ impl Request {
             facts.roster.iter().filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
         users.extend(absent.map(|(key, name)| (*key, *name)));
         users
+    }
+}
+
+impl KnownGroup {
+    /// Returns the visitors whose hosts the `new` charter removes.
+    fn leaving_visitors(&self, core: &Core, new: &Charter) -> Vec<UserName> {
+        let gone = new.gone();
+        let leaving = &(&self.with_visitors(gone.clone()) - &gone) & &self.entitled();
+        let visitors = self.stored.facts.roster.iter().filter(|(key, _)| leaving.contains(key));
+        visitors.map(|(&key, &name)| core.name_of(name, key)).collect()
+    }
+
+    /// Returns the users to invite to a group that continues with a new charter.
+    fn invited(&self, core: &Core, view: &ViewInfo) -> Vec<UserName> {
+        let facts = &self.stored.facts;
+        // The visitors of other members come with their hosts, or not at all.
+        let is_foreign = |host: Option<HostTag>| host.is_some_and(|host| host != HostTag::of(core.me));
+        let host_of = |key: UserKey| facts.details.visits.get(&key).map(|visit| visit.host);
+        let mut invited = Vec::new();
+        for member in &view.members {
+            if !is_foreign(member.key.and_then(host_of).or(core.host_tag(member.id.incarnation))) {
+                invited.push(member.name);
+            }
+        }
+        let entitled = if facts.charter.is_some() { self.entitled() } else { BTreeSet::new() };
+        for (&key, &name) in &facts.roster {
+            let user = core.name_of(name, key);
+            if entitled.contains(&key) && !self.is_visitor(key) && !invited.contains(&user) {
+                invited.push(user);
+            }
+        }
+        invited
     }
 }
 
@@ -62,8 +95,15 @@ impl Facts {
             return Err((ErrorCode::NotSecret, format!("#{group} {why}, so no one can be removed; {offer}")));
         };
         let mut users = request.users(facts).into_iter();
-        let Some((key, _)) = users.find(|&(key, name)| core.name_of(name, key) == user) else {
-            return Err((ErrorCode::NoSuchUser, format!("{user} is no member of #{group}")));
+        let listed = users.find(|&(key, name)| core.name_of(name, key) == user).map(|(key, _)| key);
+        // A user whom a full roster has dropped may still have the key.
+        let may_have_key =
+            |key: &UserKey| facts.roster.len() == ROSTER_MAX || charter.staying().contains(key);
+        let Some(key) = listed.or_else(|| core.known_users.key(user).filter(may_have_key)) else {
+            return Err((
+                ErrorCode::NoSuchUser,
+                format!("{} is no member of #{group}", core.names().of(user)),
+            ));
         };
         let is_founder = charter.founder() == core.me;
         let why = if key == core.me {
@@ -75,7 +115,10 @@ impl Facts {
         } else if !is_founder && charter.may_remove(key) {
             format!("{user} is the founder or an admin of #{group}, whom no admin can remove")
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
-            format!("a group has room for {CHARTER_MAX} removals and admins; create a new one")
+            format!(
+                "#{group} has had its {CHARTER_MAX} removals and admins; its founder can renew it with !secret, or \
+                 without this user with !secret {user}"
+            )
         } else {
             return Ok((charter.clone(), key));
         };
@@ -93,6 +136,11 @@ impl Facts {
                     ErrorCode::NotAllowed,
                     format!("only the founder of #{group} can name admins"),
                 );
+            }
+            Ok((_, key)) if self.groups.get(&group).is_some_and(|known| known.is_visitor(key)) => {
+                let text =
+                    format!("{user} is a visitor, whose key the host has; a visitor cannot be an admin");
+                core.error(re, ErrorCode::NotAllowed, text);
             }
             Ok((charter, key)) if charter.may_remove(key) => {
                 report(core, re, PeopleNotice::Admin(group, user))
@@ -119,8 +167,9 @@ impl Facts {
             Err((code, text)) => return core.error(re, code, text),
         };
         let (known, gone) = (self.groups.entry(group).or_default(), charter.gone());
+        let out = known.with_visitors(gone.iter().copied().chain([key]).collect());
         let mut stay = request.users(&known.stored.facts);
-        stay.retain(|(other, _)| *other != key && !gone.contains(other));
+        stay.retain(|(other, _)| !out.contains(other));
         stay.truncate(ROSTER_MAX);
         let (name, left, secret) =
             (user.unmarked(), core.secrets.id(group, request.view.order), core.secrets.random());
@@ -129,18 +178,24 @@ impl Facts {
             core.letters.user(),
             Decision::Removal(Removal { key, name, left, secret, stay: keys, gone }),
         );
+        let visitors = known.leaving_visitors(core, &charter);
         known.stored.facts.roster = stay.iter().copied().collect();
         stay.retain(|(key, _)| *key != core.me);
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
-        known.stored.unposted = stay.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
+        // A visitor has no mailbox, and its node follows by itself.
+        let addressed: Vec<_> = stay.iter().copied().filter(|(key, _)| !known.is_visitor(*key)).collect();
+        known.stored.unposted = addressed.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
         self.adopt(core, now, (re, group), charter);
+        for visitor in visitors {
+            report(core, re, PeopleNotice::Removed(group, visitor));
+        }
         report(
             core,
             re,
             PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()),
         );
         self.post(core, outbox, now);
-        for (key, name) in stay {
+        for (key, name) in addressed {
             if !core.people.get(key).is_some_and(|person| person.has_card) {
                 core.note_key(name, key);
                 invite(core, request, core.name_of(name, key));
@@ -154,15 +209,20 @@ impl Facts {
 
     /// Continues a group without a known founder as this user's secret group, and invites the members except some.
     ///
+    /// A founder renews a full charter in the same way.
     /// No one is entitled to make the others follow, so each of them decides.
     pub(crate) fn secure(&mut self, core: &mut Core, now: Instant, request: &Request, without: &[UserName]) {
         let Request { re, group, ref view } = *request;
         let known = self.groups.entry(group).or_default();
-        if known.stored.facts.charter.is_some() {
+        let charter = known.stored.facts.charter.as_ref();
+        if charter.is_some_and(|charter| charter.has_room() || charter.founder() != core.me) {
             let text = format!("#{group} is secret already; its founder can use !remove USER");
             return core.error(re, ErrorCode::NotAllowed, text);
         }
-        if let Some(user) = without.iter().find(|user| !core.seen().contains(user)) {
+        let is_renewal = charter.is_some();
+        let mut invited = known.invited(core, view);
+        if let Some(user) = without.iter().find(|user| !core.seen().contains(user) && !invited.contains(user))
+        {
             return core.error(
                 re,
                 ErrorCode::NoSuchUser,
@@ -176,18 +236,17 @@ impl Facts {
                 format!("the name #{group} is too long for a secret group"),
             );
         }
+        invited.retain(|user| *user != core.config.name && !without.contains(user));
+        invited.retain(|user| is_renewal || !core.is_blocked(*user, None));
+        // An invitation must reach the member, and no other user of that name.
+        for (&key, &name) in &known.stored.facts.roster {
+            core.note_key(name, key);
+        }
         let key = Charter::first_key(core.me, core.secrets.random());
-        known.leave_id(core.secrets.id(group, view.order));
-        (known.stored.facts.charter, known.stored.facts.roster) = (Charter::founded(core.me, key), [].into());
-        known.enrol([(core.me, core.config.name)]);
-        core.change_key(now, group, key, view.order);
-        known.save(core, group);
-        core.push(Effect::Rekeyed(group));
-        let is_invited = |user: &UserName| {
-            *user != core.config.name && !without.contains(user) && !core.is_blocked(*user, None)
-        };
-        let invited: Vec<UserName> = view.names().filter(is_invited).collect();
-        invited.iter().for_each(|user| invite(core, request, *user));
+        self.replace_key(core, now, group, key, view.order);
+        for &user in &invited {
+            invite(core, request, user);
+        }
         report(core, re, PeopleNotice::Secured(group, invited));
     }
 
@@ -216,7 +275,13 @@ impl Facts {
         let known = self.groups.entry(group).or_default();
         let own = known.stored.facts.charter.as_ref();
         let mut charter = own.cloned().unwrap_or_else(|| other.blank());
-        charter.merge(other);
+        if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
+            report(core, None, PeopleNotice::CharterFull(group));
+        }
+        // A member of release 0.2.0 knows no hosts, and offers the new key to the visitor of a removed one.
+        if core.host.is_some_and(|host| charter.gone().contains(&host)) && charter.key() != Some(key) {
+            return;
+        }
         // Otherwise a removed user could lead a newcomer back to an earlier key.
         let is_current = own.is_some()
             || Charter::founded(charter.founder(), key).is_some()
@@ -225,13 +290,18 @@ impl Facts {
         if !is_current || own == Some(&charter) {
             return;
         }
+        known.merge_visits(theirs, &charter.staying());
+        let visitors = known.leaving_visitors(core, &charter);
         if let Some(new) = charter.key().filter(|new| *new != key).zip(core.secrets.order(group)) {
             let (staying, id) = (charter.staying(), new.0.group(new.1));
             known.stored.facts.roster.retain(|key, _| staying.contains(key));
-            known.enrol(theirs.roster.clone().into_iter().filter(|(key, _)| staying.contains(key)));
+            known.enrol_theirs(core, now, group, theirs, |key| staying.contains(key));
             known.succeed(theirs.earlier.iter().copied().filter(|earlier| *earlier != id));
         }
         self.adopt(core, now, (None, group), charter);
+        for visitor in visitors {
+            report(core, None, PeopleNotice::Removed(group, visitor));
+        }
     }
 
     /// Makes a charter the group's, moves to its key, and reports what is new in it.
@@ -249,6 +319,9 @@ impl Facts {
             let (present, id, ids) = (core.secrets.id(group, order), key.group(order), charter.ids(order));
             if present != id {
                 known.leave_id(present);
+            }
+            for (_, removal) in charter.removals().filter(|(_, removal)| removal.left != id) {
+                known.leave_id(removal.left);
             }
             known.succeed(ids.iter().copied().filter(|earlier| *earlier != id));
             // A void removal keeps the key, but some may have signed under its key. Only a new stay accepts that.

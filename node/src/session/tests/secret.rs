@@ -7,7 +7,7 @@ use super::world::{SessionWorld, group};
 use super::*;
 
 /// Makes a node create a secret group, and returns the answer.
-fn create(world: &mut SessionWorld, node: usize, name: &str) -> SessionEvent {
+pub(super) fn create(world: &mut SessionWorld, node: usize, name: &str) -> SessionEvent {
     let line = world.submit(node, Command::CreateSecret { group: group(name), order: Some(Order::Total) });
     world.wait(node, |event| answered(event) == Some(line))
 }

@@ -1,0 +1,175 @@
+//! Who belongs to a secret group, and may have its next key.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::ViewInfo;
+use decury::identity::UserKey;
+
+use super::KnownGroup;
+use crate::model::charter::{Charter, ROSTER_MAX};
+use crate::model::group_facts::GroupFacts;
+use crate::model::visit::{HostTag, Visit};
+use crate::model::{Notice, PeopleNotice};
+use crate::session::context::Core;
+
+fn seconds(core: &Core, now: Instant) -> u64 {
+    core.time_of_day(now) / 1_000_000
+}
+
+impl KnownGroup {
+    /// Returns the users who have the group's key or were promised it, unless they have been removed since.
+    pub(super) fn entitled(&self) -> BTreeSet<UserKey> {
+        let gone = self.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
+        &self.listed() - &self.with_visitors(gone)
+    }
+
+    fn listed(&self) -> BTreeSet<UserKey> {
+        let GroupFacts { charter, roster, .. } = &self.stored.facts;
+        charter.iter().flat_map(Charter::staying).chain(roster.keys().copied()).collect()
+    }
+
+    /// Returns these users together with their visitors.
+    pub(super) fn with_visitors(&self, mut users: BTreeSet<UserKey>) -> BTreeSet<UserKey> {
+        let hosts: Vec<HostTag> = users.iter().copied().map(HostTag::of).collect();
+        for (&visitor, visit) in &self.stored.facts.details.visits {
+            if hosts.contains(&visit.host) {
+                users.insert(visitor);
+            }
+        }
+        users
+    }
+
+    pub(super) fn is_visitor(&self, user: UserKey) -> bool {
+        self.stored.facts.details.visits.contains_key(&user)
+    }
+
+    /// Notes the members of a view, and that those of the view before it were here until now.
+    pub(super) fn enrol_view(&mut self, core: &mut Core, now: Instant, group: GroupName, view: &ViewInfo) {
+        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
+        let before = std::mem::take(&mut self.members);
+        for member in &view.members {
+            if let Some(key) = member.key {
+                roster.entry(key).or_insert(member.name.unmarked());
+                self.members.insert(key);
+            }
+        }
+        for &key in before.union(&self.members) {
+            details.seen.insert(key, seconds(core, now));
+        }
+        if let Some(host) = core.host {
+            details
+                .visits
+                .entry(core.me)
+                .or_insert_with(|| Visit::signed(core.letters.user(), HostTag::of(host)));
+        }
+        for user in self.trim_roster(core, now) {
+            self.report_dropped(core, group, user);
+        }
+    }
+
+    /// Notes those users of another member's roster for whom `counts` is true.
+    pub(super) fn enrol_theirs(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        theirs: &GroupFacts,
+        counts: impl Fn(&UserKey) -> bool,
+    ) {
+        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
+        let before = roster.clone();
+        for (&key, name) in theirs.roster.iter().filter(|(key, _)| counts(key)) {
+            roster.entry(key).or_insert(name.unmarked());
+            if let Some(&at) = theirs.details.seen.get(&key) {
+                let seen = details.seen.entry(key).or_default();
+                *seen = at.max(*seen);
+            }
+        }
+        for user in self.trim_roster(core, now) {
+            if before.contains_key(&user.0) {
+                self.report_dropped(core, group, user);
+            }
+        }
+    }
+
+    /// Drops the users who have been away longest until the roster fits, and returns them.
+    fn trim_roster(&mut self, core: &Core, now: Instant) -> Vec<(UserKey, UserName)> {
+        let GroupFacts { roster, details, charter, .. } = &mut self.stored.facts;
+        // A clock that is ahead must not keep a user here for ever.
+        for seen in details.seen.values_mut() {
+            *seen = seconds(core, now).min(*seen);
+        }
+        let rank = |key: &UserKey| {
+            let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(*key));
+            (self.members.contains(key), has_office, details.seen.get(key))
+        };
+        let mut dropped = Vec::new();
+        while roster.len() > ROSTER_MAX
+            && let Some(oldest) = roster.keys().copied().min_by_key(rank)
+        {
+            dropped.extend(roster.remove_entry(&oldest));
+        }
+        dropped
+    }
+
+    /// Tells a user who may remove others that the next key may miss someone. Visitors come and go without a word.
+    fn report_dropped(&self, core: &mut Core, group: GroupName, (key, name): (UserKey, UserName)) {
+        let may_remove =
+            self.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(core.me));
+        if may_remove && !self.is_visitor(key) {
+            core.notice(None, Notice::People(PeopleNotice::RosterFull(group, core.name_of(name, key))));
+        }
+    }
+
+    /// Forgets the details of users who no longer belong to the group.
+    pub(super) fn prune_details(&mut self) {
+        let listed = self.listed();
+        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
+        details.seen.retain(|key, _| roster.contains_key(key));
+        details.visits.retain(|key, _| listed.contains(key));
+    }
+
+    /// Takes the genuine statements of visitors from another member. A visitor cannot take its first one back.
+    pub(super) fn merge_visits(&mut self, theirs: &GroupFacts, promised: &BTreeSet<UserKey>) {
+        let listed = &self.listed() | promised;
+        let visits = &mut self.stored.facts.details.visits;
+        for (&visitor, visit) in &theirs.details.visits {
+            let is_news =
+                visits.get(&visitor).is_none_or(|own| own.signature.is_none() && own.host == visit.host);
+            if is_news && listed.contains(&visitor) && visit.is_signed_by(visitor) {
+                visits.insert(visitor, visit.clone());
+                self.told.clear();
+            }
+        }
+    }
+
+    /// Notes the visitors that the cards of peers show. A key only goes to a node whose card has arrived.
+    pub(super) fn read_cards(&mut self, core: &mut Core, group: GroupName, users: &BTreeSet<UserName>) {
+        for &user in users {
+            if let Some((node, key)) = super::reader(core, user)
+                && let Some(host) = core.host_tag(node.incarnation)
+                && !self.is_visitor(key)
+                && self.listed().contains(&key)
+            {
+                self.stored.facts.details.visits.insert(key, Visit { host, signature: None });
+                self.save(core, group);
+            }
+        }
+    }
+
+    /// Tells the user about each visitor of another member, once for each of the visitor's nodes.
+    pub(super) fn show_visitors(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
+        self.shown_visitors.retain(|node| core.endpoint.card(*node).is_some());
+        for member in &view.members {
+            let node = member.id.incarnation;
+            if core.host.is_none()
+                && let Some(host) = core.host_name(node).filter(|host| *host != core.config.name)
+                && self.shown_visitors.insert(node)
+            {
+                core.notice(None, Notice::People(PeopleNotice::Visitor { group, user: member.name, host }));
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! A group's title. All members keep the same one, but a user does not see that of someone they have blocked.
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
+
+use super::{Facts, KnownGroup};
+use crate::model::payload::extra::Extra;
+use crate::model::payload::{self, group_codec};
+use crate::model::{Chat, SessionEvent, Title};
+use crate::session::context::Core;
+
+/// How far a title's version may be ahead of this node's clock: a century. No member can then keep others from setting one.
+const AHEAD_MAX: u64 = 100 * 365 * 24 * 3_600 * 1_000_000;
+
+/// Whether a title may be a blocked user's. Members of release 0.2.0 pass it on without its author.
+fn is_hidden(core: &Core, author: Option<UserKey>) -> bool {
+    match author {
+        Some(key) => core.people.get(key).is_some_and(|person| person.is_blocked),
+        None => !core.people.blocked().is_empty(),
+    }
+}
+
+fn author(core: &Core, message: &StoredMessage) -> Option<UserKey> {
+    match &message.proof {
+        Some(proof) if message.proven => Some(proof.author),
+        _ if message.from == core.config.name => Some(core.me),
+        _ => core.known_users.key(message.from),
+    }
+}
+
+/// Returns the title that a message sets, with its version.
+fn title_in(group: GroupName, message: &StoredMessage) -> Option<(u64, Option<Title>)> {
+    match payload::hidden(Chat::Group(group), &message.payload)? {
+        Extra::Title(version, title) => Some((version, title)),
+        _ => None,
+    }
+}
+
+impl KnownGroup {
+    /// Takes a title if it is the latest one. `from` is its author, if it comes in the author's own message.
+    pub(super) fn take_title(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        from: Option<UserName>,
+        by: Option<UserKey>,
+        new: (u64, Option<Title>),
+    ) {
+        let facts = &mut self.stored.facts;
+        let former_by = facts.details.title_by;
+        if new == facts.title {
+            facts.details.title_by = if from.is_some() { by.or(former_by) } else { former_by.or(by) };
+        } else if new > facts.title && new.0 < core.time_of_day(now).saturating_add(AHEAD_MAX) {
+            let (_, former) = std::mem::replace(&mut facts.title, new);
+            facts.details.title_by = by;
+            if by != former_by && !is_hidden(core, former_by) {
+                self.stored.former_title = former.map(|title| (title, former_by));
+            }
+            if !is_hidden(core, by) {
+                self.shown_title.clone_from(&facts.title.1);
+                core.emit(SessionEvent::Titled { group, from, title: facts.title.1.clone() });
+            }
+        }
+        self.refresh_title(core, group);
+    }
+
+    /// Reports the title if a block, or news of its author, has changed what the user may see.
+    pub(super) fn refresh_title(&mut self, core: &mut Core, group: GroupName) {
+        let title = match &self.stored.former_title {
+            _ if !is_hidden(core, self.stored.facts.details.title_by) => self.stored.facts.title.1.as_ref(),
+            Some((former, by)) if !is_hidden(core, *by) => Some(former),
+            _ => None,
+        };
+        if title != self.shown_title.as_ref() {
+            self.shown_title = title.cloned();
+            core.emit(SessionEvent::Titled { group, from: None, title: title.cloned() });
+        }
+    }
+
+    /// Looks for the title's author in the stored messages, if it is unknown.
+    pub(super) fn find_title_author(&mut self, core: &Core, group: GroupName, messages: &[StoredMessage]) {
+        let facts = &mut self.stored.facts;
+        if facts.title.1.is_some() && facts.details.title_by.is_none() {
+            let source = messages.iter().rfind(|it| title_in(group, it).as_ref() == Some(&facts.title));
+            facts.details.title_by = source.and_then(|message| author(core, message));
+        }
+    }
+}
+
+impl Facts {
+    /// Reports the title of a group that this node has just joined.
+    pub(crate) fn show_title(&mut self, core: &mut Core, group: GroupName) {
+        if let Some(known) = self.groups.get_mut(&group) {
+            known.shown_title = None;
+            known.refresh_title(core, group);
+        }
+    }
+
+    /// Returns the message that gives a group this title.
+    pub(crate) fn retitle(&self, core: &Core, now: Instant, group: GroupName, title: Option<Title>) -> Bytes {
+        let next = self.groups.get(&group).map_or(0, |known| known.stored.facts.title.0) + 1;
+        group_codec::encode_extra(&Extra::Title(next.max(core.time_of_day(now)), title))
+    }
+
+    /// Handles such a message.
+    pub(crate) fn handle_title(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        message: &StoredMessage,
+    ) {
+        if let Some(known) = self.groups.get_mut(&group)
+            && let Some(new) = title_in(group, message)
+        {
+            known.take_title(core, now, group, Some(message.from), author(core, message), new);
+            known.save(core, group);
+        }
+    }
+}
