@@ -161,9 +161,9 @@ impl Session {
             nearby: Nearby::new(&core, now),
             facts: Facts::new(&mut core, &mut restored),
             responses: Responses::default(),
+            groups: Groups::new(core.config.name, &restored),
             core,
             faults,
-            groups: Groups::new(restored.pending.keys().copied().collect()),
             files: Files::new(std::mem::take(&mut restored.files)),
             keeper: Keeper::new(&restored, now),
             keep_checks: KeepChecks::default(),
@@ -179,7 +179,7 @@ impl Session {
             deletion: AccountDeletion::default(),
             sign_in: SignInStatus::default(),
             history: HistoryQueries::new(restored.excess),
-            waiting: WaitingLines::default(),
+            waiting: WaitingLines::new(restored.unsent.clone()),
             addresses: OwnAddresses::default(),
             address_book: AddressBook::default(),
             name_conflicts: NameConflicts::default(),
@@ -194,8 +194,8 @@ impl Session {
         session.lookups.start(&session.core.config, now);
         session.set_trackers(now);
         session.peers.start(&mut session.core, now);
-        for addresses in restored.pending.values() {
-            session.peers.look_for_inviter(&mut session.core, now, addresses);
+        for (&group, addresses) in &restored.pending {
+            session.peers.look_for_inviter(&mut session.core, now, group, None, addresses);
         }
         AddressBook::look_for_known(&mut session.core, now, &restored);
         TrackerAdoption::expire(&mut session.core, &restored);
@@ -220,6 +220,12 @@ impl Session {
             self.core.push(context::Effect::Rekeyed(group));
             self.groups.join(&mut self.core, now, group, JoinIntent::new(None, Some(order)));
         }
+        for journal_record::UnsentLine { group, order, key, .. } in restored.unsent {
+            if self.groups.get(group).is_none() {
+                self.core.secrets.set(group, key, order.unwrap_or_default());
+                self.groups.join(&mut self.core, now, group, JoinIntent::new(None, order));
+            }
+        }
         self.groups.restore_current(restored.current);
     }
 
@@ -231,7 +237,7 @@ impl Session {
     /// Handles the result of a lookup: addresses, or the reason for the failure.
     pub fn handle_lookup(&mut self, now: Instant, name: &str, found: Result<Vec<SocketAddr>, String>) {
         if let Some(peers) = self.lookups.handle_result(&mut self.core, now, name, found) {
-            peers.into_iter().for_each(|address| self.peers.look_for(&mut self.core, now, address));
+            self.peers.look_for(&mut self.core, now, &peers);
             self.set_trackers(now);
         }
         self.settle(now);

@@ -2,28 +2,42 @@
 
 use std::fmt::Display;
 use std::net::SocketAddr;
+use std::time::Duration;
 
+use decury::base::time::Instant;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::tracker_token;
+use crate::model::account_notice::name_taken;
 use crate::model::{ErrorCode, Notice, SessionEvent};
 use crate::session::context::Core;
 use crate::session::context::Ending;
+
+/// Time for a sign-in over a slow link, from the tracker's first bytes.
+const ENDS_WITHIN: Duration = Duration::from_secs(3);
 
 /// The result of the sign-ins in this run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SignInStatus {
     signed_in_before: bool,
+    has_heard_tracker: bool,
 }
 
 impl SignInStatus {
+    /// Gives a tracker that has begun to answer time to name the members, before groups are entered without it.
+    pub(crate) fn handle_bytes(&mut self, core: &mut Core, now: Instant) {
+        if !std::mem::replace(&mut self.has_heard_tracker, true) {
+            core.sign_in_due = now + ENDS_WITHIN;
+        }
+    }
+
     pub(crate) fn handle_signed_in(&mut self) {
         self.signed_in_before = true;
     }
 
     /// Reports a refusal. Returns the reason to end if it concerns the first sign-in.
     ///
-    /// A tracker that was just adopted from an invitation cannot end the session.
+    /// A tracker that is only remembered, or was just adopted from an invitation, cannot end the session.
     #[must_use]
     pub(crate) fn handle_refused(
         &self,
@@ -32,24 +46,22 @@ impl SignInStatus {
         is_adopted: bool,
     ) -> Option<Ending> {
         let user = core.config.name;
-        if is_adopted || self.signed_in_before {
-            log::warn!("the tracker refused to sign {user} in again: {refusal}");
+        core.sign_in_due = Instant::ZERO;
+        if is_adopted || self.signed_in_before || core.has_optional_tracker {
+            log::warn!("the tracker refused to sign {user} in: {refusal}");
             match refusal {
                 TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
                 TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
                 refusal => {
                     if let Some((code, text)) = tracker_token::explain(refusal) {
-                        core.error(None, code, text);
+                        core.error(None, code, format!("{text}. Your groups continue without the tracker"));
                     }
                 }
             }
             return None;
         }
         let (code, text) = match refusal {
-            TrackerRefusal::NameTaken => (
-                ErrorCode::NameTaken,
-                format!("the name {user} belongs to another user; choose another one with --name"),
-            ),
+            TrackerRefusal::NameTaken => (ErrorCode::NameTaken, name_taken(user)),
             refusal => tracker_token::explain(refusal).unwrap_or_else(|| {
                 (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}"))
             }),

@@ -66,6 +66,12 @@ pub(crate) struct Core {
     pub(crate) people: people::People,
     /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
     pub(crate) host: Option<UserKey>,
+    /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
+    pub(crate) is_attended: bool,
+    /// Whether the tracker comes from an earlier run, so that the user has not asked this one to depend on it.
+    pub(crate) has_optional_tracker: bool,
+    /// Until when the first sign-in is worth waiting for.
+    pub(crate) sign_in_due: Instant,
     sending_times: labels::SendingTimes,
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
@@ -116,7 +122,15 @@ impl Core {
         };
         let tokens = std::mem::take(&mut restored.tracker_tokens);
         let tracker = TrackerClient::new(tracker, now).with_tokens(config.tracker_token, tokens);
+        let has_optional_tracker = match config.tracker_choice {
+            TrackerChoice::Remembered => true,
+            TrackerChoice::Open => restored.adopted.is_some_and(|at| config.trackers.contains(&at.into())),
+            TrackerChoice::Fixed | TrackerChoice::Shared => false,
+        };
         Core {
+            is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
+            has_optional_tracker,
+            sign_in_due: now + SIGN_IN_WITHIN,
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
             people: people::People::new(std::mem::take(&mut restored.people)),
@@ -333,6 +347,11 @@ impl Core {
     /// Returns the users that were online at some time in this run.
     pub(crate) fn seen(&self) -> &BTreeSet<UserName> {
         &self.seen
+    }
+
+    /// Whether a message that cannot be sent yet stays on the disk for a later run.
+    pub(crate) fn keeps_unsent(&self) -> bool {
+        self.is_attended && !self.config.is_guest
     }
 
     /// Whether this node is signed in at a tracker.

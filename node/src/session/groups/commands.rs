@@ -47,6 +47,7 @@ impl Groups {
         if intent.re.is_some()
             && matches!(self.get(group), Some(GroupState::Asking(_)))
             && core.lacks_tracker()
+            && !self.is_independent(core, group)
         {
             core.notice(None, Notice::TrackerAwaited { group: Some(group) });
         }

@@ -4,9 +4,12 @@
 //! the group that the invitation means.
 
 use decury::base::id::GroupName;
+use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
+use decury::order::Order;
 
 use super::Groups;
+use super::state::{GroupState, JoinIntent, Leave};
 use crate::model::{Invitation, JournalRecord, Notice};
 use crate::session::context::Core;
 
@@ -20,6 +23,52 @@ impl Groups {
         }
     }
 
+    /// Records the addresses of a further invitation, if the first one is still pending.
+    pub(crate) fn renew_pending(&mut self, core: &mut Core, invitation: &Invitation) {
+        if self.pending.contains(&invitation.group) {
+            self.begin_pending(core, invitation);
+        }
+    }
+
+    /// Whether this node has nothing but a pending invitation to this group.
+    pub(crate) fn has_only_pending(&self, group: GroupName) -> bool {
+        self.pending.contains(&group) && self.states.keys().eq([&group])
+    }
+
+    /// Whether an invitation leads elsewhere than the pending one to a group of its name.
+    pub(crate) fn is_superseded(&self, core: &Core, invitation: &Invitation) -> bool {
+        let &Invitation { group, order, key, .. } = invitation;
+        let has_other_order = self.is_member(group) && self.order(core, group) != order;
+        self.pending.contains(&group)
+            && self.get(group).is_some()
+            && (core.secrets.key(group) != key || has_other_order)
+    }
+
+    /// Notes that a group's history may have messages of other users.
+    pub(crate) fn note_shared(&mut self, group: GroupName) {
+        self.shared.insert(group);
+    }
+
+    /// Whether a group's history may follow the user to another invitation.
+    ///
+    /// Nothing proves that both invitations mean the same people, so only the user's own messages may.
+    pub(crate) fn may_carry_over(&self, group: GroupName, to: Order) -> bool {
+        matches!(self.get(group), Some(&GroupState::Member { order, .. }) if order == to)
+            && !self.shared.contains(&group)
+    }
+
+    /// Joins a group again, whose key an invitation has replaced.
+    pub(crate) fn rejoin_invited(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        re: Option<u64>,
+        invitation: &Invitation,
+    ) {
+        let intent = JoinIntent::new(re, Some(invitation.order));
+        self.leave(core, now, invitation.group, Leave::Retry(intent));
+    }
+
     pub(super) fn end_pending(&mut self, core: &mut Core, group: GroupName) {
         if self.pending.remove(&group) {
             core.append(JournalRecord::Invited { group, addresses: None });
@@ -29,6 +78,7 @@ impl Groups {
     /// Ends the wait if a view has another member.
     pub(crate) fn note_members(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
         if view.members.len() > 1 {
+            self.note_shared(group);
             self.end_pending(core, group);
         }
     }

@@ -3,8 +3,9 @@
 //! A request to join goes to the tracker if this node is signed in at one. Otherwise the node examines the
 //! information that peers send anyway. If a peer is in a group of that name, this node joins through the group's
 //! members. If none is, this node founds the group after a short wait, in which more peers may appear. While a
-//! tracker may still answer, it does so only if a peer is in reach. Founding a group too early is harmless: if two
-//! sides create the same group, the two merge as soon as they meet.
+//! tracker may still answer, it does so only if a peer is in reach, if the group is a stored one, or if the tracker is
+//! only a remembered one. Founding a group too early is harmless: if two sides create the same group, the two merge as
+//! soon as they meet.
 //!
 //! Peers can be wrong, and without encryption their words can be forged. So a group that only they mention is never
 //! founded: if none of them is in it, this node asks them again. Otherwise a wrong order would leave it alone in another
@@ -35,6 +36,12 @@ const REFRESH_AFTER: Duration = Duration::from_secs(3);
 const JOIN_WITHIN: Duration = Duration::from_secs(30);
 /// Time between two attempts to found a group while no peer is in reach but a tracker may answer.
 const FOUND_AGAIN: Duration = Duration::from_secs(1);
+
+/// Time for the members that a tracker lists to answer, before this node founds the group. First contact takes about
+/// four round trips.
+const LISTED_WITHIN: Duration = Duration::from_secs(5);
+/// The same for the writer of an invitation, who is often gone.
+const INVITER_WITHIN: Duration = Duration::from_secs(3);
 
 /// The reason why a join has failed, for the user.
 #[derive(Debug)]
@@ -67,7 +74,7 @@ impl Groups {
 
     /// Joins a group through a node that is said to be in it. Other contacts may follow, from a tracker and from peers.
     ///
-    /// The endpoint founds the group if that node does not answer within about a second.
+    /// The endpoint founds the group if that node does not answer within a few seconds.
     pub(super) fn join_through(
         &mut self,
         core: &mut Core,
@@ -80,9 +87,11 @@ impl Groups {
             core.ask_to_join(now, group, intent.order);
         }
         let order = intent.order.unwrap_or_default();
+        let inviter = contact.incarnation;
         let join =
             JoinGroup { name: group, id: core.secrets.id(group, order), order, contacts: vec![contact] };
-        self.enter(core, now, intent, join)
+        self.enter(core, now, intent, join);
+        core.endpoint.await_members(group, &[inviter], now + INVITER_WITHIN);
     }
 
     /// Continues a group under its new key. Lines wait until this node is in it again.
@@ -121,6 +130,11 @@ impl Groups {
         }
     }
 
+    /// Whether this node enters a group even if neither a tracker nor a peer helps.
+    pub(super) fn is_independent(&self, core: &Core, group: GroupName) -> bool {
+        core.has_optional_tracker || self.stored.contains(&group) || core.journal.returns_to(group)
+    }
+
     /// Joins a group that peers know, or founds it if it is time.
     fn join_through_peers(&mut self, core: &mut Core, now: Instant, group: GroupName) {
         let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = self.get(group) else {
@@ -132,7 +146,8 @@ impl Groups {
             return;
         }
         let due = self.founded_at.get(&group).is_none_or(|at| *at <= now);
-        let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers();
+        let is_independent = self.is_independent(core, group) && now >= core.sign_in_due;
+        let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers() || is_independent;
         // A node that was misled once trusts the user's choice more than its peers. One that returns gives the members time
         // to appear, before it takes another group of the same name for its own.
         let is_wanted = |order: Order| intent.order.is_none_or(|wanted| wanted == order);
@@ -187,6 +202,7 @@ impl Groups {
                     (id, order, contacts) = (core.secrets.id(group, former), former, found.contacts);
                 }
                 self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+                await_listed(core, now, group, &joined.contacts);
             }
             (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Unavailable))
                 if intent.re.is_none() || !core.config.input_can_wait =>
@@ -194,14 +210,27 @@ impl Groups {
                 self.states.insert(group, GroupState::Waiting(intent));
                 core.push(Effect::RetryLines);
             }
+            // A tracker that cannot write, or has no room, must not keep the user out of a stored group.
+            (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Refused(refusal)))
+                if refusal != TrackerRefusal::GroupFull && core.journal.returns_to(group) =>
+            {
+                let alone = FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() };
+                let FoundGroup { order, contacts } = core.find_group(group, intent.order).unwrap_or(alone);
+                let id = core.secrets.id(group, order);
+                self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+            }
             (Some(&GroupState::Asking(intent)), Err(failure)) => {
                 self.fail(core, group, intent, refused(group, failure))
             }
-            (Some(&GroupState::Joining { intent, id, .. }), Ok(joined)) => {
+            (Some(&GroupState::Joining { intent, id, until, .. }), Ok(joined)) => {
                 if joined.id != id {
                     return self.leave(core, now, group, Leave::Retry(intent));
                 }
                 self.refresh(core, now, group, &contacts(&joined.contacts));
+                // After an invitation this is the first answer. Those to repeated requests must not prolong the wait.
+                if until.since(now) > JOIN_WITHIN - REFRESH_AFTER && !joined.contacts.is_empty() {
+                    await_listed(core, now, group, &joined.contacts);
+                }
             }
             (
                 Some(&GroupState::Joining { intent, .. }),
@@ -335,6 +364,11 @@ impl Groups {
             self.clear_current(core);
         }
     }
+}
+
+fn await_listed(core: &mut Core, now: Instant, group: GroupName, listed: &[TrackerContact]) {
+    let nodes: Vec<_> = listed.iter().map(|contact| contact.incarnation).collect();
+    core.endpoint.await_members(group, &nodes, now + LISTED_WITHIN);
 }
 
 fn contacts(contacts: &[TrackerContact]) -> Vec<NodeContact> {

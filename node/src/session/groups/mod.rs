@@ -16,7 +16,7 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::model::{Chat, ErrorCode, JournalRecord, MessageRef, Notice, SessionEvent};
+use crate::model::{Chat, ErrorCode, JournalRecord, MessageRef, Notice, Restored, SessionEvent};
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use join::node_contact;
 use state::Leave;
@@ -55,20 +55,39 @@ pub(crate) struct Groups {
     conflicts: BTreeSet<GroupName>,
     /// Groups whose invitations no member has answered.
     pending: BTreeSet<GroupName>,
+    /// Groups whose history may have messages of other users.
+    shared: BTreeSet<GroupName>,
+    /// Groups that a former run has not left, or has lines for.
+    stored: BTreeSet<GroupName>,
 }
 
 /// Explains that a message is not known.
-pub(crate) fn unknown(message: MessageRef) -> String {
+pub(crate) fn unknown(core: &Core, message: MessageRef) -> String {
     match message {
         MessageRef::Id(id) => format!("unknown message {id}"),
-        MessageRef::LatestOf(user) => format!("{user} has written nothing here since you started"),
+        MessageRef::LatestOf(user) => {
+            format!("{} has written nothing here since you started", core.names().of(user))
+        }
         MessageRef::Last => "no one has written here since you started".to_owned(),
     }
 }
 
 impl Groups {
-    pub(crate) fn new(pending: BTreeSet<GroupName>) -> Groups {
-        Groups { pending, ..Groups::default() }
+    pub(crate) fn new(me: UserName, restored: &Restored) -> Groups {
+        let mut groups = Groups {
+            pending: restored.pending.keys().copied().collect(),
+            stored: restored.unsent.iter().map(|line| line.group).collect(),
+            ..Groups::default()
+        };
+        for (&group, former) in &restored.former {
+            if former.is_complete {
+                groups.stored.insert(group);
+            }
+            if !former.is_complete || former.messages.iter().any(|message| message.from != me) {
+                groups.shared.insert(group);
+            }
+        }
+        groups
     }
 
     /// Returns the state of a group, unless this node has nothing to do with it.
@@ -262,7 +281,7 @@ impl Groups {
 (MessageRef::Last, _) if group.is_none() && self.is_last_private => {
 Err("the latest message is private; answer with !p USER, or name the group, as in !re #lobby last".to_owned())
 }
-            _ => self.resolve(group, message).ok_or_else(|| unknown(message)),
+            _ => self.resolve(group, message).ok_or_else(|| unknown(core, message)),
         }
     }
 
@@ -426,7 +445,9 @@ Err("the latest message is private; answer with !p USER, or name the group, as i
         match self.get(group) {
             Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
                 self.states.remove(&group);
-                core.unanswered(intent.re);
+                if intent.re.is_some() || !core.journal.returns_to(group) {
+                    core.unanswered(intent.re);
+                }
             }
             Some(&GroupState::Joining { intent, .. }) => {
                 core.abandoned(intent.re);

@@ -80,6 +80,17 @@ impl GroupState {
         matches!(self, GroupState::Member { .. })
     }
 
+    /// Returns the order that the group has, or that the user has asked for.
+    pub(crate) fn order(&self) -> Option<Order> {
+        match *self {
+            GroupState::Asking(intent)
+            | GroupState::Waiting(intent)
+            | GroupState::Leaving(Leave::Retry(intent)) => intent.order,
+            GroupState::Joining { order, .. } | GroupState::Member { order, .. } => Some(order),
+            GroupState::Leaving(_) => None,
+        }
+    }
+
     pub(crate) fn timeout(&self) -> Option<Wakeup> {
         let GroupState::Joining { refresh, until, .. } = self else { return None };
         let at = refresh.map_or(*until, |refresh| refresh.min(*until));

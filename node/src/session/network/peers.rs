@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
@@ -16,11 +17,42 @@ const SILENT_AFTER: Duration = Duration::from_secs(3);
 /// The pending searches for peers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Peers {
-    /// Addresses from which no peer has answered yet, each with the time of the notice about it, if that is still to
-    /// come.
-    tried: BTreeMap<SocketAddr, Option<Instant>>,
+    /// Addresses from which no peer has answered yet.
+    tried: BTreeMap<SocketAddr, Search>,
     /// When to report that no node in the local network has answered.
     called_until: Option<Instant>,
+}
+
+/// The search for a peer at one address.
+#[derive(Clone, Debug)]
+struct Search {
+    /// The time of the notice that no one answers, if that is still to come.
+    report_at: Option<Instant>,
+    /// All addresses of the peer, if it has several.
+    addresses: Vec<SocketAddr>,
+    /// The group that the peer has invited to.
+    group: Option<GroupName>,
+    /// The node that wrote the invitation.
+    inviter: Option<Incarnation>,
+}
+
+impl Search {
+    fn new(now: Instant, addresses: &[SocketAddr]) -> Search {
+        Search {
+            report_at: Some(now + SILENT_AFTER),
+            addresses: addresses.to_vec(),
+            group: None,
+            inviter: None,
+        }
+    }
+
+    /// Whether the peer or its group has been reached in another way.
+    fn is_needless(&self, core: &Core, now: Instant) -> bool {
+        let view = self.group.and_then(|group| core.endpoint.view(group));
+        view.is_some_and(|view| view.members.len() > 1)
+            || self.inviter.is_some_and(|node| core.endpoint.reaches(now, node))
+            || self.addresses.iter().any(|address| core.endpoint.user_at(*address).is_some())
+    }
 }
 
 impl Peers {
@@ -28,7 +60,7 @@ impl Peers {
     pub(crate) fn start(&mut self, core: &mut Core, now: Instant) {
         for host in core.config.peers.clone() {
             if let HostName::Address(address) = host {
-                self.look_for(core, now, address);
+                self.look_for(core, now, &[address]);
             }
         }
         if core.config.discover {
@@ -38,20 +70,32 @@ impl Peers {
         }
     }
 
-    /// Looks for a peer at a configured or resolved address.
-    pub(crate) fn look_for(&mut self, core: &mut Core, now: Instant, address: SocketAddr) {
-        if core.endpoint.add_peer(now, address) && !core.config.addresses.contains(&address) {
-            self.tried.insert(address, Some(now + SILENT_AFTER));
+    /// Looks for one peer at its configured or resolved addresses.
+    pub(crate) fn look_for(&mut self, core: &mut Core, now: Instant, addresses: &[SocketAddr]) {
+        for &address in addresses {
+            if core.endpoint.add_peer(now, address) && !core.config.addresses.contains(&address) {
+                self.tried.insert(address, Search::new(now, addresses));
+            }
         }
     }
 
     /// Looks for the node that wrote an invitation. The user gets notices about its first address only.
-    pub(crate) fn look_for_inviter(&mut self, core: &mut Core, now: Instant, addresses: &[SocketAddr]) {
-        let mut others = addresses.iter().copied();
-        if let Some(first) = others.next() {
-            self.look_for(core, now, first);
+    pub(crate) fn look_for_inviter(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        inviter: Option<Incarnation>,
+        addresses: &[SocketAddr],
+    ) {
+        self.tried.retain(|_, search| search.group != Some(group));
+        for (place, &address) in addresses.iter().enumerate() {
+            if core.endpoint.add_peer(now, address) && place == 0 && !core.config.addresses.contains(&address)
+            {
+                self.tried
+                    .insert(address, Search { group: Some(group), inviter, ..Search::new(now, addresses) });
+            }
         }
-        others.for_each(|address| _ = core.endpoint.add_peer(now, address));
     }
 
     /// Looks for a peer at an address that the user has typed.
@@ -70,7 +114,7 @@ impl Peers {
         } else if let Some(user) = core.endpoint.user_at(address) {
             core.notice(re, Notice::PeerMet { user, address });
         } else {
-            self.tried.insert(address, Some(now + SILENT_AFTER));
+            self.tried.insert(address, Search::new(now, &[]));
             core.notice(re, Notice::PeerTried { host: HostName::Address(address) });
         }
     }
@@ -87,7 +131,11 @@ impl Peers {
 
 impl Part for Peers {
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let silent = self.tried.values().flatten().map(|&at| (at, "session: a peer has not answered"));
+        let silent = self
+            .tried
+            .values()
+            .filter_map(|search| search.report_at)
+            .map(|at| (at, "session: a peer has not answered"));
         let called = self.called_until.map(|at| (at, "session: no answer in the local network"));
         let next = silent.chain(called).min()?;
         Some(Wakeup { at: next.0, reason: next.1 })
@@ -95,8 +143,8 @@ impl Part for Peers {
 
     /// Reports the searches that have had no result in time. They continue.
     fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        for (address, at) in &mut self.tried {
-            if at.take_if(|at| *at <= now).is_some() {
+        for (address, search) in &mut self.tried {
+            if search.report_at.take_if(|at| *at <= now).is_some() && !search.is_needless(core, now) {
                 let same_family = |own: &&SocketAddr| own.is_ipv4() == address.is_ipv4();
                 let from = core.config.addresses.iter().find(same_family).copied();
                 core.notice(None, Notice::PeerSilent { address: *address, from });

@@ -19,17 +19,22 @@ use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
 
 impl PrivateMessages {
-    /// Accepts all messages to a known user who is away. They wait on this node's disk.
-    pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
+    /// Puts all messages to a user on this node's disk, and reports them as sent. Returns whether any was not.
+    pub(super) fn accept(&mut self, core: &mut Core, to: UserName) -> bool {
         let accepted = self.queues.accept(to);
         for message in &accepted {
             core.record_sent(message.re, to, message.id, message.text.clone());
         }
-        if !accepted.is_empty() {
+        core.push(Effect::RetryLines);
+        !accepted.is_empty()
+    }
+
+    /// Accepts all messages to a user whom neither this node nor a tracker can serve now. They wait here.
+    pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
+        if self.accept(core, to) {
             core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
         }
         self.queues.pause(now, to);
-        core.push(Effect::RetryLines);
     }
 
     /// Gives the tracker the messages to a user who is away, one after the other.
@@ -49,7 +54,8 @@ impl PrivateMessages {
             );
             return self.refuse_unsent(core, now, to, (ErrorCode::KeyMismatch, text));
         }
-        self.hold(core, now, to);
+        self.accept(core, to);
+        self.queues.pause(now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
@@ -90,7 +96,11 @@ impl PrivateMessages {
                     core.notice(None, Notice::Account(AccountNotice::LetterDelayed { user: to }));
                 }
             }
-            Err(_) => {}
+            Err(_) => {
+                if self.queues.note_unconfirmed(to, id).is_some() {
+                    core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
+                }
+            }
         }
         self.queues.pause(now, to);
     }

@@ -18,17 +18,18 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{self, Correspondent, SendError};
 use decury::machine::Wakeup;
+use decury::wire::CARDS;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::journal_record::UnconfirmedMessage;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
-use crate::model::{DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
+use crate::model::{AccountNotice, DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Part, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -38,6 +39,8 @@ use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// Time to wait for an unreachable user if there is no tracker.
 const SOUGHT_FOR: Duration = Duration::from_secs(1);
+/// Time for the card of a new peer. A node of the library never shows one.
+const CARD_WITHIN: Duration = Duration::from_secs(5);
 
 /// The private messages from this node, and where their receivers are.
 #[derive(Clone, Debug)]
@@ -45,6 +48,8 @@ pub(crate) struct PrivateMessages {
     queues: PrivateQueues,
     /// The display name that each user's mailbox has got in this run.
     introduced: BTreeMap<UserName, DisplayName>,
+    /// Until when a message with a group's key waits for the card of each node.
+    cards_due: BTreeMap<Incarnation, Instant>,
 }
 
 impl PrivateMessages {
@@ -52,7 +57,7 @@ impl PrivateMessages {
     pub(crate) fn new(outbox: Vec<UnconfirmedMessage>) -> PrivateMessages {
         let mut queues = PrivateQueues::default();
         queues.restore(outbox);
-        PrivateMessages { queues, introduced: BTreeMap::new() }
+        PrivateMessages { queues, introduced: BTreeMap::new(), cards_due: BTreeMap::new() }
     }
 
     /// Whether a message to this user has not been sent yet.
@@ -100,6 +105,12 @@ impl PrivateMessages {
             let id = self.queues.next_id(to, || core.endpoint.reserve_id());
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
                 self.look_for(core, now, to);
+            }
+            // The question to the tracker stays open, but its answer may take longer than the program runs.
+            let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.is_signed_in();
+            if is_stuck && core.keeps_unsent() && core.other_with_name(to).is_none() && self.accept(core, to)
+            {
+                core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
             }
         } else if core.config.input_can_wait {
             return Some(text);
@@ -159,6 +170,22 @@ impl PrivateMessages {
         core.push(Effect::RetryLines);
         let to = node.name;
         while let Some(message) = self.queues.next(to) {
+            // A visitor gets a key only together with its host. This node may not have known it as one.
+            let has_key = message.re.is_none() && private_codec::is_follow_text(&message.text);
+            if has_key && may_show_card(core, node.incarnation) {
+                let until = *self.cards_due.entry(node.incarnation).or_insert(now + CARD_WITHIN);
+                if now < until {
+                    return self.queues.set_stage(to, QueueStage::Full { again: now + AGAIN_AFTER });
+                }
+            }
+            self.cards_due.remove(&node.incarnation);
+            if has_key && core.host_tag(node.incarnation).is_some() {
+                let id = message.id;
+                self.queues.settle(to, id);
+                self.queues.set_stage(to, QueueStage::InFlight);
+                core.append(JournalRecord::Settled { id });
+                continue;
+            }
             let payload = private_codec::encode(message.id, &message.text);
             match core.endpoint.send_private(now, node, payload) {
                 Ok(id) => {
@@ -201,19 +228,39 @@ impl PrivateMessages {
                 return self.write_letters(core, outbox, now, to, key);
             }
             Whereabouts::Unknown(_) if core.known_users.key(to).is_some() => return self.hold(core, now, to),
+            Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
+                return self.hold(core, now, to);
+            }
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
                 (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))
             }
             Whereabouts::OutOfReach(None, Silent)
             | Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::Away)) => not_here(to),
-            Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::NoSuchUser)) => not_found(core, to),
+            Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::NoSuchUser)) => {
+                if core.keeps_unsent() && !core.seen().contains(&to) {
+                    self.drop_misaddressed(core, to);
+                }
+                not_found(core, to)
+            }
             Whereabouts::Unknown(_) => (
                 ErrorCode::TrackerUnavailable,
                 format!("{to} is in none of your groups, and no tracker answers; message not sent"),
             ),
         };
         self.refuse_unsent(core, now, to, refusal);
+    }
+
+    /// Gives up the messages that were accepted while no tracker could say that their receiver does not exist.
+    fn drop_misaddressed(&mut self, core: &mut Core, to: UserName) {
+        while let Some(id) =
+            self.queues.next(to).filter(|it| it.status != KnownStatus::Nothing).map(|it| it.id)
+            && let Some(PrivateMessage { re, text, .. }) = self.queues.settle(to, id)
+        {
+            let text = format!("unknown user {to}; {} is given up", private_codec::text(id, text).excerpt());
+            core.append(JournalRecord::Settled { id });
+            core.emit(SessionEvent::Error { re, code: ErrorCode::NoSuchUser, id: Some(id), text });
+        }
     }
 
     /// Refuses unsent messages, because their receiver cannot be reached. Sent messages continue to wait.
@@ -247,11 +294,13 @@ impl PrivateMessages {
     fn handle_unconfirmed(&mut self, core: &mut Core, now: Instant, to: UserName) {
         for PrivateMessage { re, id, text, .. } in self.queues.interrupt(now, to) {
             let text = private_codec::text(id, text).excerpt();
+            let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
             core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
             let text = private_codec::text(id, text).excerpt();
+            let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
             core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
@@ -262,6 +311,7 @@ impl PrivateMessages {
     pub(crate) fn end(&self, core: &mut Core) {
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
             let text = private_codec::text(id, text.clone()).excerpt();
+            let to = core.names().of(to);
             let text = match core.journal.is_in_trouble() {
                 true => format!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
                 false if core.config.is_guest => {
@@ -293,8 +343,14 @@ impl Part for PrivateMessages {
         self.queues.is_idle()
     }
 
-    /// Refuses all unsent messages at the end of the session, so that each line gets its answer.
+    /// Keeps the unsent messages for the next run, or refuses them, so that each line gets its answer.
     fn give_up(&mut self, core: &mut Core, _: Instant) {
+        for (to, _) in self.queues.waiting() {
+            let is_known = core.known_users.key(to).is_some() && !core.config.is_guest;
+            if is_known || (core.keeps_unsent() && !core.config.trackers.is_empty()) {
+                self.accept(core, to);
+            }
+        }
         for (message, stage) in self.queues.give_up() {
             match stage {
                 QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
@@ -334,11 +390,18 @@ fn receive(
             core.note_seen(from);
             core.note_key_of(id_here.sender.incarnation);
         }
-        if is_welcome && !core.is_blocked(from, None) {
+        let is_key_for_visitor = core.host.is_some() && private_codec::is_follow_text(&text);
+        if is_welcome && !is_key_for_visitor && !core.is_blocked(from, None) {
             core.record_private(from, id, text, false);
         }
     }
     core.accept_when_stored(now, id_here);
+}
+
+/// Whether a node's card is missing, although its program may send one.
+fn may_show_card(core: &Core, node: Incarnation) -> bool {
+    core.endpoint.card(node).is_none()
+        && core.endpoint.shared_capabilities(node).is_none_or(|shared| shared.has(CARDS))
 }
 
 /// The error for messages that are not sent.

@@ -28,6 +28,8 @@ const AWAY_USERS_MAX: usize = 64;
 const AWAY_FOR: Duration = Duration::from_secs(1);
 /// The longest pause between two searches for an absent user.
 const AWAY_FOR_MAX: Duration = Duration::from_secs(8);
+/// How far the time in a message's number may be ahead of the clock, in microseconds.
+const AHEAD_MAX: u64 = 1_000_000;
 
 /// A private message from this node.
 #[derive(Clone, Debug)]
@@ -62,7 +64,7 @@ pub(crate) enum QueueStage {
     Asking,
     /// The tracker's answer to a letter with the first message that it does not have.
     Posting,
-    /// Room in the endpoint.
+    /// Room in the endpoint, or the receiver's card.
     Full {
         /// When to try again.
         again: Instant,
@@ -143,9 +145,14 @@ impl PrivateQueues {
         })
     }
 
-    /// Gives the next message at least this number.
-    pub(super) fn skip_to(&mut self, count: u64) {
-        self.count = self.count.max(count.saturating_sub(1));
+    /// Gives the next message this time of day as its number, unless that is unknown (0).
+    pub(super) fn skip_to(&mut self, time: u64) {
+        // The numbers of one sender only rise, so a clock that is set back needs a new sender.
+        if time > 0 && self.count.saturating_sub(time) > AHEAD_MAX {
+            self.sender = None;
+            self.count = 0;
+        }
+        self.count = self.count.max(time.saturating_sub(1));
     }
 
     /// Returns the id of the next message. `sender` provides a unique sender.
@@ -377,7 +384,7 @@ impl PrivateQueues {
         queue.messages.extend(renamed.messages.into_iter().map(|message| PrivateMessage { to, ..message }));
         // Those of former runs come first.
         let place = |PrivateMessage { id, .. }: &PrivateMessage| {
-            (Some(id.sender.incarnation) == this_run).then_some(id.count)
+            (Some(id.sender.incarnation) == this_run).then_some((id.sender.join, id.count))
         };
         queue.messages.make_contiguous().sort_by_key(place);
     }

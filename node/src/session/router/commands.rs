@@ -36,7 +36,7 @@ impl Command {
     }
 
     /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
-    fn keyed_group(&self) -> Option<GroupName> {
+    pub(super) fn keyed_group(&self) -> Option<GroupName> {
         match self {
             Command::CreateSecret { group, .. } => Some(*group),
             Command::Accept { invitation } => Some(invitation.group),
@@ -111,7 +111,7 @@ impl Session {
             Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
             Command::Info { message } => match self.groups.resolve(None, message) {
                 Some(id) => progress::emit_info(core, &self.keeper, re, id, self.groups.joined()),
-                None => core.error(re, ErrorCode::BadCommand, groups::unknown(message)),
+                None => core.error(re, ErrorCode::BadCommand, groups::unknown(core, message)),
             },
             Command::Notify { of } => core.notice(re, Notice::Alerts { of }),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
@@ -121,7 +121,11 @@ impl Session {
             Command::SendFile { chats, path } => {
                 self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
             }
-            Command::Files => core.emit(SessionEvent::Files { re, files: self.files.list() }),
+            Command::Files => {
+                let mut files = self.files.list();
+                files.retain(|file| !core.is_blocked(file.from, None));
+                core.emit(SessionEvent::Files { re, files });
+            }
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
             Command::Find { words } => self.search(re, words),
@@ -151,6 +155,7 @@ impl Session {
     ///
     /// Its number must be above those of all such lines. Call this only while [`Session::wants_aside`] returns true.
     pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
+        self.core.is_attended = true;
         self.execute(now, request);
         self.settle(now);
     }
@@ -216,22 +221,49 @@ impl Session {
 
     /// Joins the group of an invitation through the node that wrote it.
     fn accept(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
-        let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
+        let &Invitation { inviter, group, order, .. } = invitation;
         let is_mine = inviter == self.core.endpoint.incarnation();
+        if self.groups.is_superseded(&self.core, invitation) {
+            return self.replace_invitation(now, re, invitation);
+        }
         if !self.groups.accept_key(&mut self.core, re, invitation) {
             return;
         }
         if !is_mine {
-            self.peers.look_for_inviter(&mut self.core, now, addresses);
-            tracker_token::accept(&mut self.core, invitation);
-            if self.groups.is_empty() {
-                self.adoption.begin(&mut self.core, now, invitation);
-            }
+            self.seek_inviter(now, invitation);
         }
         if is_mine || self.groups.get(group).is_some() {
             return self.act_on(now, re, Some(group), GroupAction::Join(Some(order)));
         }
         self.groups.join_invited(&mut self.core, now, re, invitation);
+    }
+
+    /// Looks for the node that wrote an invitation, directly and at its tracker.
+    fn seek_inviter(&mut self, now: Instant, invitation: &Invitation) {
+        let (core, group) = (&mut self.core, invitation.group);
+        self.peers.look_for_inviter(core, now, group, Some(invitation.inviter), &invitation.addresses);
+        tracker_token::accept(core, invitation);
+        if self.groups.is_empty() || self.groups.has_only_pending(group) {
+            self.adoption.begin(core, now, invitation);
+        }
+        self.groups.renew_pending(core, invitation);
+    }
+
+    /// Accepts an invitation in the place of one that no member has answered.
+    fn replace_invitation(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
+        let &Invitation { group, order, key, .. } = invitation;
+        if let Some(key) = key.filter(|_| self.groups.may_carry_over(group, order)) {
+            self.facts.replace_key(&mut self.core, now, group, key, order);
+            self.seek_inviter(now, invitation);
+            self.groups.rejoin_invited(&mut self.core, now, re, invitation);
+        } else {
+            if self.groups.is_member(group) {
+                self.groups.leave_on_request(&mut self.core, now, None, group);
+            }
+            let command = Command::Accept { invitation: Box::new(invitation.clone()) };
+            self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
+        }
+        self.groups.choose(&mut self.core, re, group);
     }
 
     /// Requests earlier messages, by default those of the current group.

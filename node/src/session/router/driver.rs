@@ -137,6 +137,7 @@ impl StreamMachine for Session {
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
         self.detect_sleep(now);
+        self.sign_in.handle_bytes(&mut self.core, now);
         self.core.tracker.handle_bytes(now, stream, bytes);
         self.settle(now);
     }

@@ -26,6 +26,7 @@ impl Session {
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(now, outside_address(from), &mut datagram.to_vec());
             } else if !self.advance(now) {
+                self.waiting.save(&mut self.core, &self.groups);
                 return;
             }
         }
@@ -70,7 +71,10 @@ impl Session {
                 self.write(now, re, to, extra.encode());
             }
             Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
-            Effect::ShareFacts => self.facts.share(core, &self.groups, now),
+            Effect::ShareFacts => {
+                self.facts.show_changes(core, &self.groups);
+                self.facts.share(core, &self.groups, now);
+            }
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
             Effect::Rekeyed(group) => self.keeper.handle_rekeyed(core, now, group),
             Effect::Expelled(group) => self.act_on(now, None, Some(group), GroupAction::Leave),

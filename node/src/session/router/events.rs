@@ -110,15 +110,14 @@ impl Session {
         core.note_received(now, Some(group), id, message.sent_at);
         if caught_up {
             core.note_seen(from);
+            self.groups.note_shared(group);
         }
         let label = core.label(&message);
         let written_at = label.as_ref().and_then(|label| Stamp::micros(label));
         self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
         core.record_delivery(group, stored, caught_up, written_at);
         match payload::hidden(Chat::Group(group), &message.payload) {
-            Some(Extra::Title(version, title)) => {
-                self.facts.handle_title(core, now, group, from, (version, title))
-            }
+            Some(Extra::Title(..)) => self.facts.handle_title(core, now, group, &StoredMessage::of(&message)),
             // The store reports what an amendment changes.
             Some(_) => {}
             None if core.is_blocked(from, message.proof.as_ref().map(|proof| proof.author)) => {}

@@ -56,6 +56,7 @@ impl Session {
 
     /// Starts to leave all groups. Every unanswered line gets its answer.
     pub(crate) fn leave_all(&mut self, now: Instant, end: Instant) {
+        self.waiting.save(&mut self.core, &self.groups);
         self.core.phase = SessionPhase::Leaving { end };
         self.for_each_part(|part, core| part.give_up(core, now));
     }

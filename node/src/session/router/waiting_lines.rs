@@ -8,9 +8,11 @@ use decury::base::time::Instant;
 use decury::endpoint::SendError;
 use decury::order::Order;
 
-use crate::model::journal_record::ExportRequest;
-use crate::model::{Chat, ErrorCode, HistoryPart, InputLine, Management};
+use crate::model::journal_record::{ExportRequest, UnsentLine};
+use crate::model::payload::group_codec;
+use crate::model::{Chat, ErrorCode, HistoryPart, InputLine, JournalRecord, Management, SessionEvent};
 use crate::session::context::{Core, Part};
+use crate::session::groups::Groups;
 
 /// The number of lines that can wait. Further lines fail with `busy`.
 const WAITING_MAX: usize = 64;
@@ -19,9 +21,47 @@ const WAITING_MAX: usize = 64;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WaitingLines {
     lines: VecDeque<WaitingLine>,
+    /// The messages among them that the store has.
+    saved: Vec<UnsentLine>,
 }
 
 impl WaitingLines {
+    /// Restores the messages that a former run could not send.
+    pub(crate) fn new(saved: Vec<UnsentLine>) -> WaitingLines {
+        let waiting = |line: &UnsentLine| {
+            let action = GroupAction::Send(line.payload.clone());
+            WaitingLine::Task(GroupCommand { re: None, group: line.group, action })
+        };
+        WaitingLines { lines: saved.iter().map(waiting).collect(), saved }
+    }
+
+    /// Keeps a person's messages in the store for as long as they wait for their groups.
+    pub(super) fn save(&mut self, core: &mut Core, groups: &Groups) {
+        if core.phase.is_over() || (self.saved.is_empty() && !core.keeps_unsent()) {
+            return;
+        }
+        let mut unsent = Vec::new();
+        for (group, payload) in self.lines.iter().filter_map(WaitingLine::group_message) {
+            // A line behind a departure or an invitation is meant for another group of the same name.
+            let is_meant = !groups.is_leaving(group) && !self.lines.iter().any(|line| line.replaces(group));
+            let Some(state) = groups.get(group).filter(|_| is_meant) else { continue };
+            // A pipe that waits for room in the window would write each of its lines twice.
+            if !state.is_member() || !core.config.input_can_wait || self.is_saved(group, payload) {
+                let key = core.secrets.key(group);
+                unsent.push(UnsentLine { group, order: state.order(), key, payload: payload.clone() });
+            }
+        }
+        if unsent != self.saved {
+            let kept = unsent.iter().zip(&self.saved).take_while(|(new, old)| new == old).count();
+            core.append(JournalRecord::Unsent { kept, added: unsent[kept..].to_vec() });
+            self.saved = unsent;
+        }
+    }
+
+    fn is_saved(&self, group: GroupName, payload: &Bytes) -> bool {
+        self.saved.iter().any(|line| line.group == group && line.payload == payload)
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.lines.len()
     }
@@ -73,7 +113,19 @@ impl WaitingLines {
         let waiting = std::mem::take(&mut self.lines).into_iter();
         let (lost, rest): (VecDeque<WaitingLine>, _) = waiting.partition(|line| line.is_for(group));
         self.lines = rest;
-        lost.into_iter().for_each(|line| core.not_a_member(line.re(), group));
+        for line in lost {
+            match line.group_message() {
+                // The line is from a former run, so the user cannot tell which one is meant.
+                Some((_, payload)) if line.re().is_none() => {
+                    let text = format!(
+                        "you are not in #{group}, so this was not sent: {}",
+                        group_codec::decode(payload).safe()
+                    );
+                    core.error(None, ErrorCode::NotAMember, text);
+                }
+                _ => core.not_a_member(line.re(), group),
+            }
+        }
     }
 
     /// Removes all lines, for another attempt.
@@ -84,7 +136,21 @@ impl WaitingLines {
 
 impl Part for WaitingLines {
     fn give_up(&mut self, core: &mut Core, _: Instant) {
-        self.lines.drain(..).for_each(|line| core.abandoned(line.re()));
+        for line in self.take() {
+            match line.group_message() {
+                Some((group, payload)) if self.is_saved(group, payload) && !core.journal.is_in_trouble() => {
+                    let text = group_codec::decode(payload).excerpt();
+                    let text = format!("you are not in #{group} yet; {text} will be sent at the next start");
+                    core.emit_when_stored(SessionEvent::Error {
+                        re: line.re(),
+                        code: ErrorCode::Abandoned,
+                        id: None,
+                        text,
+                    });
+                }
+                _ => core.abandoned(line.re()),
+            }
+        }
     }
 
     fn is_idle(&self, _: &Core) -> bool {
@@ -141,6 +207,25 @@ impl WaitingLine {
             | WaitingLine::History { re, .. }
             | WaitingLine::Export { re, .. }
             | WaitingLine::Search { re, .. } => *re,
+        }
+    }
+
+    /// Returns the group and the payload, if the line is a message to a group.
+    fn group_message(&self) -> Option<(GroupName, &Bytes)> {
+        match self {
+            WaitingLine::Task(GroupCommand { group, action: GroupAction::Send(payload), .. }) => {
+                Some((*group, payload))
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the line leaves this group, or gives its name another key.
+    fn replaces(&self, group: GroupName) -> bool {
+        match self {
+            WaitingLine::Task(task) => task.group == group && matches!(task.action, GroupAction::Leave),
+            WaitingLine::Again(line) => line.command.keyed_group() == Some(group),
+            _ => false,
         }
     }
 

@@ -7,7 +7,7 @@ use decury_tracker::protocol::mail::LetterPart;
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
 use super::{SECOND, code, is_stored, quit};
-use crate::model::{ErrorCode, SessionEvent};
+use crate::model::{Command, ErrorCode, InputLine, SessionEvent};
 use crate::session::Session;
 use crate::session::context::Answer;
 use decury_tracker::client::{Reply, TrackerQuestion};
@@ -43,12 +43,11 @@ fn a_join_is_asked_again() {
 #[test]
 fn a_piped_join_fails_in_time_although_it_replaces_one_that_waits() {
     let mut world = SessionWorld::with(&["ann"]);
-    world.join(0, "!j lobby");
-    world.kill(0);
     world.stop_tracker();
-    let ann = world.restart(0);
+    let command = Command::Join { group: group("lobby"), order: None };
+    world.nodes[0].session.submit(world.now, InputLine { re: None, command });
     world.pass(20 * SECOND);
-    assert_eq!(code(&world.answer(ann, "!j lobby")), Some(ErrorCode::TrackerUnavailable));
+    assert_eq!(code(&world.answer(0, "!j lobby")), Some(ErrorCode::TrackerUnavailable));
 }
 
 #[test]

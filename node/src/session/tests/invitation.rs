@@ -141,3 +141,16 @@ fn leaving_ends_a_pending_invitation() {
     world.answer(1, "!e");
     assert!(world.nodes[1].memory.restored().pending.is_empty());
 }
+
+#[test]
+fn a_dead_address_of_an_inviter_is_reported_only_if_no_other_one_answers() {
+    for (second, is_reported) in [(address(0), false), (address(8), true)] {
+        let mut world = strangers(&["ann", "bob"]);
+        world.join(0, "!j lobby");
+        let addresses = [address(9), second].into_iter().collect();
+        let invitation = Invitation { addresses, ..invite(&mut world, 0) };
+        accept(&mut world, 1, &invitation);
+        world.pass(10 * SECOND);
+        assert_eq!(world.nodes[1].events.iter().any(|event| is_notice(event, "peer_silent")), is_reported);
+    }
+}

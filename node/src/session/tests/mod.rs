@@ -14,6 +14,7 @@ mod mailbox;
 mod nearby;
 mod network;
 mod peers;
+mod people;
 mod private;
 mod reachability;
 mod returning;
@@ -21,6 +22,7 @@ mod secret;
 mod shown;
 mod shutdown;
 mod sleep;
+mod tracker_trouble;
 mod world;
 
 use std::time::Duration;
@@ -108,6 +110,9 @@ fn a_name_that_is_taken_ends_the_session() {
         panic!()
     };
     assert_eq!(code(refused), Some(ErrorCode::NameTaken));
+    for advice in ["lost", "identity import", "tracker forget ann", "--name"] {
+        assert!(format!("{refused:?}").contains(advice), "{advice}");
+    }
     assert!(matches!(world.nodes[other].session.ended(), Some(super::Ending::Refused(_))));
 }
 

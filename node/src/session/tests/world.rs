@@ -1,4 +1,4 @@
-//! A test world of sessions, one tracker, and a network with a delay of one millisecond.
+//! A test world of sessions, one tracker, and a network with a constant delay.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -21,12 +21,9 @@ use crate::model::{
     Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, SessionEvent,
     StoreReply, StoreTask,
 };
-use crate::session::{Session, SessionConfig};
+use crate::session::{Session, SessionConfig, TrackerChoice};
 use crate::store::memory::Memory;
 use crate::user_files::UserFileDisk;
-
-/// The network's delay for a datagram.
-const DELAY: Duration = Duration::from_millis(1);
 
 pub(super) struct SessionWorld {
     pub(super) now: Instant,
@@ -40,6 +37,9 @@ pub(super) struct SessionWorld {
     datagrams: VecDeque<(Instant, usize, SocketAddr, Vec<u8>)>,
     /// The number of datagrams that nodes have sent.
     pub(super) sent: usize,
+    /// The network's delay for a datagram.
+    pub(super) delay: Duration,
+    pub(super) tracker_choice: TrackerChoice,
     /// The trackers in the configuration of new nodes.
     pub(super) trackers: Vec<HostName>,
     pub(super) peers: Vec<SocketAddr>,
@@ -161,6 +161,8 @@ impl SessionWorld {
             datagrams: VecDeque::new(),
             trackers: vec![tracker_address().into()],
             sent: 0,
+            delay: Duration::from_millis(1),
+            tracker_choice: TrackerChoice::Fixed,
             peers: Vec::new(),
             discover: false,
             lists_nearby: false,
@@ -227,7 +229,7 @@ impl SessionWorld {
             is_guest: !self.has_accounts,
             tracker_key: None,
             tracker_token: None,
-            tracker_choice: Default::default(),
+            tracker_choice: self.tracker_choice,
             addresses: [address(node)].into_iter().collect(),
             trackers: self.trackers.clone(),
             port: address(node).port(),
@@ -413,7 +415,7 @@ impl SessionWorld {
             let to = (0..self.nodes.len()).find(is_there);
             for bytes in to.into_iter().flat_map(|_| transmit.datagrams()) {
                 let to = to.unwrap_or_default();
-                self.datagrams.push_back((now + DELAY, to, address(node), bytes.to_vec()));
+                self.datagrams.push_back((now + self.delay, to, address(node), bytes.to_vec()));
             }
         }
         // Discards announcements for the local network, since no node receives them.
@@ -552,8 +554,10 @@ impl SessionNode {
         for record in self.waiting.drain(..) {
             assert!(self.memory.append(now.as_micros(), record.clone()), "kept twice: {record:?}");
         }
+        for review in self.memory.take_reviews() {
+            self.session.handle_store_reply(now, review);
+        }
         self.session.handle_store_reply(now, StoreReply::Stored(self.records));
-        self.memory.take_reviews().for_each(|review| self.session.handle_store_reply(now, review));
     }
 
     /// Returns the number of stored records.
