@@ -196,12 +196,14 @@ fn a_block_hides_a_user_also_after_a_restart_until_it_ends() {
     eve.event("the receipt", |event| event["id"] == whisper && event["state"] == "delivered");
     send(&mut eve, "boo");
     send(&mut eve, "!topic after");
-    ann.event("the title", |event| event["event"] == "topic");
+    quit(eve);
+    ann.event("her departure", |event| event["event"] == "view" && event["left"] == json!(["eve"]));
     assert_eq!(history(&mut ann, "lobby"), [Value::Null; 0]);
     assert!(ann.until("nothing of eve", |said| Some(
-        said.lines.iter().all(|it| it["text"] != "boo" && it["text"] != "psst")
+        said.lines.iter().all(|it| it["text"] != "boo" && it["text"] != "psst" && it["event"] != "topic")
     )));
     ask(&mut ann, "!unblock eve");
+    ann.event("the title", |event| event["event"] == "topic");
     assert_eq!(history(&mut ann, "lobby")[0]["text"], "boo");
     assert!(!is_on_disk(&world.data("ann"), "psst"));
 }

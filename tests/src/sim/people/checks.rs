@@ -168,6 +168,10 @@ impl<'a> End<'a> {
         let situations = [
             (left.iter().collect::<BTreeSet<_>>().len() < left.len(), "runs with concurrent removals"),
             (gone.contains(&ADMIN), "runs that remove the admin"),
+            (
+                self.setup.visit.is_some_and(|visit| gone.contains(&visit.host)),
+                "runs that remove a visitor's host",
+            ),
             (is_void, "excused: a removal by a removed admin is void"),
         ];
         self.reached.extend(situations.into_iter().filter_map(|(is_so, what)| is_so.then_some(what)));

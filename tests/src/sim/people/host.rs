@@ -54,6 +54,10 @@ pub(super) struct PersonHost {
     is_stopped: bool,
 }
 
+fn secret(host: HostId) -> UserSecret {
+    UserSecret::from_bytes(&[host.0 as u8; 32])
+}
+
 fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
     let peers = setup.users().filter(|peer| *peer != boot.host && setup.tracker.is_none());
     SessionConfig {
@@ -82,7 +86,7 @@ impl PersonHost {
         let (host, mut rng) = (boot.host, Rng::from_seed(boot.seed));
         let disk = match &boot.disk {
             Some(Disk::Node(disk)) => Memory::clone(disk),
-            _ => Memory::new(boot.name, UserSecret::from_bytes(&[host.0 as u8; 32])),
+            _ => Memory::new(boot.name, secret(host)),
         };
         let (mut restored, mut journal) = (disk.restored(), shared.borrow_mut());
         if std::mem::take(&mut journal.user(host).has_resisted) {
@@ -104,8 +108,18 @@ impl PersonHost {
             user.shown.extend(lines.map(|line| ((chat, line.id), Revision::of(&line.text))));
         }
         (user.view, user.offers, user.title, user.disk) = (None, None, None, Some(disk.clone()));
+        let visit = setup.visit.filter(|visit| visit.visitor == host).filter(|visit| {
+            if visit.is_undeclared {
+                !disk.restored().groups.is_empty()
+            } else {
+                !journal.users[&FOUNDER].removed.contains(&visit.host)
+            }
+        });
         drop(journal);
         let mut session = Session::new(config(&boot, &setup), restored, boot.now);
+        if let Some(visit) = visit {
+            session.confine(secret(visit.host).key());
+        }
         session.set_epoch(boot.now, Setup::epoch(host));
         PersonHost {
             setup,
@@ -244,7 +258,8 @@ impl PersonHost {
             }
             SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => user.has_gap = true,
             SessionEvent::Notice { re, notice: Notice::People(PeopleNotice::Removed(_, removed)) } => {
-                user.removed.insert(host_of(removed));
+                let removed = [Some(host_of(removed)), self.setup.visitor_of(host_of(removed))];
+                user.removed.extend(removed.iter().flatten());
                 if re.is_some() {
                     let is_away = user.view.as_ref().is_some_and(|(_, members)| *members != self.known);
                     journal.count(if is_away {
@@ -252,11 +267,9 @@ impl PersonHost {
                     } else {
                         "removals with all here"
                     });
-                    journal.note_removal(Removal {
-                        by: self.host,
-                        user: host_of(removed),
-                        known: self.known.clone(),
-                    });
+                    for user in removed.into_iter().flatten() {
+                        journal.note_removal(Removal { by: self.host, user, known: self.known.clone() });
+                    }
                 }
             }
             _ => {}

@@ -138,13 +138,14 @@ impl Journal {
         self.users[&host].disk.as_ref()?.restored().facts.remove(&setup.group)?.facts.charter
     }
 
-    /// Returns the removed users, as the founder has them. An admin's removal is void if the founder has removed that admin
-    /// without knowing of it.
+    /// Returns the removed users, as the founder has them, and their visitors. An admin's removal is void if the founder has
+    /// removed that admin without knowing of it.
     pub(super) fn gone(&self, setup: &Setup) -> BTreeSet<HostId> {
         let gone = self.charter(setup, FOUNDER).map(|charter| charter.gone()).unwrap_or_default();
         let is_gone =
             |user: &User| user.disk.as_ref().is_some_and(|it| gone.contains(&it.restored().user.key()));
-        self.users.iter().filter(|(_, user)| is_gone(user)).map(|(host, _)| *host).collect()
+        let removed = self.users.iter().filter(|(_, user)| is_gone(user)).map(|(host, _)| *host);
+        removed.flat_map(|host| [Some(host), setup.visitor_of(host)]).flatten().collect()
     }
 
     /// Notes a removal. If it follows a void one of the same user, only this one hides texts from that user.

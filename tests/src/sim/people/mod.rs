@@ -61,11 +61,41 @@ struct Setup {
     suspect_after: Duration,
     /// The user whose store claims that all messages are the user's own, so that the node sends forged amendments.
     forger: HostId,
+    visit: Option<Visit>,
+}
+
+/// A member who is the visitor of another one.
+#[derive(Clone, Copy, Debug)]
+struct Visit {
+    visitor: HostId,
+    host: HostId,
+    /// Whether the visitor's first node names no host, like one of release 0.2.0. It ends before the first removal.
+    ///
+    /// Otherwise a removed host goes on to use the visitor's key in an ordinary node.
+    is_undeclared: bool,
+}
+
+impl Visit {
+    fn draw(mut rng: Rng, members: usize) -> Option<Visit> {
+        (members > 3 && rng.chance(1, 2)).then(|| Visit {
+            visitor: HostId(members - 1),
+            host: HostId(1 + rng.below(members as u64 - 2) as usize),
+            is_undeclared: rng.chance(1, 3),
+        })
+    }
 }
 
 impl Setup {
     fn users(&self) -> impl Iterator<Item = HostId> + use<> {
         (0..self.clocks.len()).map(HostId)
+    }
+
+    fn is_visitor(&self, user: HostId) -> bool {
+        self.visit.is_some_and(|visit| visit.visitor == user)
+    }
+
+    fn visitor_of(&self, host: HostId) -> Option<HostId> {
+        self.visit.filter(|visit| visit.host == host).map(|visit| visit.visitor)
     }
 
     fn newcomer(&self) -> HostId {
@@ -112,6 +142,7 @@ impl PeopleRun<'_> {
             tracker: rng.chance(2, 3).then_some(HostId(members + 1)),
             suspect_after: Duration::from_millis([1_000, 2_000, 3_000][rng.below(3) as usize]),
             forger: HostId(rng.below(members as u64) as usize),
+            visit: Visit::draw(Rng::from_seed(seed.rotate_left(32)), members),
         });
         world.is_sealed = true;
         for (host, &clock) in setup.users().zip(&setup.clocks) {
@@ -192,10 +223,14 @@ impl PeopleRun<'_> {
         self.type_lines(FOUNDER, [format!("!admin {ADMIN}")]);
         self.subscribers =
             members.into_iter().filter(|_| tracker.is_some() && self.rng.chance(2, 3)).collect();
+        self.subscribers.retain(|user| !self.setup.is_visitor(*user));
         for host in self.subscribers.clone() {
             self.type_lines(host, [format!("!keep {group} on")]);
         }
         self.world.run_for(Duration::from_secs(1));
+        if let Some(visit) = self.setup.visit.filter(|visit| visit.is_undeclared) {
+            self.world.kill(visit.visitor);
+        }
         Ok(())
     }
 

@@ -73,7 +73,11 @@ impl PeopleRun<'_> {
             (6, Some(id), _) => format!("!unsend {id}"),
             (7, ..) => format!("!topic {text}"),
             (8, ..) => format!("!nick Name {}", self.serial),
-            (9 | 10, ..) => format!("!p {} {text}", self.pick_except(&[host])),
+            (9 | 10, ..) => match self.pick_except(&[host]) {
+                // A visitor drops the private messages of a member whom it has not met yet.
+                to if self.setup.is_visitor(to) && host == self.setup.newcomer() => text,
+                to => format!("!p {to} {text}"),
+            },
             _ => text,
         }
     }
