@@ -1,11 +1,11 @@
 //! The UDP socket.
 
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 
 use decury::io::{Driver, limits};
 use decury::machine::Transmit;
 
-use crate::support::{Post, datagram, turns_until, udp_driver};
+use crate::support::{Post, check_segmented_transmits, datagram, turns_until, udp_driver};
 
 #[test]
 fn a_datagram_arrives_with_its_senders_address() {
@@ -50,41 +50,7 @@ fn answers_leave_from_the_address_that_was_asked() {
 
 #[test]
 fn a_segmented_transmit_arrives_as_its_datagrams_however_many_they_are() {
-    let (mut alice, _) = udp_driver();
-    let (mut bob, bob_at) = udp_driver();
-    for count in [2, 10, 64, 100] {
-        let bytes: Vec<u8> = (0..count * 1_200 - 500).map(|i| (i / 1_200) as u8).collect();
-        let transmit = Transmit { to: bob_at, bytes, segment: Some(1_200) };
-        let expected: Vec<Vec<u8>> = transmit.datagrams().map(<[u8]>::to_vec).collect();
-        alice.transmit(&mut Post::sending([transmit]));
-
-        let mut at_bob = Post::default();
-        turns_until(&mut bob, |bob| {
-            bob.receive(&mut at_bob);
-            at_bob.received.len() == count
-        });
-        let arrived: Vec<Vec<u8>> = at_bob.received.into_iter().map(|(_, bytes)| bytes).collect();
-        assert_eq!(arrived, expected);
-    }
-    assert_eq!(alice.udp_stats().datagrams_lost, 0);
-}
-
-#[test]
-#[cfg(target_os = "linux")]
-fn datagrams_larger_than_the_links_mtu_arrive_all_the_same() {
-    use std::process::Command;
-
-    // A separate loopback interface needs a network namespace, which some systems refuse to ordinary users.
-    let mut alone = Command::new("unshare");
-    if !alone.args(["-rn", "true"]).status().is_ok_and(|status| status.success()) {
-        eprintln!("skipped: no network namespace here");
-        return;
-    }
-    let test = "datagrams::a_segmented_transmit_arrives_as_its_datagrams_however_many_they_are";
-    let script = format!("ip link set lo up mtu 1000 && exec \"$0\" --exact {test}");
-    let mut alone = Command::new("unshare");
-    alone.args(["-rn", "sh", "-c", script.as_str()]).arg(std::env::current_exe().unwrap());
-    assert!(alone.status().unwrap().success());
+    check_segmented_transmits();
 }
 
 #[test]
@@ -111,65 +77,6 @@ fn only_datagrams_that_cannot_be_sent_are_lost() {
     });
     assert_eq!(alice.udp_stats().datagrams_lost, 4);
     assert_eq!(alice.udp_stats().sends, 2, "offload still works");
-}
-
-/// Returns a driver with a socket for both IP families, if the machine has them.
-fn dual_driver() -> Option<(Driver, u16)> {
-    let mut driver = Driver::new().unwrap();
-    let at = driver.bind_udp("[::]:0".parse().unwrap()).unwrap();
-    assert!(at.ip().is_unspecified());
-    let has_ipv6 = at.is_ipv6() && UdpSocket::bind("[::1]:0").is_ok();
-    if !has_ipv6 {
-        eprintln!("skipped: no IPv6 here");
-    }
-    has_ipv6.then_some((driver, at.port()))
-}
-
-#[test]
-fn one_socket_talks_to_both_families_and_shows_each_as_it_is() {
-    let Some((mut bob, port)) = dual_driver() else { return };
-    for host in ["127.0.0.1", "::1"] {
-        let host: IpAddr = host.parse().unwrap();
-        let mut alice = Driver::new().unwrap();
-        let alice_at = alice.bind_udp(SocketAddr::new(host, 0)).unwrap();
-        let several = Transmit { to: (host, port).into(), bytes: b"onetwo".to_vec(), segment: Some(3) };
-        alice.transmit(&mut Post::sending([several]));
-        let mut at_bob = Post::default();
-        turns_until(&mut bob, |bob| {
-            bob.receive(&mut at_bob);
-            at_bob.received.len() == 2
-        });
-        assert_eq!(at_bob.received[0], (alice_at, b"one".to_vec()));
-
-        bob.transmit(&mut Post::sending([datagram(alice_at, b"back")]));
-        let mut at_alice = Post::default();
-        turns_until(&mut alice, |alice| {
-            alice.receive(&mut at_alice);
-            !at_alice.received.is_empty()
-        });
-        assert_eq!(at_alice.received, [((host, port).into(), b"back".to_vec())]);
-    }
-}
-
-#[test]
-fn an_invalid_datagram_does_not_end_offload() {
-    let Some((mut alice, _)) = dual_driver() else { return };
-    let mut only_v6 = Driver::new().unwrap();
-    only_v6.bind_udp("[::1]:0".parse().unwrap()).unwrap();
-    let (mut bob, bob_at) = udp_driver();
-    let invalid =
-        ["[fe80::1]:9", "[ff02::1]:9", "0.0.0.0:9"].map(|to| datagram(to.parse().unwrap(), b"lost"));
-    let mut post = Post::sending(invalid);
-    post.outgoing.push_back(Transmit { to: bob_at, bytes: b"onetwo".to_vec(), segment: Some(3) });
-    alice.transmit(&mut post);
-    only_v6.transmit(&mut Post::sending([datagram(bob_at, b"other family")]));
-    let mut at_bob = Post::default();
-    turns_until(&mut bob, |bob| {
-        bob.receive(&mut at_bob);
-        at_bob.received.len() == 2
-    });
-    assert_eq!((alice.udp_stats().datagrams_lost, alice.udp_stats().sends), (3, 1));
-    assert_eq!(only_v6.udp_stats().datagrams_lost, 1);
 }
 
 #[test]

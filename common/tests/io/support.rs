@@ -66,3 +66,24 @@ pub(crate) fn turns_until(driver: &mut Driver, mut done: impl FnMut(&mut Driver)
         driver.wait(Some(Wakeup { at, reason: "test" })).unwrap();
     }
 }
+
+/// Checks that a transmit of several datagrams arrives as those.
+pub(crate) fn check_segmented_transmits() {
+    let (mut alice, _) = udp_driver();
+    let (mut bob, bob_at) = udp_driver();
+    for count in [2, 10, 64, 100] {
+        let bytes: Vec<u8> = (0..count * 1_200 - 500).map(|i| (i / 1_200) as u8).collect();
+        let transmit = Transmit { to: bob_at, bytes, segment: Some(1_200) };
+        let expected: Vec<Vec<u8>> = transmit.datagrams().map(<[u8]>::to_vec).collect();
+        alice.transmit(&mut Post::sending([transmit]));
+
+        let mut at_bob = Post::default();
+        turns_until(&mut bob, |bob| {
+            bob.receive(&mut at_bob);
+            at_bob.received.len() == count
+        });
+        let arrived: Vec<Vec<u8>> = at_bob.received.into_iter().map(|(_, bytes)| bytes).collect();
+        assert_eq!(arrived, expected);
+    }
+    assert_eq!(alice.udp_stats().datagrams_lost, 0);
+}

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant as StdInstant};
 
 use decury::base::time::Instant;
 use decury::io::Driver;
+use decury::io::limits::OVERDUE_SLEEP;
 use decury::machine::{Machine, Wakeup};
 
 use crate::support::{PATIENCE, Post, udp_driver};
@@ -25,13 +26,14 @@ fn a_machine_that_never_moves_its_deadline_does_not_burn_the_processor() {
     let (mut driver, _) = udp_driver();
     let mut stuck = Post { wakeup: Some(Wakeup { at: Instant::ZERO, reason: "stuck" }), ..Post::default() };
     let began = StdInstant::now();
-    while began.elapsed() < Duration::from_secs(1) {
+    while stuck.timeouts < 200 {
+        assert!(began.elapsed() < PATIENCE, "it is not served");
         driver.wait(stuck.poll_timeout()).unwrap();
         driver.receive(&mut stuck);
         driver.transmit(&mut stuck);
     }
-    assert!(stuck.timeouts > 100, "it is served all the same: {}", stuck.timeouts);
-    assert!(driver.turns() < 5_100, "{} turns in a second", driver.turns());
+    // A busy machine only adds to this time.
+    assert!(began.elapsed() >= 190 * OVERDUE_SLEEP, "it has not slept between its turns");
 }
 
 #[test]
@@ -48,14 +50,17 @@ fn a_wakeup_comes_when_it_is_due() {
 #[test]
 fn a_wakeup_is_not_rounded_to_milliseconds() {
     let mut driver = Driver::new().unwrap();
-    let shortest = (0..50).map(|_| {
+    let began = StdInstant::now();
+    // A busy machine may delay any number of waits. With rounding, not a single one is short.
+    loop {
         let before = driver.clock().now();
         let at = before + Duration::from_micros(300);
         while driver.wait(Some(Wakeup { at, reason: "test" })).unwrap() < at {}
-        driver.now() - before
-    });
-    let shortest = shortest.min().unwrap();
-    assert!(shortest < Duration::from_micros(900), "{shortest:?} at best");
+        if driver.now() - before < Duration::from_micros(900) {
+            break;
+        }
+        assert!(began.elapsed() < PATIENCE, "every wait takes a millisecond");
+    }
 }
 
 #[test]

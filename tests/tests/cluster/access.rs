@@ -5,8 +5,8 @@ use std::process::Command;
 
 use serde_json::json;
 
-use crate::single_machine::{SingleMachine, ask_etcd, ask_etcd_as};
-use crate::{lists, logs};
+use super::single_machine::{SingleMachine, ask_etcd, ask_etcd_as};
+use super::{lists, logs};
 
 const SIGNED: &str = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE";
 const WITH_TLS: &str = "--cert-file member.pem --key-file member.key";

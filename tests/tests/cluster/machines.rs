@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use decury::identity::KeyPair;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
+use super::logs;
 use crate::harness::{RunningTracker, TestWorld};
-use crate::logs;
 use crate::process::{Process, program, signal};
 
 const COUNT: usize = 5;

@@ -7,11 +7,11 @@ use std::{env, fs};
 
 use serde_json::json;
 
+use super::machines::network;
+use super::single_machine::ask_etcd;
+use super::{eventually, lists, logs};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
-use crate::machines::network;
 use crate::process::{Process, program};
-use crate::single_machine::ask_etcd;
-use crate::{eventually, lists, logs};
 
 const PAGE: &str = include_str!("../../../docs/cluster.md");
 

@@ -4,10 +4,10 @@ use std::process::Command;
 
 use serde_json::json;
 
+use super::single_machine::{SingleMachine, ask_etcd};
+use super::{lists, logs, receipts};
 use crate::harness::is_sign_in;
 use crate::process::program;
-use crate::single_machine::{SingleMachine, ask_etcd};
-use crate::{lists, logs, receipts};
 
 pub(crate) fn compaction() {
     let machine = SingleMachine::new();
@@ -170,10 +170,10 @@ pub(crate) fn ban() {
     let node =
         |name, at: &str| world.start(name, &["--ui", "json", "--tracker", at, "--tracker-token", "sesame"]);
     let mut bob = node("bob", &second.address);
-    crate::eventually("bob at the other tracker", || operate("users").contains("online").then_some(()));
+    super::eventually("bob at the other tracker", || operate("users").contains("online").then_some(()));
     operate("ban bob");
     bob.event("the ban", |event| event["code"] == "banned");
-    crate::eventually("that bob is gone", || operate("users").contains("ago, banned").then_some(()));
+    super::eventually("that bob is gone", || operate("users").contains("ago, banned").then_some(()));
     bob.kill();
 
     let third = start("third");
@@ -181,7 +181,7 @@ pub(crate) fn ban() {
     bob.event("the ban", |event| event["code"] == "banned");
     assert_eq!(bob.ended().code, Some(1));
     operate("unban bob");
-    crate::eventually("the end of the ban", || {
+    super::eventually("the end of the ban", || {
         let mut bob = node("bob", &third.address);
         let outcome = bob.event("the sign-in", |event| event["code"] == "banned" || is_sign_in(event));
         bob.kill();

@@ -9,8 +9,8 @@ use decury_tracker::ask::status;
 use decury_tracker::store::etcd::ETCD_FORMAT;
 use serde_json::{Value, json};
 
-use crate::single_machine::{SingleMachine, ask_etcd};
-use crate::{eventually, lists, logs, receipts, waiting_letters};
+use super::single_machine::{SingleMachine, ask_etcd};
+use super::{eventually, lists, logs, receipts, waiting_letters};
 
 /// Passes connections on to a member, and records what clients send on each.
 struct RecordingProxy {

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use super::machines::network;
 use crate::harness::TestWorld;
-use crate::machines::network;
 use crate::process::{Process, program};
 
 /// A machine for one member and its trackers. All programs run in one directory.

@@ -33,9 +33,11 @@ fn script() -> PathBuf {
 
 /// Returns why this machine cannot run a lab with these kinds of connection, or `None` if it can.
 pub(crate) fn refused(network: &str) -> Option<String> {
-    let checked = Command::new(script()).args(["--check", "--network", network]).output();
-    let checked = checked.expect("scripts/lab runs");
-    (!checked.status.success()).then(|| String::from_utf8_lossy(&checked.stderr).trim().to_owned())
+    match Command::new(script()).args(["--check", "--network", network]).output() {
+        Ok(checked) if checked.status.success() => None,
+        Ok(checked) => Some(String::from_utf8_lossy(&checked.stderr).trim().to_owned()),
+        Err(error) => Some(format!("cannot run scripts/lab: {error}")),
+    }
 }
 
 impl TestLab {

@@ -1,7 +1,7 @@
-//! Tests of the programs on separate hosts: network namespaces, connected by a switch that can cut and impair links
-//! (`scripts/lab`).
+//! Tests of the programs on several hosts: in network namespaces, connected by a switch that can cut and impair links
+//! (`scripts/lab`), and around a cluster of etcd.
 //!
-//! If a machine does not permit that, one line says why, and these tests are reported as ignored.
+//! Not every machine can run them, so each test names its needs.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "all of this is tests, the helpers too")]
 
 #[path = "../e2e/harness.rs"]
@@ -13,49 +13,49 @@ mod process;
 
 mod address_change;
 mod capture;
+#[path = "../cluster/mod.rs"]
+mod cluster;
 mod first_minute;
 mod hosts;
 mod interfaces;
 mod library;
 mod library_node;
+mod needs;
 mod networks;
 mod partition;
+mod sockets;
 mod without_tracker;
 
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::Arguments;
+use needs::{Need, Needs};
 
 fn main() {
     library_node::run_if_asked();
     library::run_if_asked();
-    let one_network = trials(
-        "lan",
-        &[
-            address_change::ALL,
-            capture::ALL,
-            first_minute::ALL,
-            library::ALL,
-            partition::ALL,
-            without_tracker::ALL,
-        ]
-        .concat(),
-    );
-    let networks =
-        networks::ALL.iter().chain(interfaces::ALL).flat_map(|(network, tests)| trials(network, tests));
-    libtest_mimic::run(&Arguments::from_args(), one_network.into_iter().chain(networks).collect()).exit();
-}
+    sockets::run_if_asked();
 
-/// Returns these tests, ignored if this machine does not permit a lab with such hosts.
-fn trials(network: &str, tests: &[(&str, fn())]) -> Vec<Trial> {
-    let refused = hosts::refused(network);
-    if let Some(why) = &refused {
-        eprintln!("skipped: {why}");
+    let [lan, ip, nft] = [Need::Lab("lan"), Need::Program("ip"), Need::Program("nft")];
+    let mut needs = Needs::default();
+    // The longest tests start first.
+    let mut trials = cluster::trials(&mut needs);
+    trials.extend(needs.trials("library", &[lan], library::ALL));
+    trials.extend(needs.trials("address_change", &[lan, ip], address_change::ALL));
+    trials.extend(needs.trials("first_minute", &[lan, ip, nft], first_minute::ALL));
+    trials.extend(needs.trials("partition", &[lan, ip], partition::ALL));
+    trials.extend(needs.trials("without_tracker", &[lan, ip], without_tracker::ALL));
+    for (network, tests) in networks::ALL {
+        trials.extend(needs.trials("networks", &[Need::Lab(network), ip], tests));
     }
-    let trial = |&(name, test): &(&str, fn())| {
-        Trial::test(name, move || {
-            test();
-            Ok(())
-        })
-        .with_ignored_flag(refused.is_some())
-    };
-    tests.iter().map(trial).collect()
+    for (network, tests) in interfaces::ALL {
+        trials.extend(needs.trials("interfaces", &[Need::Lab(network), ip, nft], tests));
+    }
+    trials.extend(needs.trials("capture", &[lan], capture::ALL));
+    trials.extend(needs.trials("sockets", &[lan, ip], sockets::AT_A_HOST));
+    trials.extend(needs.trials("sockets", &[Need::Ipv6], sockets::WITH_IPV6));
+
+    let mut arguments = Arguments::from_args();
+    // Unlike the standard harness, this one does not read the variable.
+    arguments.test_threads =
+        arguments.test_threads.or_else(|| std::env::var("RUST_TEST_THREADS").ok()?.parse().ok());
+    libtest_mimic::run(&arguments, trials).exit();
 }

@@ -1,14 +1,4 @@
 //! Tests of several trackers on one etcd cluster: five machines with a member and a tracker each, all on loopback.
-//!
-//! Without etcd, one line says so, and these tests are reported as ignored.
-#![allow(clippy::unwrap_used, clippy::expect_used, reason = "all of this is tests, the helpers too")]
-
-#[path = "../e2e/harness.rs"]
-#[allow(dead_code, reason = "these tests need less of it than those on one host")]
-mod harness;
-#[path = "../e2e/process.rs"]
-#[allow(dead_code, reason = "these tests need less of it than those on one host")]
-mod process;
 
 #[path = "../../src/bin/bench/waiting_letters.rs"]
 mod waiting_letters;
@@ -21,62 +11,86 @@ mod reading;
 mod single_machine;
 
 use std::collections::BTreeSet;
-use std::net::UdpSocket;
-use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use harness::{RunningNode, TestWorld};
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::Trial;
 use machines::Machines;
-use process::{PATIENCE, Process};
 use serde_json::Value;
 
-const ALL: [(&str, fn()); 24] = [
-    ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
-    ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
-    ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
-    ("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker),
-    ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
-    ("a_tracker_gets_news_although_its_member_of_etcd_hangs", hanging_member),
-    ("trackers_use_certificates_and_a_password", access::certificates_and_a_password),
-    ("a_tracker_trusts_the_authorities_of_the_system", access::system_authorities),
-    ("unusable_certificates_and_keys_are_refused_with_the_cause", access::unusable_files),
-    ("a_tracker_names_the_cause_if_the_gateway_lacks_client_auth", access::gateway_without_client_auth),
-    ("a_tracker_logs_in_again_as_soon_as_etcd_asks_for_it", access::tokens),
-    ("a_start_with_many_letters_makes_etcd_count_each_only_a_few_times", reading::start_with_many_letters),
-    (
-        "a_tracker_reads_nothing_again_after_compaction_of_a_quiet_cluster",
-        reading::compaction_of_a_quiet_cluster,
-    ),
-    ("keys_without_a_version_open_and_those_of_a_newer_format_are_left_alone", reading::format),
-    ("the_manual_has_no_untested_commands", manual::every_block_is_run),
-    ("the_manual_starts_repairs_restores_and_changes_a_cluster", manual::operation),
-    ("the_manual_protects_a_cluster_with_certificates_and_passwords", manual::protection),
-    ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
-    ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
-    ("a_tracker_that_loses_its_lease_stores_each_letter_once", one_member::lost_lease),
-    ("a_reserved_name_is_forgotten_although_the_lease_has_ended", one_member::forget_without_lease),
-    ("a_ban_reaches_every_tracker_of_a_closed_cluster", one_member::ban),
-    ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
-    ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
-];
+use crate::harness::{RunningNode, TestWorld};
+use crate::needs::{Need, Needs, Test};
+use crate::process::{PATIENCE, Process};
 
-fn main() {
-    let is_missing = Command::new("etcd").arg("--version").output().is_err();
-    if is_missing {
-        eprintln!("skipped: etcd is not installed (on Debian: apt install etcd-server etcd-client)");
+/// Returns the tests of this module.
+pub(crate) fn trials(needs: &mut Needs) -> Vec<Trial> {
+    let [etcd, etcdctl, bash, openssl] = ["etcd", "etcdctl", "bash", "openssl"].map(Need::Program);
+    let mut trials = Vec::new();
+    let mut add = |all: &[Need], tests: &[Test]| trials.extend(needs.trials("cluster", all, tests));
+    add(
+        &[etcd],
+        &[
+            ("a_message_is_stored_although_the_nodes_machine_dies_silently", silent_death),
+            ("users_stay_together_while_most_machines_run_and_talk_when_they_do_not", users_stay_together),
+            ("new_users_find_the_group_after_each_loss_of_a_machine", new_users_find_the_group),
+            ("messages_wait_for_an_absent_user_although_a_machine_is_lost", messages_wait),
+            ("a_tracker_gets_news_although_its_member_of_etcd_hangs", hanging_member),
+            ("a_tracker_logs_in_again_as_soon_as_etcd_asks_for_it", access::tokens),
+            (
+                "a_start_with_many_letters_makes_etcd_count_each_only_a_few_times",
+                reading::start_with_many_letters,
+            ),
+            (
+                "a_tracker_reads_nothing_again_after_compaction_of_a_quiet_cluster",
+                reading::compaction_of_a_quiet_cluster,
+            ),
+            ("a_tracker_catches_up_with_changes_that_etcd_has_compacted", one_member::compaction),
+            ("a_tracker_follows_a_cluster_that_is_restored_from_a_backup", one_member::restore),
+            ("a_tracker_that_loses_its_lease_stores_each_letter_once", one_member::lost_lease),
+            ("a_reserved_name_is_forgotten_although_the_lease_has_ended", one_member::forget_without_lease),
+            ("a_ban_reaches_every_tracker_of_a_closed_cluster", one_member::ban),
+            ("a_tracker_starts_while_etcd_is_at_its_quota", one_member::start_at_the_quota),
+        ],
+    );
+    add(
+        &[etcd, Need::Ipv6],
+        &[("nodes_that_only_a_tracker_can_connect_meet_at_one", nodes_meet_at_one_tracker)],
+    );
+    add(
+        &[etcd, openssl],
+        &[
+            ("trackers_use_certificates_and_a_password", access::certificates_and_a_password),
+            ("a_tracker_trusts_the_authorities_of_the_system", access::system_authorities),
+            ("unusable_certificates_and_keys_are_refused_with_the_cause", access::unusable_files),
+            (
+                "a_tracker_names_the_cause_if_the_gateway_lacks_client_auth",
+                access::gateway_without_client_auth,
+            ),
+        ],
+    );
+    add(
+        &[etcd, etcdctl],
+        &[("keys_without_a_version_open_and_those_of_a_newer_format_are_left_alone", reading::format)],
+    );
+    add(
+        &[],
+        &[
+            ("the_manual_has_no_untested_commands", manual::every_block_is_run),
+            ("a_tracker_says_that_it_waits_for_etcd", one_member::start_without_etcd),
+        ],
+    );
+    add(
+        &[etcd, etcdctl, bash],
+        &[("the_manual_starts_repairs_restores_and_changes_a_cluster", manual::operation)],
+    );
+    add(
+        &[etcd, etcdctl, bash, openssl],
+        &[("the_manual_protects_a_cluster_with_certificates_and_passwords", manual::protection)],
+    );
+    for measurement in needs.trials("cluster", &[etcd], &[("measure_fail_over", measure_fail_over)]) {
+        trials.push(measurement.with_ignored_flag(true));
     }
-    let trial = |(name, test): (&str, fn())| {
-        let run = move || {
-            test();
-            Ok(())
-        };
-        Trial::test(name, run).with_ignored_flag(is_missing)
-    };
-    let measurement = trial(("measure_fail_over", measure_fail_over)).with_ignored_flag(true);
-    libtest_mimic::run(&Arguments::from_args(), ALL.into_iter().map(trial).chain([measurement]).collect())
-        .exit();
+    trials
 }
 
 fn logs(tracker: &Process, text: &str) {
@@ -97,7 +111,7 @@ fn eventually<T>(what: &str, mut find: impl FnMut() -> Option<T>) -> T {
 
 /// Types a question until everything that the node has said is as expected, and fails after a while.
 fn ask_until(node: &mut RunningNode, question: &str, is_so: impl Fn(&[Value]) -> bool) {
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + PATIENCE;
     loop {
         let line = node.types(question);
         let answer = node.answer(line);
@@ -147,10 +161,10 @@ fn check_all(nodes: &mut [RunningNode], round: &str) {
     }
 }
 
-/// Checks that a new user gets an account, finds private and kept messages in its mailbox, and deletes the account.
-fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNode, name: &str) {
+/// Gives a new user an account, and waits until the sender's tracker knows that the user is away.
+fn add_absent_user(world: &TestWorld, machines: &Machines, sender: &mut RunningNode, name: &str) {
     // Changes are refused until etcd has a leader again, so the user may have to come back.
-    let end = Instant::now() + Duration::from_secs(20);
+    let end = Instant::now() + PATIENCE;
     loop {
         let mut user = node(world, machines, name, 4);
         let line = user.types("!u");
@@ -163,8 +177,27 @@ fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNod
         }
         assert!(Instant::now() < end, "{name} gets no account");
     }
-    let line = sender.types(&format!("!p {name} welcome"));
-    let sent = sender.answer(line);
+    // Trackers get each other's news a little later, and seconds later after the loss of a machine.
+    ask_until(sender, "!u", |said| {
+        let users = said.iter().rev().find_map(|event| event["users"].as_array());
+        users.into_iter().flatten().any(|user| user["name"] == name && user["online"] == false)
+    });
+}
+
+/// Sends a private message, again while the node's tracker still takes the user for a guest. Returns its `sent`.
+fn whisper(node: &mut RunningNode, to: &str, text: &str) -> Value {
+    eventually("that the message is accepted", || {
+        let line = node.types(&format!("!p {to} {text}"));
+        let answer = node.event("the answer", |event| event["re"] == line && event["event"] != "notice");
+        assert!(answer["event"] == "sent" || answer["code"] == "not_here", "{answer}");
+        (answer["event"] == "sent").then_some(answer)
+    })
+}
+
+/// Checks that a new user gets an account, finds private and kept messages in its mailbox, and deletes the account.
+fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNode, name: &str) {
+    add_absent_user(world, machines, sender, name);
+    let sent = whisper(sender, name, "welcome");
     sender.event("the tracker's receipt", |event| event["state"] == "stored" && event["id"] == sent["id"]);
     let mut user = node(world, machines, name, 3);
     user.event("the message", |event| event["text"] == "welcome");
@@ -176,8 +209,14 @@ fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNod
     names.sort_unstable();
     user.sees(&group, &names);
     sender.sees(&group, &names);
-    user.types(&format!("!keep {group} on"));
-    user.notice("keep_on");
+    // It is refused until this user's tracker has heard of the sender's latest sign-in.
+    eventually("the subscription", || {
+        let line = user.types(&format!("!keep {group} on"));
+        let is_on = |event: &Value| event["kind"] == "keep_on";
+        let answer = user
+            .event("the answer", |event| is_on(event) || (event["re"] == line && event["event"] == "error"));
+        is_on(&answer).then_some(())
+    });
     user.types("!q");
     user.ended();
     sender.event("the leave", |event| event["group"] == group && event["left"][0] == name);
@@ -197,9 +236,12 @@ fn check_changes(world: &TestWorld, machines: &Machines, sender: &mut RunningNod
     user.notice("account_deleted");
 }
 
-/// Starts a node that accepts only one key for all trackers.
+/// Starts a node that accepts only one key for all trackers, and waits for its sign-in, which may follow `ready`.
 fn node(world: &TestWorld, machines: &Machines, name: &str, nearest: usize) -> RunningNode {
-    world.node(name, &["--tracker", &machines.trackers(nearest), "--tracker-key", &machines.key()])
+    let node =
+        world.node(name, &["--tracker", &machines.trackers(nearest), "--tracker-key", &machines.key()]);
+    node.signs_in();
+    node
 }
 
 fn users_stay_together() {
@@ -214,7 +256,7 @@ fn users_stay_together() {
     machines.kill(1);
     check_all(&mut nodes, "three");
     check_changes(&world, &machines, &mut nodes[0], "three");
-    node(&world, &machines, "eve", 3).kill();
+    add_absent_user(&world, &machines, &mut nodes[1], "eve");
     nodes[0].types("!w three");
     let views: Vec<usize> = nodes.iter().map(|node| node.views("three")).collect();
     // The rest is not the majority.
@@ -230,8 +272,7 @@ fn users_stay_together() {
     // Changes are refused, and soon enough that clients do not give up on the tracker.
     world.node("dan", &["--tracker", &machines.at(3, 7400)]).notice("no_account");
     machines.logs(3, "Check that most of its members run");
-    let line = nodes[1].types("!p eve are you there?");
-    let delayed = nodes[1].answer(line);
+    let delayed = whisper(&mut nodes[1], "eve", "are you there?");
     nodes[1].notice("letter_delayed");
     let refusal = machines.forget(3, "ann");
     assert!(refusal.contains("the tracker cannot save changes now"), "{refusal}");
@@ -266,10 +307,6 @@ fn new_users_find_the_group() {
 }
 
 fn nodes_meet_at_one_tracker() {
-    if UdpSocket::bind("[::1]:0").is_err() {
-        eprintln!("skipped: no IPv6 here");
-        return;
-    }
     let world = TestWorld::new();
     let machines = Machines::start(&world);
     let [mut ann, mut bob] = [("ann", "127.0.0.1:0", 0), ("bob", "[::1]:0", 2)].map(|(name, bind, at)| {
@@ -293,6 +330,9 @@ fn messages_wait() {
     let mut ann = node(&world, &machines, "ann", 0);
     let mut bob = node(&world, &machines, "bob", 1);
     let mut cid = node(&world, &machines, "cid", 2);
+    for node in [&mut ann, &mut bob] {
+        lists(node, &["ann", "bob", "cid"]);
+    }
     let text = |from: &str, n: u32| format!("{n} from {from}");
     let mut write = |numbers: std::ops::RangeInclusive<u32>| {
         for n in numbers {
@@ -364,8 +404,8 @@ type Death = fn(&mut Machines, usize);
 fn fail_over(at: usize, die: Death) -> Duration {
     let world = TestWorld::new();
     let mut machines = Machines::start(&world);
-    node(&world, &machines, "bob", at).kill();
     let mut ann = node(&world, &machines, "ann", at);
+    add_absent_user(&world, &machines, &mut ann, "bob");
     let mut store = |count| {
         ann.types("!p bob hello");
         ann.until("a receipt", |said| (receipts(&said.lines, "stored") == count).then_some(()));
