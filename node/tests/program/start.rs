@@ -119,21 +119,22 @@ fn a_node_starts_without_a_tracker_and_signs_in_when_one_appears() {
 
 #[test]
 fn an_unknown_tracker_host_is_reported_once_and_the_next_tracker_is_used() {
+    // A name with an empty label fails without a question to DNS, which may be slow.
     let (_host, tracker) = NodeProgram::hosting("bob", &[]);
-    let mut node = NodeProgram::start("ann", &["--tracker", &format!("tracker.invalid,{tracker}")]);
+    let mut node = NodeProgram::start("ann", &["--tracker", &format!("tracker..invalid,{tracker}")]);
     assert_eq!(node.wait_for("ready")["tracker"], tracker);
     let ended = node.ended();
     assert_eq!(ended.code(), Some(0));
     let mut node =
-        NodeProgram::start("ann", &["--tracker", "tracker.invalid", "--peer", "peer.invalid:7401"]);
+        NodeProgram::start("ann", &["--tracker", "tracker..invalid", "--peer", "peer..invalid:7401"]);
     assert!(node.wait_for("ready")["tracker"].is_null());
     let mut told = [node.wait_for("notice"), node.wait_for("notice")];
     told.sort_by_key(|notice| notice["text"].to_string());
-    for (notice, name) in told.iter().zip(["peer.invalid:7401", "tracker.invalid:7400"]) {
+    for (notice, name) in told.iter().zip(["peer..invalid:7401", "tracker..invalid:7400"]) {
         assert_eq!(notice["kind"], "not_found");
         assert!(notice["text"].as_str().unwrap().contains(name), "{notice}");
     }
-    node.type_line("!peer nowhere.invalid:7401");
+    node.type_line("!peer nowhere..invalid:7401");
     assert_eq!(node.answer(1)["kind"], "peer_tried");
     assert_eq!(node.ended().code(), Some(0));
 }

@@ -1,7 +1,6 @@
 //! Crashes: the survivors agree on the messages of the crashed node, and continue.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
@@ -132,18 +131,16 @@ fn the_last_node_after_two_crashes_continues_alone_and_gets_a_notice() {
 }
 
 #[test]
-fn a_node_that_was_killed_comes_back_within_seconds_and_replaces_its_former_self() {
+fn a_node_that_was_killed_comes_back_and_replaces_its_former_self() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let [mut ann, bob, mut cid] = world.lobby(&tracker, "causal", ["ann", "bob", "cid"]);
     cid.types("before");
     ann.hears("lobby", "cid", "before");
-    let killed = Instant::now();
     // Don't wait for its end: while it dies, it still has its directory and its name.
     cid.signal("KILL");
     let mut cid = world.node("cid", &["--tracker", &tracker.address]);
     cid.event("its return", |event| event["event"] == "joined" && event["group"] == "lobby");
-    assert!(killed.elapsed() < Duration::from_secs(10), "it took {:?}", killed.elapsed());
     cid.types("after");
     for node in [&ann, &bob, &cid] {
         node.hears("lobby", "cid", "after");

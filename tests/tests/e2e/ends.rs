@@ -1,15 +1,13 @@
 //! Requested ends: typed lines arrive first, the others see the node leave, and the exit code is 0.
+//!
+//! The session's tests check in virtual time how long an end takes.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
 use crate::harness::{Ended, RunningNode, TestWorld, messages};
 use crate::process::wait_for_end;
-
-/// Longest time for an end, even if other nodes have crashed.
-const END_WITHIN: Duration = Duration::from_secs(5);
 
 fn assert_good(ended: &Ended) {
     assert_eq!((ended.code, &ended.said.errors), (Some(0), &vec![]));
@@ -53,17 +51,15 @@ fn sigint_and_sigterm_make_a_node_leave_its_group() {
     let tracker = world.tracker();
     let [ann, bob, cid] = world.lobby(&tracker, "fifo", ["ann", "bob", "cid"]);
     for (mut node, signal) in [(bob, "INT"), (cid, "TERM")] {
-        let asked = Instant::now();
         node.signal(signal);
         assert_good(&node.ended());
-        assert!(asked.elapsed() < END_WITHIN, "{:?}", asked.elapsed());
         assert_left(&ann, &node.name, 0);
     }
     assert_eq!(ann.sees("lobby", &["ann"])["cause"], "leave");
 }
 
 #[test]
-fn an_end_takes_at_most_five_seconds_after_a_crash_of_peers_and_tracker() {
+fn a_node_ends_cleanly_after_a_crash_of_peers_and_tracker() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let [mut ann, mut bob, cid] = world.lobby(&tracker, "causal", ["ann", "bob", "cid"]);
@@ -72,10 +68,8 @@ fn an_end_takes_at_most_five_seconds_after_a_crash_of_peers_and_tracker() {
     bob.kill();
     cid.signal("STOP");
     tracker.kill();
-    let asked = Instant::now();
     ann.signal("INT");
     let ended = ann.ended();
-    assert!(asked.elapsed() < END_WITHIN, "{:?}", asked.elapsed());
     assert_good(&ended);
 }
 
@@ -85,12 +79,10 @@ fn nodes_that_end_at_the_same_time_all_leave_cleanly() {
     let tracker = world.tracker();
     let mut nodes = world.lobby(&tracker, "causal", ["ann", "bob", "cid"]);
     nodes.iter_mut().for_each(|node| node.counts(1..=200));
-    let asked = Instant::now();
     nodes.iter().for_each(|node| node.signal("TERM"));
     for node in &mut nodes {
         assert_good(&node.ended());
     }
-    assert!(asked.elapsed() < END_WITHIN, "{:?}", asked.elapsed());
 }
 
 #[test]

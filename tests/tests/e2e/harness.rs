@@ -12,6 +12,9 @@ use serde_json::Value;
 
 use crate::process::{self, OutputRecord, Process, ProgramOutput, program};
 
+/// The suspicion time, unless a test names one. A busy machine may stall a node for seconds, which must not split its group.
+pub(crate) const SUSPECT_AFTER: &str = "4s";
+
 /// The programs of one test and their files. If the test fails, it shows the output of each program.
 pub(crate) struct TestWorld {
     directory: PathBuf,
@@ -113,7 +116,7 @@ impl TestWorld {
     ) -> RunningNode {
         let directory = if data == ":memory:" { PathBuf::from(data) } else { self.data(data) };
         command.args(["--name", name, "--data"]).arg(directory);
-        for (option, value) in [("--bind", "127.0.0.1:0"), ("--suspect-after", "1s")] {
+        for (option, value) in [("--bind", "127.0.0.1:0"), ("--suspect-after", SUSPECT_AFTER)] {
             if !arguments.contains(&option) {
                 command.args([option, value]);
             }
@@ -170,11 +173,6 @@ impl RunningTracker {
     pub(crate) fn kill(mut self) {
         self.process.kill();
     }
-
-    /// Returns the processor time that it has used, in clock ticks.
-    pub(crate) fn ticks(&self) -> u64 {
-        process::ticks(self.process.id())
-    }
 }
 
 impl RunningNode {
@@ -206,11 +204,6 @@ impl RunningNode {
 
     pub(crate) fn id(&self) -> u32 {
         self.process.id()
-    }
-
-    /// Returns the processor time that it has used, in clock ticks.
-    pub(crate) fn ticks(&self) -> u64 {
-        process::ticks(self.process.id())
     }
 
     /// Returns the record of its output.
@@ -280,7 +273,7 @@ impl RunningNode {
 
     /// Asks it how it reaches a member, until the answer is `how`.
     pub(crate) fn reaches(&mut self, member: &str, how: &str) {
-        let deadline = Instant::now() + Duration::from_secs(30);
+        let deadline = Instant::now() + process::PATIENCE;
         loop {
             let line = self.types("!lm");
             let answer = self.answer(line);

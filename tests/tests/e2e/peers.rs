@@ -83,11 +83,8 @@ fn a_second_user_with_a_known_name_has_a_marked_one() {
 }
 
 #[test]
+#[cfg_attr(not(has_ipv6), ignore = "needs IPv6")]
 fn a_node_with_both_ip_families_relays_between_nodes_with_one() {
-    if UdpSocket::bind("[::1]:0").is_err() {
-        eprintln!("skipped: no IPv6 here");
-        return;
-    }
     let world = TestWorld::new();
     let join = ["--join", "lobby"];
     let ann = alone(&world, "ann", &[&join[..], &["--bind", "[::]:0"]].concat());

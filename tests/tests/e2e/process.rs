@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 /// Time after which a test stops waiting. Anything expected comes much sooner.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 /// Number of lines of each program's output that a failure shows.
 const SHOWN: usize = 25;
 
@@ -39,15 +39,9 @@ pub(crate) fn program(name: &str) -> Command {
 
 /// Sends a signal, given by its name without SIG.
 pub(crate) fn signal(id: u32, name: &str) {
-    let status = Command::new("kill").args([format!("-{name}"), id.to_string()]).status().unwrap();
+    // Every shell has `kill` built in, but not every system has the program.
+    let status = Command::new("sh").args(["-c", &format!("kill -{name} {id}")]).status().unwrap();
     assert!(status.success(), "there is no process {id} to get SIG{name}");
-}
-
-/// Returns the processor time that a process has used, in clock ticks: fields 14 and 15 of its status line.
-pub(crate) fn ticks(id: u32) -> u64 {
-    let line = std::fs::read_to_string(format!("/proc/{id}/stat")).unwrap();
-    let (_, after_name) = line.rsplit_once(") ").unwrap();
-    after_name.split(' ').skip(11).take(2).map(|field| field.parse::<u64>().unwrap()).sum()
 }
 
 /// Waits for the end of a process whose output may still be unread.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::Value;
 
@@ -261,31 +260,31 @@ fn a_damaged_store_is_reported_and_stays_as_it_is() {
     assert!(fs::read(&file).unwrap() == bytes && fs::read(&log).unwrap() == logged, "the files were changed");
 }
 
-/// Starts a tracker and ann, for whom [`limited`] can simulate a full disk. Returns `None`, and reports it, if the
-/// program for that is missing.
-fn on_a_small_disk(world: &TestWorld) -> Option<(RunningTracker, RunningNode)> {
-    if !Path::new("/usr/bin/prlimit").exists() {
-        eprintln!("skipped: prlimit is missing (for example: apt-get install util-linux)");
-        return None;
-    }
+/// Starts a tracker and ann, for whom [`limit_files`] can simulate a full disk.
+#[cfg(target_os = "linux")]
+fn on_a_small_disk(world: &TestWorld) -> (RunningTracker, RunningNode) {
     let tracker = world.tracker();
     let ann = world.start_deaf_to("XFSZ", "ann", &["--ui", "json", "--tracker", &tracker.address]);
     ann.event("ready", |event| event["event"] == "ready");
-    Some((tracker, ann))
+    (tracker, ann)
 }
 
-/// Limits the size of a process's files, which simulates a full disk. Returns whether that worked.
-fn limited(limit: &str, id: u32) -> bool {
-    let status = Command::new("prlimit").args([format!("--pid={id}"), format!("--fsize={limit}:")]).status();
-    status.is_ok_and(|status| status.success())
+/// Limits the size of a process's files, which simulates a full disk.
+#[cfg(target_os = "linux")]
+fn limit_files(node: &RunningNode, bytes: Option<u64>) {
+    use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
+
+    let limit = Rlimit { current: bytes, ..getrlimit(Resource::Fsize) };
+    prlimit(Pid::from_raw(node.id().cast_signed()), Resource::Fsize, limit).unwrap();
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn a_private_message_that_a_full_disk_does_not_keep_is_shown_and_confirmed_later() {
     let world = TestWorld::new();
-    let Some((tracker, mut ann)) = on_a_small_disk(&world) else { return };
+    let (tracker, mut ann) = on_a_small_disk(&world);
     let mut bob = start(&world, &tracker, "bob");
-    assert!(limited("4096", ann.id()));
+    limit_files(&ann, Some(4096));
     let line = bob.types("!p ann psst");
     let sent = bob.answer(line);
     ann.event("the message", |event| event["event"] == "private" && event["id"] == sent["id"]);
@@ -295,23 +294,24 @@ fn a_private_message_that_a_full_disk_does_not_keep_is_shown_and_confirmed_later
     bob.event("the answer", |event| event["event"] == "private");
     let receipts = bob.until("its events", |said| Some(events(&said.lines, "receipt").count()));
     assert_eq!(receipts, 0);
-    assert!(limited("unlimited", ann.id()));
+    limit_files(&ann, None);
     bob.event("the receipt", |event| event["event"] == "receipt" && event["id"] == sent["id"]);
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn a_full_disk_is_reported_and_the_node_continues_until_there_is_room() {
     let world = TestWorld::new();
-    let Some((tracker, mut ann)) = on_a_small_disk(&world) else { return };
+    let (tracker, mut ann) = on_a_small_disk(&world);
     ann.types("!j lobby");
     ann.sees("lobby", &["ann"]);
-    assert!(limited("4096", ann.id()));
+    limit_files(&ann, Some(4096));
     for number in 1..=200 {
         ann.types(&format!("number {number}"));
     }
     ann.notice("store_trouble");
     ann.messages("lobby", 200);
-    assert!(limited("unlimited", ann.id()));
+    limit_files(&ann, None);
     let back = ann.notice("store_back");
     assert!(back["text"].as_str().unwrap().contains("none are missing"), "{back}");
     assert_eq!(history(&mut ann, "lobby 1000").len(), 200);

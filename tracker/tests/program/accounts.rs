@@ -2,8 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
 use decury_tracker::protocol::messages::{
     TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
@@ -152,19 +151,19 @@ fn a_damaged_file_is_refused_with_one_line_and_not_changed() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn on_a_full_disk_new_users_are_guests_until_there_is_room() {
-    if !Path::new("/usr/bin/prlimit").exists() {
-        return eprintln!("skipped: prlimit is missing (for example: apt-get install util-linux)");
-    }
+    use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
+
     let data = AccountsDir::new("full");
     let tracker = data.start();
-    let limit = |size: &str| {
-        let arguments = [format!("--pid={}", tracker.id()), format!("--fsize={size}:")];
-        assert!(Command::new("prlimit").args(arguments).status().unwrap().success());
+    let limit = |bytes| {
+        let limit = Rlimit { current: bytes, ..getrlimit(Resource::Fsize) };
+        prlimit(Pid::from_raw(tracker.id().cast_signed()), Resource::Fsize, limit).unwrap();
     };
     let (mut ann, has_account) = sign_in(&tracker, "ann", 1).unwrap();
     assert!(has_account);
-    limit("4096");
+    limit(Some(4096));
     let (mut bob, has_account) = sign_in(&tracker, "bob", 2).unwrap();
     assert!(!has_account);
     assert_eq!(bob.join("lobby").contacts.len(), 0);
@@ -173,7 +172,7 @@ fn on_a_full_disk_new_users_are_guests_until_there_is_room() {
     ann.send(TrackerRequest::Groups { after: None });
     assert_eq!(ann.told(), Some(TrackerFrame::Notice(TrackerNotice::Outdated)));
     assert!(matches!(ann.told(), Some(TrackerFrame::Answer { result: Ok(_), .. })));
-    limit("unlimited");
+    limit(None);
     assert!(sign_in(&tracker, "bob", 2).unwrap().1);
     assert_eq!(ann.ask(TrackerRequest::DeleteAccount), Ok(TrackerAnswer::Done));
 }

@@ -7,7 +7,7 @@ use std::process::Output;
 
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 
-use crate::support::{Client, TrackerProgram, command, output};
+use crate::support::{Client, TrackerProgram, command, kill, output};
 
 fn error_line(output: &Output) -> String {
     let stderr = String::from_utf8(output.stderr.clone()).unwrap();
@@ -33,8 +33,7 @@ fn it_prints_the_cause_of_its_end() {
     assert!(lines.next().unwrap().unwrap().starts_with("listening on 127.0.0.1:"));
     assert!(lines.next().unwrap().unwrap().starts_with("its key is "));
     assert!(lines.next().unwrap().unwrap().ends_with(" to let others in"));
-    let id = tracker.id().to_string();
-    assert!(std::process::Command::new("kill").args(["-TERM", &id]).status().unwrap().success());
+    kill("-TERM", tracker.id());
     assert_eq!(error_line(&tracker.wait_with_output().unwrap()), "tracker: ended by SIGTERM\n");
 }
 

@@ -40,6 +40,11 @@ pub(crate) fn output(arguments: &[&str]) -> Output {
     command(arguments).output().unwrap()
 }
 
+/// Sends a signal, such as `-TERM`. Every shell has `kill` built in, but not every system has the program.
+pub(crate) fn kill(signal: &str, id: u32) {
+    assert!(Command::new("sh").args(["-c", &format!("kill {signal} {id}")]).status().unwrap().success());
+}
+
 impl TrackerProgram {
     /// Starts a tracker on a free port, with further arguments.
     pub(crate) fn start(arguments: &[&str]) -> TrackerProgram {
@@ -71,8 +76,7 @@ impl TrackerProgram {
 
     /// Sends a signal and waits for the end. Returns the exit code.
     pub(crate) fn end_by(mut self, signal: &str) -> Option<i32> {
-        let id = self.id().to_string();
-        assert!(Command::new("kill").args([signal, &id]).status().unwrap().success());
+        kill(signal, self.id());
         self.child.wait().unwrap().code()
     }
 }

@@ -1,16 +1,24 @@
 //! Behaviour at the limits of connections and file descriptors.
-//!
-//! Each test runs in its own process, because each sets its own limit.
 
 use std::io::Read;
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use decury::machine::Wakeup;
 use decury_tracker::stream_machine::StreamAction;
 use decury_tracker::tcp::limits;
 
-use crate::support::{EchoServer, Loop, ran_alone, turn, turns_until};
+use crate::support::{EchoServer, Loop, loopback, ran_alone, turn, turns_until};
+
+/// More than one turn accepts, and few enough for a process with 1,024 descriptors.
+const ACCEPTED_MAX: usize = limits::ACCEPTS_PER_TURN + 6;
+
+fn limited() -> (Loop, SocketAddr) {
+    let mut tcp = Loop::new();
+    tcp.streams.set_accepted_max(ACCEPTED_MAX);
+    let at = tcp.streams.listen(loopback()).unwrap();
+    (tcp, at)
+}
 
 #[test]
 fn without_descriptors_accepting_pauses_and_then_goes_on() {
@@ -40,13 +48,10 @@ fn without_descriptors_accepting_pauses_and_then_goes_on() {
 
 #[test]
 fn connections_beyond_the_limit_are_closed_at_once() {
-    if ran_alone("descriptors::connections_beyond_the_limit_are_closed_at_once", "ulimit -n 4096") {
-        return;
-    }
-    let (mut tcp, at) = Loop::listening();
+    let (mut tcp, at) = limited();
     let mut echo = EchoServer::default();
     let mut clients = Vec::new();
-    for _ in 0..limits::ACCEPTED_MAX + 3 {
+    for _ in 0..ACCEPTED_MAX + 3 {
         clients.push(TcpStream::connect(at).unwrap());
         if clients.len().is_multiple_of(limits::ACCEPTS_PER_TURN) {
             tcp.driver.stay_awake();
@@ -60,31 +65,28 @@ fn connections_beyond_the_limit_are_closed_at_once() {
         turn(tcp, &mut echo);
         matches!(last.read(&mut [0; 1]), Ok(0))
     });
-    assert_eq!(echo.opened, limits::ACCEPTED_MAX);
+    assert_eq!(echo.opened, ACCEPTED_MAX);
     // Closed connections make room for new ones.
     drop(clients);
     turns_until(&mut tcp, |tcp| {
         turn(tcp, &mut echo);
-        echo.closed == limits::ACCEPTED_MAX
+        echo.closed == ACCEPTED_MAX
     });
     let _next = TcpStream::connect(at).unwrap();
     turns_until(&mut tcp, |tcp| {
         turn(tcp, &mut echo);
-        echo.opened == limits::ACCEPTED_MAX + 1
+        echo.opened == ACCEPTED_MAX + 1
     });
 }
 
 #[test]
 fn closing_connections_make_room_for_new_ones() {
-    if ran_alone("descriptors::closing_connections_make_room_for_new_ones", "ulimit -n 4096") {
-        return;
-    }
-    let (mut tcp, at) = Loop::listening();
+    let (mut tcp, at) = limited();
     let mut echo = EchoServer::default();
     let mut clients = Vec::new();
-    for count in 1..=limits::ACCEPTED_MAX {
+    for count in 1..=ACCEPTED_MAX {
         clients.push(TcpStream::connect(at).unwrap());
-        if count.is_multiple_of(limits::ACCEPTS_PER_TURN) || count == limits::ACCEPTED_MAX {
+        if count.is_multiple_of(limits::ACCEPTS_PER_TURN) || count == ACCEPTED_MAX {
             turns_until(&mut tcp, |tcp| {
                 turn(tcp, &mut echo);
                 echo.opened == count
@@ -98,6 +100,6 @@ fn closing_connections_make_room_for_new_ones() {
     let _newcomer = TcpStream::connect(at).unwrap();
     turns_until(&mut tcp, |tcp| {
         turn(tcp, &mut echo);
-        echo.opened == limits::ACCEPTED_MAX + 1
+        echo.opened == ACCEPTED_MAX + 1
     });
 }
