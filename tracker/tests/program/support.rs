@@ -32,6 +32,8 @@ pub(crate) fn command(arguments: &[&str]) -> Command {
     }
     // Ignore the configuration of the user who runs the tests.
     command.env("XDG_CONFIG_HOME", "/dev/null");
+    // With the default, a tracker warns on a machine that allows only 1,024 descriptors.
+    command.env("DECURY_TRACKER_CONNECTIONS", "700");
     command
 }
 
