@@ -17,7 +17,7 @@ use crate::model::{Chat, Command, HistoryPart, HostName, Program, Restored};
 use crate::status::{self, print_status};
 use crate::ui::json_mode::JsonMode;
 use crate::ui::line_mode::{LineMode, LineSettings};
-use crate::ui::model::SharedModel;
+use crate::ui::model::{Model, SharedModel};
 use crate::ui::terminal::editor::LineEditor;
 use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::terminal::screen::{Caller, Screen, ScreenWriter};
@@ -123,7 +123,7 @@ pub(crate) fn start(
     }
     let stdout = terminal::stdout()?;
     if ui == Ui::Line && terminal::can_edit() {
-        return edited(driver, settings, stdout, data, group);
+        return edited(driver, settings, stdout, data, restored, group);
     }
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, stdout);
     let output = match ui {
@@ -169,11 +169,13 @@ fn edited(
     settings: LineSettings,
     stdout: Stdout,
     data: Option<&Path>,
+    restored: &Restored,
     group: Option<GroupName>,
 ) -> io::Result<FrontEndHandles> {
     let terminal = Terminal::take()?;
     let screen = Arc::new(Screen::new(stdout));
     let model = Arc::new(SharedModel::default());
+    model.update(|model| *model = Model::restore(restored));
     model.expect(None, group);
     let past = typed_before(data);
     let mut editor =

@@ -15,7 +15,7 @@ const ANSWER_MAX: u64 = 4096;
 pub struct OwnName {
     /// The name in commands, at the tracker and on the disk.
     pub login: UserName,
-    /// The name that others see, if it is no login name.
+    /// The name that others see, if it differs from the login name.
     pub display: Option<DisplayName>,
 }
 
@@ -26,16 +26,25 @@ impl From<UserName> for OwnName {
 }
 
 impl OwnName {
-    /// Parses the option. An invalid name in ASCII is more likely a script's mistake than a person's name.
+    /// Parses the option. ASCII that no one is called, such as a path or another option, is a script's mistake.
     pub(super) fn of_option(text: &str) -> Result<OwnName, String> {
+        let is_word = |word: &str| {
+            word.starts_with(char::is_alphanumeric)
+                && word.chars().all(|c| c.is_alphanumeric() || "'.-".contains(c))
+        };
+        let is_name = text.split(' ').all(is_word)
+            && text.split(' ').any(|word| word.len() > 1)
+            && text.parse::<DisplayName>().is_ok();
         match UserName::unmarked_from(text) {
-            Ok(login) => Ok(login.into()),
-            Err(bad) if text.is_ascii() => Err(bad.explain(text)),
-            Err(_) => OwnName::of_person(text),
+            Err(bad) if text.is_ascii() && !is_name => Err(bad.explain(text)),
+            _ => OwnName::of_person(text),
         }
     }
 
     fn of_person(text: &str) -> Result<OwnName, String> {
+        if let Ok(login) = UserName::unmarked_from(text) {
+            return Ok(OwnName { login, display: text.parse().ok().filter(|_| text != login.as_str()) });
+        }
         let display: DisplayName = text.parse().map_err(|bad: BadShortText| bad.to_string())?;
         let login = display.login().ok_or("choose another name")?;
         Ok(OwnName { login, display: Some(display) })
@@ -57,7 +66,7 @@ pub fn ask_name(
         }
         let line = String::from_utf8_lossy(&line);
         let answer = small_text::trim(&line);
-        let name = match proposal.filter(|_| answer.is_empty()).or(UserName::unmarked_from(answer).ok()) {
+        let name = match proposal.filter(|_| answer.is_empty()) {
             Some(login) => Ok(login.into()),
             None if answer.starts_with(['!', '/']) => {
                 Err("commands come later; first type your name".to_owned())
@@ -87,5 +96,24 @@ mod tests {
         assert_eq!(ask("José\r\n", None), (Some(("jose".to_owned(), Some("José".to_owned()))), 1));
         assert_eq!(ask("!j camp\n", None).0, None);
         assert_eq!(ask("\r\n", "root".parse().ok()).0, Some(("root".to_owned(), None)));
+    }
+
+    #[test]
+    fn the_option_keeps_a_name_as_it_is_written() {
+        for (text, login, display) in [
+            ("bob", "bob", ""),
+            ("Bob", "bob", "Bob"),
+            ("Bot_1", "bot_1", "Bot_1"),
+            ("Mary Ann", "mary-ann", "Mary Ann"),
+            ("O'Neil", "o-neil", "O'Neil"),
+        ] {
+            assert_eq!(
+                OwnName::of_option(text),
+                Ok(OwnName { login: login.parse().unwrap(), display: display.parse().ok() })
+            );
+        }
+        for text in ["", "$USER", "ann --stay", "home/ann", "bob~7f3a91c2"] {
+            assert!(OwnName::of_option(text).is_err(), "{text}");
+        }
     }
 }

@@ -107,9 +107,12 @@ impl Arguments<'_> {
         Ok(Command::Users { pattern, after })
     }
 
-    /// Parses a message's id, or the name of the user whose latest message is meant.
+    /// Parses a message's id, `last`, or the name of the user whose latest message is meant.
     pub(super) fn message(&mut self) -> Result<MessageRef, CommandError> {
         let word = self.words.next().ok_or_else(|| self.wrong("no message given"))?;
+        if is_keyword(word, "last") {
+            return Ok(MessageRef::Last);
+        }
         let id = bare(word).parse().map(MessageRef::Id);
         id.or_else(|_| user_name(word).map(MessageRef::LatestOf)).map_err(|(_, why)| self.wrong(&why))
     }

@@ -5,9 +5,10 @@ mod people;
 use std::fmt::Write as _;
 
 use super::arguments::Arguments;
+use super::naming::Naming;
 use super::suggest::suggestion;
-use super::words::{CommandError, shortened};
-use crate::model::{Command, ErrorCode};
+use super::words::{CommandError, shortened, user_name};
+use crate::model::{Chat, Command, ErrorCode};
 
 /// A command's description.
 pub(super) struct CommandSpec {
@@ -116,7 +117,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["info"],
         brief: "show who has a message",
         aliases: &[],
-        usage: "!info USER|ID",
+        usage: "!info USER|last|ID",
         about: "show which members have the latest message of USER in the current group, or the one with this ID (from \
                 json mode); on the page one click shows the same",
         example: "!info bob",
@@ -372,12 +373,26 @@ pub(super) fn choices(name: &str, place: usize) -> impl Iterator<Item = &'static
 }
 
 /// Parses a command line. `sign` is its first character, `!` or `/`, and `line` the rest.
-pub(super) fn parse(sign: char, line: &str) -> Result<Command, CommandError> {
-    let mut words = line.split_whitespace();
-    let name = if line.starts_with(char::is_whitespace) { "" } else { words.next().unwrap_or_default() };
+pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
+    let name = line.split(char::is_whitespace).next().unwrap_or_default();
     let spec = find(name).ok_or_else(|| unknown(sign, name))?;
     let parse = spec.parse.ok_or_else(|| not_yet(spec.usage, spec.about))?;
-    parse(Arguments { usage: spec.usage, words, text: &line[name.len()..] })
+    let text = &line[name.len()..];
+    // As in other chat programs, `/query USER` without a text opens the conversation.
+    if name.eq_ignore_ascii_case("query")
+        && let Some(user) = naming.whole(text)?.or(user_name(text.trim()).ok())
+    {
+        return Ok(Command::TalkTo { user });
+    }
+    let resolved = naming.resolve(spec.names[0], text)?;
+    let text = resolved.as_ref().map_or(text, |resolved| &resolved.arguments);
+    let mut command = parse(Arguments { usage: spec.usage, words: text.split_whitespace(), text })?;
+    if let Command::SendFile { chats, .. } | Command::History { chats, .. } = &mut command
+        && let Some(group) = resolved.and_then(|resolved| resolved.group)
+    {
+        chats.insert(0, Chat::Group(group));
+    }
+    Ok(command)
 }
 
 /// Whether a line that started with `/` is a path, as in `/etc/hosts`, and no command. `line` lacks that first
@@ -523,8 +538,9 @@ mod tests {
 
     #[test]
     fn every_example_of_this_version_parses() {
+        let naming = Naming { names: &Default::default(), is_script: false };
         for spec in commands().filter(|spec| spec.parse.is_some()) {
-            assert!(parse('!', &spec.example[1..]).is_ok(), "{}", spec.example);
+            assert!(parse('!', &spec.example[1..], naming).is_ok(), "{}", spec.example);
         }
     }
 }

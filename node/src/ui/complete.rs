@@ -2,8 +2,14 @@
 //!
 //! It uses the usage texts of the commands, so that help and completion cannot differ.
 
+use decury::base::id::UserName;
+
 use super::command_table;
 use super::model::Model;
+use crate::model::fold;
+
+/// The number of words of a name that completion recognises before the cursor.
+const NAME_WORDS: usize = 4;
 
 /// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +18,8 @@ pub enum Completion {
     Nothing,
     /// Insert this text at the cursor.
     Insert(String),
+    /// Replace this many bytes before the cursor by this text.
+    Replace(usize, String),
     /// All of these candidates fit, and they differ in the next character.
     Choice(Vec<String>),
 }
@@ -22,19 +30,34 @@ pub fn complete(typed: &str, model: &Model) -> Completion {
     let (before, word) = typed.split_at(start);
     let command = before.strip_prefix(['!', '/']).filter(|rest| !rest.starts_with(['!', '/']));
     let private = typed.strip_prefix(">>").filter(|rest| !rest.contains(':'));
-    let user =
-        |typed: &str, end| chosen(&typed.trim_start_matches('@').to_ascii_lowercase(), users(model), end);
     match (command, private) {
         _ if before.is_empty() && word.starts_with(['!', '/']) => {
             let names = command_table::names().map(|name| format!("{}{name}", &word[..1]));
-            chosen(&word.to_ascii_lowercase(), names.collect(), " ")
+            chosen(word, beginning_with(word, names).collect(), " ")
         }
         (Some(command), _) => argument(command, word, model),
-        (None, Some(name)) => user(name.trim_start(), ": "),
+        (None, Some(name)) => {
+            let name = name.trim_start().trim_start_matches('@');
+            chosen(name, users(name, model).map(|user| model.short_name(user)).collect(), ": ")
+        }
         // Any word may be part of a message, so names are offered only once one has been started.
         (None, None) if word.is_empty() => Completion::Nothing,
-        (None, None) => user(word, if before.is_empty() { ": " } else { " " }),
+        (None, None) => mention(typed, model),
     }
+}
+
+/// Completes a name in a message. Its first words may be there already.
+fn mention(typed: &str, model: &Model) -> Completion {
+    let gaps = typed.rmatch_indices(|c: char| c.is_whitespace() || c == '@');
+    let starts: Vec<usize> = gaps.map(|(at, gap)| at + gap.len()).chain([0]).take(NAME_WORDS).collect();
+    for start in starts.into_iter().rev() {
+        let (before, name) = typed.split_at(start);
+        let fitting: Vec<String> = users(name, model).map(|user| model.short_name(user)).collect();
+        if !fitting.is_empty() {
+            return chosen(name, fitting, if matches!(before, "" | "@") { ": " } else { " " });
+        }
+    }
+    Completion::Nothing
 }
 
 /// Completes the path at the end of a command, if it takes one there.
@@ -42,12 +65,13 @@ pub fn complete(typed: &str, model: &Model) -> Completion {
 /// `list` returns the names in a folder as it was typed, those of folders with a `/` at the end.
 pub fn complete_path(typed: &str, list: impl Fn(&str) -> Vec<String>) -> Option<Completion> {
     let (name, rest) = typed.strip_prefix(['!', '/'])?.split_once(' ')?;
-    let (_, path) = rest.trim_start().split_once(' ')?;
+    let rest = rest.trim_start().trim_start_matches('@');
+    let (_, path) = rest.split_once(if rest.starts_with('"') { "\" " } else { " " })?;
     command_table::choices(name, 1).find(|choice| matches!(*choice, "PATH" | "FILE"))?;
     let path = path.trim_start();
     let (folder, start) = path.split_at(path.rfind(std::path::is_separator).map_or(0, |at| at + 1));
     let mut names = list(folder);
-    names.retain(|name| !name.starts_with('.') || start.starts_with('.'));
+    names.retain(|name| name.starts_with(start) && (!name.starts_with('.') || start.starts_with('.')));
     Some(chosen(start, names, ""))
 }
 
@@ -55,41 +79,80 @@ pub fn complete_path(typed: &str, list: impl Fn(&str) -> Vec<String>) -> Option<
 fn argument(before: &str, word: &str, model: &Model) -> Completion {
     let mut words = before.split_whitespace();
     let Some(name) = words.next() else { return Completion::Nothing };
-    let mut all = Vec::new();
-    let choices: Vec<&str> = command_table::choices(name, words.count()).collect();
+    let mut choices: Vec<&str> = command_table::choices(name, words.count()).collect();
+    // The group before a reply's message may be left out.
+    if choices == ["#GROUP"] {
+        choices.push("USER");
+    }
+    // A group may be typed with a `#`, as it is shown, and a user with `@`.
+    let (sign, word) = word.split_at(usize::from(word.starts_with(['#', '@'])));
+    let mut fitting = Vec::new();
     for choice in &choices {
-        match *choice {
-            "GROUP" => all.extend(model.heard_of_groups().map(|group| group.to_string())),
-            "USER" => all.extend(users(model)),
-            "COMMAND" => all.extend(command_table::names().map(str::to_owned)),
+        match (*choice, sign) {
+            ("GROUP", "" | "#") | ("#GROUP", "#") => {
+                fitting.extend(beginning_with(word, model.heard_of_groups()))
+            }
+            ("USER", "" | "@") | ("@USER", "@") => fitting
+                .extend(users(word.trim_start_matches('"'), model).map(|user| as_argument(user, model))),
+            ("COMMAND", "") => fitting.extend(beginning_with(word, command_table::names())),
             // The argument is one of several words. A single word in the usage only explains the argument.
-            word if choices.len() > 1 && word.chars().all(|c| c.is_ascii_lowercase()) => {
-                all.push(word.to_owned())
+            (choice, "") if choices.len() > 1 && choice.chars().all(|c| c.is_ascii_lowercase()) => {
+                fitting.extend(beginning_with(word, [choice]))
             }
             _ => {}
         }
     }
-    // A group may be typed with a `#`, as it is shown, and a user with `@`.
-    let word = if choices.contains(&"GROUP") { word.trim_start_matches('#') } else { word };
-    let word = if choices.contains(&"USER") { word.trim_start_matches('@') } else { word };
-    chosen(&word.to_ascii_lowercase(), all, " ")
+    chosen(word, fitting, " ")
 }
 
-fn users(model: &Model) -> Vec<String> {
-    model.known_users().map(|name| name.to_string()).collect()
+fn beginning_with(typed: &str, all: impl IntoIterator<Item: ToString>) -> impl Iterator<Item = String> {
+    let typed = typed.to_ascii_lowercase();
+    all.into_iter().map(|one| one.to_string()).filter(move |one| one.starts_with(&typed))
 }
 
-/// Selects the candidates that begin with `typed`. Inserts their common prefix, and `end` after the only one.
-fn chosen(typed: &str, all: Vec<String>, end: &str) -> Completion {
-    let fitting: Vec<String> = all.into_iter().filter(|one| one.starts_with(typed)).collect();
-    let Some(first) = fitting.first() else { return Completion::Nothing };
-    if fitting.len() == 1 {
-        return Completion::Insert(format!("{}{end}", &first[typed.len()..]));
+/// Returns the users whose login name begins with `typed`, or a word of whose display name does.
+fn users(typed: &str, model: &Model) -> impl Iterator<Item = UserName> {
+    let word = format!(" {}", fold(typed));
+    model.known_users().filter(move |user| {
+        user.as_str().starts_with(&word[1..])
+            || format!(" {}", fold(&model.short_name(*user))).contains(&word)
+    })
+}
+
+/// Returns the name that people see, if a command can only take it for this user, and else the login name.
+fn as_argument(user: UserName, model: &Model) -> String {
+    let name = model.short_name(user);
+    let is_plain = name.chars().all(|c| c.is_alphabetic() || matches!(c, ' ' | '-'));
+    let is_group = model.heard_of_groups().any(|group| group.as_str().eq_ignore_ascii_case(&name));
+    if !is_plain || is_group || model.names().called(&name) != [user] {
+        user.to_string()
+    } else if name.contains(' ') {
+        format!("\"{name}\"")
+    } else {
+        name
     }
-    let common = fitting.iter().map(|one| common_prefix(first, one)).min().unwrap_or_default();
-    match first[typed.len()..common].to_owned() {
-        more if more.is_empty() => Completion::Choice(fitting),
-        more => Completion::Insert(more),
+}
+
+/// Completes `typed` to what the fitting candidates have in common, with `end` after the only one.
+fn chosen(typed: &str, fitting: Vec<String>, end: &str) -> Completion {
+    let text = match &fitting[..] {
+        [] => return Completion::Nothing,
+        [only] => format!("{only}{end}"),
+        [first, ..] => {
+            let common = fitting.iter().map(|one| common_prefix(first, one)).min().unwrap_or_default();
+            let common = &first[..common];
+            // Within a name, the next Tab would see only the last word.
+            let common = if end.is_empty() { common } else { common.split(' ').next().unwrap_or(common) };
+            if fold(common).strip_prefix(&fold(typed)).is_none_or(str::is_empty) {
+                return Completion::Choice(fitting);
+            }
+            common.to_owned()
+        }
+    };
+    // Login names, groups and commands have no case.
+    match text.strip_prefix(typed).or(text.strip_prefix(&typed.to_ascii_lowercase())) {
+        Some(rest) => Completion::Insert(rest.to_owned()),
+        None => Completion::Replace(typed.len(), text),
     }
 }
 
@@ -204,5 +267,34 @@ mod tests {
         assert_eq!(offered("!j lobby "), "fifo causal total safe");
         assert!(offered("!").starts_with("!j !join !w !switch"), "{}", offered("!"));
         assert_eq!(offered("!m"), "!msg !members");
+    }
+
+    #[test]
+    fn tab_writes_the_name_that_people_see() {
+        let mut model = model();
+        for (login, name) in [("uaa2271", "李明"), ("jose", "José"), ("mary-ann", "Mary Ann")] {
+            let user = login.parse().unwrap();
+            model.apply(&SessionEvent::Nearby { users: vec![user], groups: Vec::new() });
+            model.apply(&SessionEvent::Named { user, name: name.parse().ok() });
+        }
+        for (typed, expected) in [
+            ("你好@李", "你好@李明 "),
+            ("hi @ua", "hi @李明 "),
+            ("jo", "José: "),
+            ("ask mary a", "ask Mary Ann "),
+            ("!p ma", "!p \"Mary Ann\" "),
+            ("!w @jo", "!w @José "),
+            ("!re 李", "!re 李明 "),
+            (">> ma", ">> Mary Ann: "),
+        ] {
+            let line = match complete(typed, &model) {
+                Completion::Insert(text) => format!("{typed}{text}"),
+                Completion::Replace(bytes, text) => format!("{}{text}", &typed[..typed.len() - bytes]),
+                other => format!("{other:?}"),
+            };
+            assert_eq!(line, expected);
+        }
+        let path = complete_path("!send \"Mary Ann\" m", |_| vec!["map".to_owned()]);
+        assert_eq!(path, Some(Completion::Insert("ap".to_owned())));
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
 
-use crate::model::{Chat, FileReport, FileState, size};
+use crate::model::{Chat, FileReport, FileState, Names, size};
 
 /// Interval between two lines about the progress of one transfer, in microseconds.
 const LINE_EVERY: u64 = 5_000_000;
@@ -15,11 +15,18 @@ pub(super) struct FileLines(BTreeMap<(u32, Option<UserName>), u64>);
 
 impl FileLines {
     /// Returns the line about a file at this time, if there is anything new to say. `me` is this node's user.
-    pub(super) fn line(&mut self, at: u64, me: Option<UserName>, file: &FileReport) -> Option<String> {
+    pub(super) fn line(
+        &mut self,
+        at: u64,
+        me: Option<UserName>,
+        names: &Names,
+        file: &FileReport,
+    ) -> Option<String> {
         let FileReport { number, from, offer, by, .. } = file;
         let (name, is_mine) = (&offer.name, me == Some(*from));
         let transfer = (*number, *by);
-        let line = match (file.state, by) {
+        let (from, by) = (names.of(*from), by.map(|by| names.of(by)));
+        let line = match (file.state, &by) {
             (FileState::Running, _) => {
                 let last = self.0.insert(transfer, at);
                 if last.is_none() && by.is_none() {
@@ -36,7 +43,7 @@ impl FileLines {
                 // A group and a user may have the same name.
                 let to = match file.to {
                     Chat::Group(group) => format!("#{group}"),
-                    Chat::User(user) => user.to_string(),
+                    Chat::User(user) => names.of(user),
                 };
                 format!("{name} can be fetched by {to} while this node runs (!cancel {number} withdraws it)")
             }
@@ -64,12 +71,12 @@ impl FileLines {
 }
 
 /// Formats a list of files, one per line.
-pub(super) fn listed(me: Option<UserName>, files: &[FileReport]) -> String {
+pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) -> String {
     if files.is_empty() {
         return "no files yet; offer one with !send GROUP PATH".to_owned();
     }
     let line = |file: &FileReport| {
-        let from = if me == Some(file.from) { "you".to_owned() } else { file.from.to_string() };
+        let from = if me == Some(file.from) { "you".to_owned() } else { names.of(file.from) };
         let state = match (file.state, &file.path) {
             (FileState::Offered, _) => "offered".to_owned(),
             (FileState::Running, _) => progress(file),
@@ -114,14 +121,14 @@ mod tests {
         let offer = FileOffer { name: "a.pdf".to_owned(), bytes: 100_000_000, hash: FileHash([0; 32]) };
         let mut file = FileReport::new(3, bob, Chat::User(me), offer);
         let mut lines = FileLines::default();
-        let mut line = |at, file: &FileReport| lines.line(at, Some(me), file);
+        let mut line = |at, file: &FileReport| lines.line(at, Some(me), &Names::default(), file);
         assert_eq!(line(0, &file).unwrap(), "to get a.pdf from bob, type !accept 3");
         (file.state, file.done, file.bytes_per_s) = (FileState::Running, 45_000_000, Some(5_000_000));
         assert_eq!(line(0, &file).unwrap(), "getting a.pdf from bob (!cancel 3 stops it)");
         assert_eq!([1_000_000, 4_999_999].map(|at| line(at, &file)), [None, None]);
         assert_eq!(line(5_000_000, &file).unwrap(), "a.pdf: 45 % (5.0 MB/s, 11 s left)");
         let list = "files:\n  3: a.pdf (100.0 MB) from bob: 45 % (5.0 MB/s, 11 s left)";
-        assert_eq!(listed(Some(me), std::slice::from_ref(&file)), list);
+        assert_eq!(listed(Some(me), &Names::default(), std::slice::from_ref(&file)), list);
         assert_eq!(line(6_000_000, &file), None);
         (file.state, file.path) = (FileState::Complete, Some("a (2).pdf".into()));
         assert_eq!(line(7_000_000, &file).unwrap(), "a.pdf is here: a (2).pdf");
@@ -135,8 +142,9 @@ mod tests {
             (Chat::User("bob".parse().unwrap()), "by bob "),
             (Chat::Group("bob".parse().unwrap()), "by #bob "),
         ] {
-            let line =
-                FileLines::default().line(0, Some(me), &FileReport::new(1, me, to, offer.clone())).unwrap();
+            let line = FileLines::default()
+                .line(0, Some(me), &Names::default(), &FileReport::new(1, me, to, offer.clone()))
+                .unwrap();
             assert!(line.contains(named), "{line}");
         }
     }

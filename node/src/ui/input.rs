@@ -11,16 +11,29 @@ use super::arguments::{self, too_long};
 use super::command_table;
 use super::line_kind::{self, LineKind};
 use super::line_reader::InputText;
+use super::naming::Naming;
 use super::words::{CommandError, is_secret_option};
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response, sanitise};
+use crate::model::{
+    Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sanitise,
+};
 
 /// The length in bytes from which a damaged invitation in a sentence counts as one, with its prefix.
 const DAMAGED_MIN: usize = 24;
 /// Words that may stand beside an invitation in a line that is meant to accept it.
 const ACCEPTING: [&str; 4] = ["j", "join", "node", "decury"];
 
-/// Parses a line of input. Returns `None` if the line is empty.
+/// Parses a line of input that names users by their login names. Returns `None` if the line is empty.
 pub fn parse(line: InputText<'_>) -> Option<Command> {
+    parse_script(line, &Names::default())
+}
+
+/// Parses a line that a person has typed, who sees these names.
+pub fn parse_typed(line: &str, names: &Names) -> Option<Command> {
+    parse_text(line, Naming { names, is_script: false })
+}
+
+/// Parses a line of a script, which may also use these display names.
+pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
     let not_text = |why: &str| (ErrorCode::BadText, why.to_owned());
     let (bytes, error) = match line {
         // Half of a line feed, which is all that remains of the last line.
@@ -30,7 +43,7 @@ pub fn parse(line: InputText<'_>) -> Option<Command> {
             Ok(line) if matches!(bytes, [0, ..] | [.., 0]) && !line_kind::is_known_command(line) => {
                 (bytes, not_text("the line is UTF-16, so it was not sent; save the whole script as UTF-8"))
             }
-            Ok(line) => return parse_text(line),
+            Ok(line) => return parse_text(line, Naming { names, is_script: true }),
             Err(_) => {
                 (bytes, not_text("the line is not valid UTF-8, so it was not sent; save scripts as UTF-8"))
             }
@@ -46,8 +59,8 @@ pub fn parse(line: InputText<'_>) -> Option<Command> {
 /// Parses a line that is typed in a conversation, which takes the place of the current group.
 ///
 /// Text answers the message `reply_to`.
-pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>) -> Option<Command> {
-    let mut command = parse_text(line)?;
+pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>, names: &Names) -> Option<Command> {
+    let mut command = parse_typed(line, names)?;
     match (&mut command, chat, reply_to) {
         (Command::Send { group: None, text }, Chat::User(_), Some(id)) => {
             return Some(private_reply(chat, MessageRef::Id(id), text.clone()));
@@ -105,7 +118,7 @@ pub fn as_text(line: &str, to: Option<Chat>) -> Command {
     arguments::message(to, line).unwrap_or_else(|(code, text)| Command::Refuse { code, text })
 }
 
-fn parse_text(line: &str) -> Option<Command> {
+fn parse_text(line: &str, naming: Naming<'_>) -> Option<Command> {
     // Each of several files that are joined begins with a byte order mark. DOS ends a file with Ctrl-Z.
     let unmarked = line.trim_start_matches(['\u{feff}', '\r']);
     if matches!(unmarked.trim(), "" | "\u{1a}") {
@@ -116,8 +129,8 @@ fn parse_text(line: &str) -> Option<Command> {
         LineKind::Text(text) => {
             return Some(held_invitation(text).unwrap_or_else(|| as_text(text, None)));
         }
-        LineKind::Command(sign, rest) => command_table::parse(sign, rest),
-        LineKind::Addressed(rest) => addressed(rest),
+        LineKind::Command(sign, rest) => command_table::parse(sign, rest, naming),
+        LineKind::Addressed(rest) => addressed(rest, naming),
         LineKind::Stray(what) => {
             if let Some(refusal) = held_invitation(line).filter(|_| line_kind::may_change_group(line)) {
                 return Some(refusal);
@@ -158,14 +171,17 @@ pub(super) fn held_invitation(text: &str) -> Option<Command> {
 }
 
 /// Parses the rest of a line that started with `>>`.
-fn addressed(line: &str) -> Result<Command, CommandError> {
+fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
     let wrong = |reason: &str| (ErrorCode::BadCommand, format!("{reason}; usage: >> USER: text"));
     let (user, text) = line.split_once([':', '\u{ff1a}']).ok_or_else(|| wrong("missing colon"))?;
     let text = text.strip_prefix(char::is_whitespace).unwrap_or(text);
     match (user.trim(), text.trim()) {
         ("", _) => Err(wrong("no user given")),
         (_, "") => Err(wrong("no text given")),
-        (user, _) => arguments::private(user, text),
+        (name, _) => match naming.whole(name)? {
+            Some(user) => arguments::message(Some(Chat::User(user)), text),
+            None => arguments::private(name, text),
+        },
     }
 }
 

@@ -17,7 +17,7 @@ use self::people::JsonText;
 use super::{FrontEnd, qr_code};
 use crate::model::journal_record::{FoundMessage, HistoryEntry};
 use crate::model::{
-    Chat, ErrorCode, FaultRule, FileHash, FileReport, FileState, GroupSummary, MemberSummary, Notice,
+    Chat, ErrorCode, FaultRule, FileHash, FileReport, FileState, GroupSummary, MemberSummary, Names, Notice,
     SessionEvent, Text, UserSummary,
 };
 
@@ -30,17 +30,22 @@ impl<W: Write> JsonMode<W> {
     pub fn new(out: W) -> JsonMode<W> {
         JsonMode(out)
     }
-}
 
-impl<W: Write> FrontEnd for JsonMode<W> {
-    fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
+    /// Shows an event. The sentence of a notice has these names.
+    pub fn show_named(&mut self, at: u64, event: &SessionEvent, names: &Names) -> io::Result<()> {
         let again = matches!(
             event,
             SessionEvent::Message { again: true, .. } | SessionEvent::Private { again: true, .. }
         );
-        let (event, re, fields) = fields(event);
+        let (event, re, fields) = fields(event, names);
         serde_json::to_writer(&mut self.0, &Object { event, at, re, again, fields })?;
         self.0.write_all(b"\n")
+    }
+}
+
+impl<W: Write> FrontEnd for JsonMode<W> {
+    fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
+        self.show_named(at, event, &Names::default())
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -327,7 +332,7 @@ fn as_map<S: Serializer>(clock: &VectorClock, serializer: S) -> Result<S::Ok, S:
 }
 
 /// Returns an event's name, the line it answers, and its own fields.
-fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
+fn fields<'a>(event: &'a SessionEvent, names: &Names) -> (&'static str, Option<u64>, Fields<'a>) {
     match event {
         &SessionEvent::Ready { user, udp, tracker, key } => {
             ("ready", None, Fields::Ready { user, udp, tracker, fingerprint: key.to_string() })
@@ -378,7 +383,7 @@ fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Fields<'_>) {
         SessionEvent::Found { re, messages } => ("history", *re, found(messages)),
         SessionEvent::Faults { re, rules } => ("fault", *re, faults(rules)),
         SessionEvent::Help { re, topic, text } => ("help", *re, Fields::Help { command: *topic, text }),
-        SessionEvent::Notice { re, notice } => ("notice", *re, notified(notice)),
+        SessionEvent::Notice { re, notice } => ("notice", *re, notified(notice, names)),
         SessionEvent::Error { re, code, id, text } => ("error", *re, error(*code, *id, text)),
         SessionEvent::Refused { code, text } => ("error", None, error(*code, None, text)),
         SessionEvent::Figures { re, figures } => ("stats", *re, Fields::Figures((&**figures).into())),
@@ -415,9 +420,9 @@ fn invitation(text: &str) -> Fields<'_> {
     Fields::Invite { text, qr: qr_code::rows(text) }
 }
 
-fn notified(notice: &Notice) -> Fields<'static> {
+fn notified(notice: &Notice, names: &Names) -> Fields<'static> {
     let (kind, group, user) = (notice.kind(), notice.group(), notice.user());
-    Fields::Notice { kind, group, user, count: notice.count(), text: notice.to_string() }
+    Fields::Notice { kind, group, user, count: notice.count(), text: notice.worded(names) }
 }
 
 fn error(code: ErrorCode, id: Option<MessageId>, text: &str) -> Fields<'_> {

@@ -8,8 +8,8 @@ use decury::base::id::{MessageId, UserName};
 use decury::endpoint::Message;
 use unicode_bidi::Direction;
 
-use super::mentions::{is_mention, rings};
-use super::model::SharedModel;
+use super::mentions::rings;
+use super::model::{Model, SharedModel};
 use super::print_notice::print_line;
 use super::quotes::Quotes;
 pub use super::status_lines::LineSettings;
@@ -50,6 +50,10 @@ impl<M: Write, T: Write> LineMode<M, T> {
         self.model.read(|model| model.me())
     }
 
+    fn place(&self, chat: Chat) -> String {
+        self.model.read(|model| place(model, chat))
+    }
+
     /// Formats the sender's name before a message.
     fn speaker(&self, name: UserName) -> String {
         let shown = self.model.read(|model| model.name(name));
@@ -58,8 +62,9 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats a message's text. Further lines are indented, so that none looks like another message.
     fn text(&self, text: &Text) -> String {
+        let is_styled = self.lines.settings.colours && markup::applies_to(text);
         let text = text.safe();
-        if !self.lines.settings.colours {
+        if !is_styled {
             return text.replace('\n', "\n    ");
         }
         // The sender's name makes the line left-to-right, so a text of the other direction needs an isolate.
@@ -84,7 +89,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
             let time = (self.lines.settings.time)(past.text.written_at.unwrap_or(past.at));
             let (mark, text) = (marks(past.caught_up, false, past.proven), self.answer(&past.text));
             let revisions = self.model.read(|model| people_lines::revisions(&past.text, model));
-            format!("{time} {}{mark} {}: {text}{revisions}", place(chat), self.speaker(past.from))
+            format!("{time} {}{mark} {}: {text}{revisions}", self.place(chat), self.speaker(past.from))
         };
         let lines: Vec<String> = messages.map(line).collect();
         (!lines.is_empty()).then(|| lines.join("\n"))
@@ -101,8 +106,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
                 let marks = marks(*caught_up, *uniform == Some(false), *proven);
                 let is_mine = self.me() == Some(*from) && !self.typed_elsewhere.contains(id);
                 let typed_here = marks.is_empty() && self.lines.settings.interactive && is_mine;
-                let mut label = place(Chat::Group(*group));
-                if self.lines.settings.colours && is_mention(self.me(), *from, text) {
+                let mut label = self.place(Chat::Group(*group));
+                if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(*from, text) {
                     label = colour::inverted(&label);
                 }
                 let time = self.time(at, *caught_up, text);
@@ -144,7 +149,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
             Change::Edit(text) => format!("(edits {quote}) {}", self.text(&Text::plain(text.clone()))),
             Change::Unsend => "has withdrawn a message".to_owned(),
         };
-        format!("{} * {} {what}", place(chat), self.speaker(from))
+        format!("{} * {} {what}", self.place(chat), self.speaker(from))
     }
 
     fn quote(&mut self, id: MessageId, from: UserName, text: &Text) {
@@ -182,7 +187,8 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
         }
         let Some(message) = message else { return Ok(()) };
         let LineSettings { interactive, alerts, .. } = self.lines.settings;
-        let bell = if interactive && rings(alerts, self.me(), event) { "\x07" } else { "" };
+        let bell =
+            if interactive && rings(alerts, &self.model.read(Model::reader), event) { "\x07" } else { "" };
         writeln!(self.messages, "{message}{bell}")
     }
 

@@ -38,7 +38,7 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
             Reached::No if outside => return name,
             Reached::No => return format!("{name} (unreachable)"),
             Reached::Direct => "direct".to_owned(),
-            Reached::Via(relay) => format!("via {relay}"),
+            Reached::Via(relay) => format!("via {}", model.short_name(relay)),
             Reached::Relay => "over the tracker".to_owned(),
         };
         let how = if member.is_verified { format!("verified, {how}") } else { how };
@@ -55,41 +55,51 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
 }
 
 /// Formats the held messages of a group. Messages from one sender that wait for the same input share a line.
-pub(super) fn held_listed(group: GroupName, waiting: &[HeldMessage]) -> String {
+pub(super) fn held_listed(group: GroupName, waiting: &[HeldMessage], model: &Model) -> String {
     if waiting.is_empty() {
         return format!("no messages are waiting in #{group}");
     }
     let runs = waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for));
-    let lines: Vec<String> = runs.map(held_in_words).collect();
+    let lines: Vec<String> = runs.map(|run| held_in_words(run, model)).collect();
     lines.join("\n")
 }
 
-pub(super) fn spread_listed(members: &[(UserName, Spread)]) -> String {
+pub(super) fn spread_listed(members: &[(UserName, Spread)], model: &Model) -> String {
     if members.is_empty() {
         return "no member is known to lack this message".to_owned();
     }
-    let line = |&(name, spread): &(UserName, Spread)| match spread {
-        Spread::Sent => format!("{name} does not have it yet"),
-        Spread::Stored => format!("{name} is away, and it is stored"),
-        Spread::Held => format!("{name} has received it, and it waits there"),
-        Spread::Delivered => format!("{name} has it"),
+    let line = |&(user, spread): &(UserName, Spread)| {
+        let name = model.short_name(user);
+        match spread {
+            Spread::Sent => format!("{name} does not have it yet"),
+            Spread::Stored => format!("{name} is away, and it is stored"),
+            Spread::Held => format!("{name} has received it, and it waits there"),
+            Spread::Delivered => format!("{name} has it"),
+        }
     };
     members.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-pub(super) fn held_in_words(run: &[HeldMessage]) -> String {
+pub(super) fn held_in_words(run: &[HeldMessage], model: &Model) -> String {
     let Some(first) = run.first() else { return String::new() };
     let held = match run.len() {
-        1 => format!("1 message from {} is", first.from),
-        n => format!("{n} messages from {} are", first.from),
+        1 => format!("1 message from {} is", model.short_name(first.from)),
+        n => format!("{n} messages from {} are", model.short_name(first.from)),
     };
     match first.waits_for {
         WaitsFor::Message(of, MissingNumber::Count(count)) => {
-            format!("{held} waiting for {of}'s message {count}")
+            format!("{held} waiting for {}'s message {count}", model.short_name(of))
         }
         WaitsFor::View => format!("{held} waiting for the members to agree who is in the group"),
         WaitsFor::Past => format!("{held} waiting for earlier messages"),
-        waits_for => format!("{held} waiting for {waits_for}"),
+        WaitsFor::Message(of, MissingNumber::InView(index)) => {
+            format!("{held} waiting for {}'s message {index} in this view", model.short_name(of))
+        }
+        WaitsFor::Proposal(of) => format!("{held} waiting for {}'s proposal", model.short_name(of)),
+        WaitsFor::Decision(of) => format!("{held} waiting for {}'s decision", model.short_name(of)),
+        WaitsFor::Acknowledgement(of) => {
+            format!("{held} waiting for {}'s acknowledgement", model.short_name(of))
+        }
     }
 }
 

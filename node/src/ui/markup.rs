@@ -12,6 +12,8 @@ pub(super) mod words;
 use std::fmt::{self, Write as _};
 use std::ops::Range;
 
+use crate::model::Text;
+
 /// How to show a part of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
@@ -66,6 +68,11 @@ struct MarkedSpan {
     /// The text between the delimiters.
     inner: Range<usize>,
     style: Style,
+}
+
+/// Whether a user has written this text as a message. What stands for a file or a withdrawn message has no markup.
+pub fn applies_to(text: &Text) -> bool {
+    text.offer().is_none() && !text.is_withdrawn()
 }
 
 /// Splits a text into the parts to show, in their order. Only the delimiters of spans lie between them.

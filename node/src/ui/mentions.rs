@@ -1,27 +1,49 @@
 //! Finds the user's name in messages, for the terminal and the page.
 
+use caseless::Caseless as _;
 use decury::base::id::UserName;
 use decury::endpoint::Message;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-use super::markup::words::is_latin;
+use super::markup::words::{is_latin, is_unspaced};
 use super::markup::{self, Style};
-use crate::model::{Alerts, SessionEvent, Text};
+use crate::model::{Alerts, DisplayName, Names, SessionEvent, Text};
 
-/// Whether another user's message names the user `me`.
-pub(super) fn is_mention(me: Option<UserName>, from: UserName, text: &Text) -> bool {
-    me.is_some_and(|me| me != from && mentions(&text.safe(), me.as_str()))
+/// This node's user, under the names by which others address them.
+#[derive(Clone, Debug, Default)]
+pub struct Me {
+    login: Option<UserName>,
+    display: Option<DisplayName>,
+}
+
+impl Me {
+    /// Looks the user's display name up. There is no login name before the node is ready.
+    pub fn new(login: Option<UserName>, names: &Names) -> Me {
+        Me { login, display: login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen) }
+    }
+
+    /// Whether this is that user.
+    pub fn is(&self, user: UserName) -> bool {
+        self.login == Some(user)
+    }
+
+    /// Whether another user's message names this one.
+    pub fn is_mentioned(&self, from: UserName, text: &Text) -> bool {
+        let mut names =
+            self.login.iter().map(UserName::as_str).chain(self.display.iter().map(DisplayName::as_str));
+        !self.is(from) && markup::applies_to(text) && names.any(|name| mentions(&text.safe(), name))
+    }
 }
 
 /// Whether a terminal's bell rings for an event.
-pub(super) fn rings(alerts: Alerts, me: Option<UserName>, event: &SessionEvent) -> bool {
+pub(super) fn rings(alerts: Alerts, me: &Me, event: &SessionEvent) -> bool {
     match event {
         SessionEvent::Private { .. } => alerts != Alerts::Off,
         SessionEvent::Message { message: Message { from, caught_up: false, .. }, text, .. } => match alerts {
             Alerts::Off => false,
-            Alerts::Mentions => is_mention(me, *from, text),
-            Alerts::All => me != Some(*from),
+            Alerts::Mentions => me.is_mentioned(*from, text),
+            Alerts::All => !me.is(*from),
         },
         _ => false,
     }
@@ -29,21 +51,29 @@ pub(super) fn rings(alerts: Alerts, me: Option<UserName>, event: &SessionEvent) 
 
 /// Whether a text has this name as a word of its own, outside of links.
 ///
-/// Names are Latin, so a letter of another script begins another word. Many languages put no space there.
-pub fn mentions(text: &str, name: &str) -> bool {
+/// A letter of another script begins another word. Many languages put no space there.
+fn mentions(text: &str, name: &str) -> bool {
     // Input methods type wide Latin letters, and some systems store an accent apart from its letter.
     let folded = |text: &str| match text.is_ascii() {
         true => text.to_ascii_lowercase(),
-        false => text.nfkc().flat_map(char::to_lowercase).collect(),
+        false => text.nfkc().default_case_fold().collect(),
     };
+    let name: &str = &folded(name);
+    let Some((first, last)) = name.chars().next().zip(name.chars().next_back()) else { return false };
+    // A single Chinese character is a part of many words.
+    let is_short = name.len() == first.len_utf8() && is_unspaced(first);
     let has_name = |text: &str| {
         let text = folded(text);
         text.match_indices(name).any(|(at, _)| {
             let (before, after) = (&text[..at], &text[at + name.len()..]);
             // `ann~7f3a91c2` is another user.
             let is_marked = after.strip_prefix('~').is_some_and(|mark| mark.starts_with(is_latin));
-            let continues = after.starts_with(is_combining_mark) || is_joined(after.chars()) || is_marked;
-            !continues && !is_joined(before.chars().rev())
+            let continues =
+                after.starts_with(is_combining_mark) || is_joined(last, after.chars()) || is_marked;
+            let is_inside = is_short
+                && !before.ends_with('@')
+                && (before.ends_with(is_unspaced) || after.starts_with(is_unspaced));
+            !continues && !is_inside && !is_joined(first, before.chars().rev())
         })
     };
     let is_meant =
@@ -51,11 +81,15 @@ pub fn mentions(text: &str, name: &str) -> bool {
     folded(text).contains(name) && markup::parts(text).into_iter().any(is_meant)
 }
 
-/// Whether these neighbours of a name make it a part of a longer one.
-fn is_joined(mut neighbours: impl Iterator<Item = char>) -> bool {
+/// Whether the neighbours of the character at a name's edge make the name a part of a longer word.
+fn is_joined(edge: char, mut neighbours: impl Iterator<Item = char>) -> bool {
+    let is_latin_name = edge.is_ascii() || is_latin(edge);
+    let continues = |c: char| {
+        c.is_alphanumeric() && !is_unspaced(c) && !is_unspaced(edge) && is_latin(c) == is_latin_name
+    };
     match neighbours.next() {
-        Some('-') => neighbours.next().is_some_and(is_latin),
-        next => next.is_some_and(|c| c == '_' || is_latin(c)),
+        Some('-') => neighbours.next().is_some_and(continues),
+        next => next.is_some_and(|c| c == '_' || continues(c)),
     }
 }
 
@@ -84,6 +118,32 @@ mod tests {
         }
         for text in ["a\u{308}ann", "ann\u{303}", "ann\u{332}", "année", "ｊｏａｎｎ"] {
             assert!(!mentions(text, "ann"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_display_name_is_a_mention_in_any_script() {
+        for (name, text, is_mention) in [
+            ("José", "José, dinner", true),
+            ("José", "JOSE\u{301}!", true),
+            ("José", "u1, dinner", true),
+            ("José", "Josée", false),
+            ("李明", "@李明", true),
+            ("李明", "请李明来", true),
+            ("明", "明天见", false),
+            ("明", "@明你好", true),
+            ("Mary Ann", "ask mary ann", true),
+            ("Mary Ann", "Mary Anne", false),
+            ("Ян", "ян, привет", true),
+            ("Ян", "январь", false),
+            ("Νίκος", "ΝΊΚΟΣ", true),
+        ] {
+            let me = Me { login: "u1".parse().ok(), display: name.parse().ok() };
+            assert_eq!(
+                me.is_mentioned("bob".parse().unwrap(), &Text::plain(text.into())),
+                is_mention,
+                "{text}"
+            );
         }
     }
 }

@@ -19,6 +19,7 @@ mod lists;
 pub mod markup;
 pub mod mentions;
 pub mod model;
+pub mod naming;
 mod nearby_lines;
 mod people_lines;
 mod print_notice;

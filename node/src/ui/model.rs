@@ -7,7 +7,9 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::order::Order;
 
-use crate::model::{Chat, DisplayName, Notice, SessionEvent};
+use super::mentions::Me;
+use super::naming;
+use crate::model::{Chat, Names, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.
 const NAMES_MAX: usize = 4_096;
@@ -20,7 +22,7 @@ pub struct Model {
     current: Option<GroupName>,
     /// The user that typed text goes to, in the place of a group.
     current_user: Option<UserName>,
-    names: BTreeMap<UserName, DisplayName>,
+    names: Names,
     groups: BTreeMap<GroupName, ModelGroup>,
     heard_of_groups: BTreeSet<GroupName>,
     known_users: BTreeSet<UserName>,
@@ -52,8 +54,14 @@ pub struct ModelGroup {
 }
 
 impl Model {
+    /// Creates a model that knows the users of former runs.
+    pub fn restore(restored: &Restored) -> Model {
+        Model { names: naming::restore(restored), ..Model::default() }
+    }
+
     /// Updates the model after an event.
     pub fn apply(&mut self, event: &SessionEvent) {
+        naming::learn(&mut self.names, event);
         match event {
             SessionEvent::Ready { user, tracker, .. } => {
                 (self.me, self.has_tracker) = (Some(*user), tracker.is_some());
@@ -80,8 +88,6 @@ impl Model {
                 self.answer(*re);
                 (self.current, self.current_user) = (None, Some(*user));
             }
-            SessionEvent::Named { user, name: Some(name) } => _ = self.names.insert(*user, name.clone()),
-            SessionEvent::Named { user, name: None } => _ = self.names.remove(user),
             SessionEvent::Error { re, .. } => {
                 self.answer(*re);
                 if re.is_some() && *re == self.chosen_by {
@@ -136,12 +142,22 @@ impl Model {
 
     /// Returns a user's name as people read it.
     pub fn name(&self, user: UserName) -> String {
-        self.names.get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
+        self.names.shown().get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
     }
 
     /// Returns a user's display name, or else the login name. No two users have the same one.
     pub fn short_name(&self, user: UserName) -> String {
-        self.names.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
+        self.names.of(user)
+    }
+
+    /// Returns what people are called.
+    pub fn names(&self) -> &Names {
+        &self.names
+    }
+
+    /// Returns this node's user with both names.
+    pub fn reader(&self) -> Me {
+        Me::new(self.me, &self.names)
     }
 
     /// Returns a group that this node is in.

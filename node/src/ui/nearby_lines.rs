@@ -24,14 +24,14 @@ impl NearbyLines {
         if before.is_none() && users.is_empty() {
             return Some(
                 "no one else is nearby yet; people appear when they start Decury in this network\n\
-                 (if they have, let firewalls allow UDP at the ports 7467 and 7468)"
+                 (if they have, send them a group's !invite, or let firewalls allow UDP at the ports 7467 and 7468)"
                     .into(),
             );
         }
         let (had_users, had_groups) = before.unwrap_or_default();
         let is_member = |user: &UserName| model.groups().any(|(_, group)| group.members.contains(user));
         let users = users.iter().filter(|user| !had_users.contains(user) && !is_member(user));
-        let users: Vec<String> = users.map(UserName::to_string).collect();
+        let users: Vec<String> = users.map(|user| model.short_name(*user)).collect();
         let is_joined = |name| model.group(name).is_some() || model.current() == Some(name);
         let groups =
             groups.iter().filter(|group| !had_groups.contains(&group.name) && !is_joined(group.name));

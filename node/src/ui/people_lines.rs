@@ -43,7 +43,7 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
     let network = if url.starts_with("https:") {
         ""
     } else {
-        "\nthe connection is not encrypted, so the network can read it"
+        "\nthe connection is not encrypted, so the network can read all members' messages"
     };
     format!("scan the code or open this address {what}: {url}\n{own}{network}")
 }

@@ -18,7 +18,7 @@ pub(super) fn notice_line(notice: &Notice, model: &Model) -> Option<String> {
         Notice::Settled => None,
         // The next view, or the last one, shows that the member is back.
         Notice::PeerBack { group, user } if !was_silent(*group, user) => None,
-        _ => Some(notice.to_string()),
+        _ => Some(notice.worded(model.names())),
     }
 }
 

@@ -62,12 +62,12 @@ impl AbsenceSummary {
             together.extend(before.intersection(now));
             for (names, what) in [(before - now, "missing from"), (now - before, "joined")] {
                 if !names.is_empty() {
-                    changes += &format!("; {} {what} #{group}", listed(&names));
+                    changes += &format!("; {} {what} #{group}", listed(model, &names));
                 }
             }
         }
         if !together.is_empty() {
-            text += &format!("; reconnected with {}", listed(&together));
+            text += &format!("; reconnected with {}", listed(model, &together));
         }
         text += &changes;
         if self.lacks_tracker {
@@ -84,6 +84,6 @@ fn members(model: &Model) -> BTreeMap<GroupName, BTreeSet<UserName>> {
     model.groups().map(|(name, group)| (name, others(&group.members))).collect()
 }
 
-fn listed(names: &BTreeSet<UserName>) -> String {
-    names.iter().map(UserName::to_string).collect::<Vec<_>>().join(", ")
+fn listed(model: &Model, names: &BTreeSet<UserName>) -> String {
+    names.iter().map(|user| model.short_name(*user)).collect::<Vec<_>>().join(", ")
 }

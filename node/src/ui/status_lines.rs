@@ -146,15 +146,15 @@ impl StatusLines {
             SessionEvent::Current { group: None, .. } => {
                 Some("no current group; use !j GROUP to join one, or !w GROUP to switch".to_owned())
             }
-            SessionEvent::Files { files, .. } => Some(file_lines::listed(model.me(), files)),
+            SessionEvent::Files { files, .. } => Some(file_lines::listed(model.me(), model.names(), files)),
             SessionEvent::Groups { groups, .. } => Some(groups_listed(groups)),
-            SessionEvent::Users { users, more_after, .. } => Some(self.users(users, *more_after)),
+            SessionEvent::Users { users, more_after, .. } => Some(self.users(model, users, *more_after)),
             SessionEvent::Members { group, members, .. } => Some(members_listed(*group, members, model)),
-            SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting)),
-            SessionEvent::Info { members, .. } => Some(spread_listed(members)),
+            SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting, model)),
+            SessionEvent::Info { members, .. } => Some(spread_listed(members, model)),
             SessionEvent::Invite { group, text, .. } => Some(self.invitation_with_code(*group, text)),
             SessionEvent::History { re: Some(_), chat, messages } if messages.is_empty() => {
-                Some(format!("{}: no earlier messages", place(*chat)))
+                Some(format!("{}: no earlier messages", place(model, *chat)))
             }
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
                 Some("no stored message contains that".to_owned())
@@ -167,9 +167,9 @@ impl StatusLines {
             SessionEvent::Bye { figures, why } => model.me().map(|_| self.farewell(figures, why.as_deref())),
             // A refusal ends the program, which reports it itself.
             SessionEvent::Refused { .. } => None,
-            SessionEvent::Stored { to, text, .. } => Some(stored(*to, text.excerpt())),
+            SessionEvent::Stored { to, text, .. } => Some(stored(&model.short_name(*to), text.excerpt())),
             SessionEvent::Receipt { by, late: Some(text), .. } => {
-                Some(format!("{by} has received {}", text.excerpt()))
+                Some(format!("{} has received {}", model.short_name(*by), text.excerpt()))
             }
             SessionEvent::Sent { .. }
             | SessionEvent::Progress { .. }
@@ -187,7 +187,7 @@ impl StatusLines {
             | SessionEvent::Named { .. }
             | SessionEvent::Door { .. }
             | SessionEvent::Private { .. } => None,
-            SessionEvent::File { file, .. } => self.files.line(at, model.me(), file),
+            SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file),
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups),
         }
     }
@@ -224,13 +224,13 @@ impl StatusLines {
     }
 
     /// Formats a list of users, one per line.
-    fn users(&self, users: &[UserSummary], more_after: Option<UserName>) -> String {
+    fn users(&self, model: &Model, users: &[UserSummary], more_after: Option<UserName>) -> String {
         let line = |user: &UserSummary| match user {
-            UserSummary { name, is_online: true, .. } => name.to_string(),
+            UserSummary { name, is_online: true, .. } => model.name(*name),
             UserSummary { name, seen_us: Some(at), .. } => {
-                format!("{name} (away since {})", (self.settings.time)(*at))
+                format!("{} (away since {})", model.name(*name), (self.settings.time)(*at))
             }
-            UserSummary { name, .. } => format!("{name} (away)"),
+            UserSummary { name, .. } => format!("{} (away)", model.name(*name)),
         };
         let mut text = match users {
             [] => "no matching users".to_owned(),
@@ -265,14 +265,14 @@ impl StatusLines {
     }
 }
 
-fn stored(to: UserName, excerpt: impl std::fmt::Display) -> String {
+fn stored(to: &str, excerpt: impl std::fmt::Display) -> String {
     format!("{to} is away, and will receive {excerpt} when back")
 }
 
-pub(super) fn place(chat: Chat) -> String {
+pub(super) fn place(model: &Model, chat: Chat) -> String {
     match chat {
         Chat::Group(group) => format!("#{group}"),
-        Chat::User(user) => format!("[private with {user}]"),
+        Chat::User(user) => format!("[private with {}]", model.name(user)),
     }
 }
 

@@ -13,9 +13,9 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
 use decury::io::Waker;
 
-use super::line_reader::LineReader;
+use super::line_reader::{InputText, LineReader};
 use super::{FrontEnd, input};
-use crate::model::{Command, InputLine, SessionEvent};
+use crate::model::{Command, InputLine, Names, SessionEvent};
 use crate::wake::LoopWaker;
 
 /// The memory for lines that are read ahead, in bytes.
@@ -30,7 +30,7 @@ const FLUSH_EVERY: u64 = EVENTS as u64 / 2;
 /// The main loop's end of the reading thread.
 #[derive(Debug)]
 pub struct InputThread {
-    lines: Receiver<Read>,
+    lines: Receiver<Queued>,
     ahead: Arc<ReadAhead>,
     loop_waker: Arc<LoopWaker>,
 }
@@ -58,10 +58,18 @@ pub enum Read {
     End(Option<String>),
 }
 
+/// An entry of the queue of lines.
+#[derive(Debug)]
+struct Queued {
+    read: Read,
+    /// The text of a script's command. Whom it names is known only when its turn has come.
+    source: Option<Vec<u8>>,
+}
+
 /// The reading thread's own end.
 #[derive(Debug)]
 pub struct Requests {
-    sender: Sender<Read>,
+    sender: Sender<Queued>,
     ahead: Arc<ReadAhead>,
     /// The reason for a failure of the input.
     failure: Option<String>,
@@ -94,12 +102,17 @@ impl InputThread {
         Ok(InputThread { lines, ahead, loop_waker })
     }
 
-    /// Returns the next line.
-    pub fn take(&self) -> Read {
+    /// Returns the next line, in which a script may use these names.
+    pub fn take(&self, names: &Names) -> Read {
         match self.lines.try_recv() {
-            Ok(read) => {
-                self.ahead.remove(&read);
-                read
+            Ok(mut queued) => {
+                self.ahead.remove(&queued);
+                if let (Read::Request(line), Some(source)) = (&mut queued.read, &queued.source)
+                    && let Some(command) = input::parse_script(InputText::Whole(source), names)
+                {
+                    line.command = command;
+                }
+                queued.read
             }
             Err(TryRecvError::Empty) => Read::Nothing,
             Err(TryRecvError::Disconnected) => Read::End(None),
@@ -120,22 +133,22 @@ impl InputThread {
 
 impl ReadAhead {
     /// Makes room for a line. Blocks while others take all of it.
-    fn add(&self, read: &Read) {
+    fn add(&self, queued: &Queued) {
         let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
         let is_full = |bytes: &mut usize| *bytes >= READ_AHEAD;
         let mut bytes = self.taken.wait_while(bytes, is_full).unwrap_or_else(PoisonError::into_inner);
-        *bytes += size(read);
+        *bytes += size(queued);
     }
 
-    fn remove(&self, read: &Read) {
-        *self.bytes.lock().unwrap_or_else(PoisonError::into_inner) -= size(read);
+    fn remove(&self, queued: &Queued) {
+        *self.bytes.lock().unwrap_or_else(PoisonError::into_inner) -= size(queued);
         self.taken.notify_one();
     }
 }
 
 /// Estimates the memory that a queued line takes.
-fn size(read: &Read) -> usize {
-    let Read::Request(InputLine { command, .. }) = read else { return 0 };
+fn size(queued: &Queued) -> usize {
+    let Read::Request(InputLine { command, .. }) = &queued.read else { return 0 };
     let text = match command {
         Command::Send { text, .. } | Command::Private { text, .. } => text.len(),
         Command::Help { text, .. } | Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => {
@@ -143,16 +156,20 @@ fn size(read: &Read) -> usize {
         }
         _ => 0,
     };
-    size_of::<Read>() + text
+    size_of::<Queued>() + text + queued.source.as_ref().map_or(0, Vec::len)
 }
 
 impl Requests {
     /// Passes a request on, and blocks while too many are queued. Returns false if no more are wanted.
     pub fn send(&self, request: InputLine) -> bool {
+        self.queue(request, None)
+    }
+
+    fn queue(&self, request: InputLine, source: Option<Vec<u8>>) -> bool {
         let quits = request.command == Command::Quit;
-        let read = Read::Request(request);
-        self.ahead.add(&read);
-        let sent = self.sender.send(read).is_ok();
+        let queued = Queued { read: Read::Request(request), source };
+        self.ahead.add(&queued);
+        let sent = self.sender.send(queued).is_ok();
         if quits {
             self.ahead.quits.store(true, Ordering::Release);
             self.loop_waker.wake_always();
@@ -173,7 +190,7 @@ impl Drop for Requests {
         if thread::panicking() {
             self.fail(&"internal error: the input thread panicked");
         }
-        _ = self.sender.send(Read::End(self.failure.take()));
+        _ = self.sender.send(Queued { read: Read::End(self.failure.take()), source: None });
         self.ahead.has_ended.store(true, Ordering::Release);
         self.loop_waker.wake_always();
     }
@@ -182,7 +199,12 @@ impl Drop for Requests {
 fn read(input: impl io::Read + 'static, requests: &Requests) -> io::Result<()> {
     let mut lines = LineReader::new(input)?;
     while let Some((number, line)) = lines.next_line()? {
-        if input::parse(line).is_some_and(|command| !requests.send(InputLine { re: Some(number), command })) {
+        let Some(command) = input::parse(line) else { continue };
+        let source = match line {
+            InputText::Whole(source) if !matches!(command, Command::Send { .. }) => Some(source.to_vec()),
+            _ => None,
+        };
+        if !requests.queue(InputLine { re: Some(number), command }, source) {
             break;
         }
     }
@@ -413,7 +435,7 @@ mod tests {
         let input = InputThread::spawn_with(driver.waker(), |_requests| panic!("a defect")).unwrap();
         let mut end = Read::Nothing;
         until("the end", || {
-            end = input.take();
+            end = input.take(&Names::default());
             matches!(end, Read::End(_))
         });
         assert!(matches!(end, Read::End(Some(why)) if why.contains("panicked")));
@@ -429,9 +451,9 @@ mod tests {
         until("the end", || input.ends_program(false));
         assert!(!input.ends_program(true));
         for number in 1..=10_000 {
-            assert!(matches!(input.take(), Read::Request(line) if line.re == Some(number)));
+            assert!(matches!(input.take(&Names::default()), Read::Request(line) if line.re == Some(number)));
         }
-        assert_eq!(input.take(), Read::End(None));
+        assert_eq!(input.take(&Names::default()), Read::End(None));
         assert_eq!(*input.ahead.bytes.lock().unwrap(), 0);
     }
 
@@ -446,7 +468,7 @@ mod tests {
         let mut taken = 0;
         until("all lines", || {
             assert!(*input.ahead.bytes.lock().unwrap() < READ_AHEAD + 70_000);
-            match input.take() {
+            match input.take(&Names::default()) {
                 Read::Request(_) => taken += 1,
                 Read::Nothing => {}
                 Read::End(why) => return why.is_none(),
@@ -467,6 +489,9 @@ mod tests {
         let input = InputThread::spawn_with(driver.waker(), read).unwrap();
         end.recv().unwrap();
         assert!(!input.may_sleep(), "nothing would wake the loop any more");
-        assert_eq!((input.take(), input.take()), (Read::End(None), Read::End(None)));
+        assert_eq!(
+            (input.take(&Names::default()), input.take(&Names::default())),
+            (Read::End(None), Read::End(None))
+        );
     }
 }

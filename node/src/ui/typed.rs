@@ -4,8 +4,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 
 use super::input;
-use super::line_reader::InputText;
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, PeopleCommand, Response};
+use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response};
 
 /// An entry of one or more lines.
 #[derive(Clone, Copy, Debug)]
@@ -22,10 +21,10 @@ pub(crate) struct Typed<'a> {
 
 impl Typed<'_> {
     /// Returns the entry's command. An empty entry has none.
-    pub(crate) fn command(self) -> Option<Command> {
+    pub(crate) fn command(self, names: &Names) -> Option<Command> {
         let Typed { text, chat, reply_to, is_pasted, is_text } = self;
         let Some(chat) = chat else {
-            return Some(match input::parse(InputText::Whole(text.as_bytes()))? {
+            return Some(match input::parse_typed(text, names)? {
                 Command::Send { group: None, .. } => Command::Refuse {
                     code: ErrorCode::NoCurrentGroup,
                     text: "no conversation is open, so this was not sent; choose one first".to_owned(),
@@ -33,7 +32,7 @@ impl Typed<'_> {
                 command => command,
             });
         };
-        let mut command = input::parse_in(text, chat, reply_to)?;
+        let mut command = input::parse_in(text, chat, reply_to, names)?;
         if is_text || is_unchanged_text(&command, chat, text, is_pasted) {
             command = message_to(chat, reply_to, text);
         }

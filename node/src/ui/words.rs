@@ -46,12 +46,9 @@ pub(super) fn user_name(word: &str) -> Result<UserName, CommandError> {
             let hint = if fold(name).is_ascii() {
                 format!("; did you mean {login}?")
             } else {
-                ", which !lm shows".to_owned()
+                "; !lm lists the members".to_owned()
             };
-            (
-                ErrorCode::BadName,
-                format!("invalid user name {}: commands take the login name{hint}", shortened(word)),
-            )
+            (ErrorCode::BadName, format!("no one here is called {}{hint}", shortened(word)))
         }
         _ => bad_name("user", word, name),
     })

@@ -1,6 +1,7 @@
 //! Tests of texts: valid text arrives as it was typed, invalid text is refused as a whole, and pipes receive lines.
 
-use crate::harness::{TestWorld, messages};
+use crate::harness::{RunningNode, TestWorld, messages};
+use crate::people::ask;
 
 /// The length of the longest message in bytes.
 const LONGEST: usize = 65_536;
@@ -127,4 +128,59 @@ fn line_mode_over_pipes_has_messages_on_stdout_and_the_rest_on_stderr() {
     assert!(ann.said.errors.iter().any(|line| line.starts_with("line 2: unknown command !who")));
     assert!(ann.said.errors.last().unwrap().starts_with("bye: 2 sent, 3 received"));
     assert!(bob.said.errors.last().unwrap().starts_with("bye: 1 sent, 3 received"));
+}
+
+#[test]
+fn the_names_that_people_see_work_in_options_and_commands() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let arguments = ["--tracker", &tracker.address, "--join", "lobby"];
+    let [mut bob, mut mary, mut eve] = ["Bob", "Mary Ann", "eve"].map(|name| world.node(name, &arguments));
+    let learns = |node: &RunningNode, field: &str, name: &str| {
+        node.event(name, |event| event["event"] == "name" && event[field] == name)
+    };
+    learns(&mary, "display_name", "Bob");
+    learns(&bob, "display_name", "Mary Ann");
+    bob.types("!p Mary Ann hello");
+    mary.event("his message", |event| event["event"] == "private" && event["text"] == "hello");
+
+    for (node, name) in [(&mut mary, "Hùng"), (&mut eve, "Hưng")] {
+        node.types(&format!("!nick {name}"));
+        learns(&bob, "display_name", name);
+    }
+    assert_eq!(ask(&mut bob, "!p Hưng hi")["to"], "eve");
+    assert_eq!(ask(&mut bob, "!u hù*")["users"].as_array().unwrap().len(), 2);
+    eve.types("!nick Hùng");
+    learns(&bob, "look_alike", "Hùng");
+    assert_eq!(ask(&mut bob, "!p Hùng hi")["code"], "bad_name");
+    assert_eq!(ask(&mut bob, "!p Hùng (mary-ann) hi")["to"], "mary-ann");
+}
+
+#[test]
+fn last_is_the_latest_message_that_the_user_sees() {
+    let world = TestWorld::new();
+    let [mut ann, mut bob, mut eve] = world.lobby(&world.tracker(), "causal", ["ann", "bob", "eve"]);
+    assert_eq!(ask(&mut ann, "!react last +1")["code"], "no_such_message");
+    bob.types("dinner?");
+    let id = ann.hears("lobby", "bob", "dinner?")["id"].clone();
+    assert_eq!(ask(&mut ann, "!info last")["id"], id);
+    eve.types("boo");
+    ann.hears("lobby", "eve", "boo");
+    ask(&mut ann, "!block eve");
+    ann.types("!react last +1");
+    assert_eq!(bob.event("her reaction", |event| event["event"] == "reaction")["id"], id);
+}
+
+#[test]
+fn an_amendment_in_the_last_line_of_a_pipe_has_its_event() {
+    let world = TestWorld::new();
+    for (line, kind) in
+        [("!edit last seven", "edited"), ("!react last +1", "reaction"), ("!unsend last", "unsent")]
+    {
+        let mut ann = world.node("ann", &["--no-tracker", "--join", "lobby"]);
+        ann.sees("lobby", &["ann"]);
+        ann.types(&format!("sevne\n{line}"));
+        ann.close_input();
+        assert!(ann.ended().said.lines.iter().any(|event| event["event"] == kind), "{line}");
+    }
 }

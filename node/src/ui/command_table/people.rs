@@ -52,9 +52,9 @@ pub(super) static COMMANDS: &[CommandSpec] = &[
     command(
         &["react"],
         [
-            "!react USER|ID EMOJI",
+            "!react USER|last|ID EMOJI",
             "react to a message",
-            "react to the latest message of USER, or to the one with this ID; +1 and <3 stand for their emoji, and - takes \
+            "react to the latest message of USER or of anyone, or to the one with this ID; +1 and <3 stand for their emoji, and - takes \
              your reaction back",
             "!react bob +1",
         ],

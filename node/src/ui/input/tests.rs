@@ -14,8 +14,9 @@ fn parsed(line: &str) -> Command {
 }
 
 #[test]
-fn a_query_without_a_text_leaves_no_group_current() {
-    assert!(matches!(parsed("/query bob"), Command::RefuseJoin { .. }));
+fn a_query_without_a_text_opens_the_conversation() {
+    assert_eq!(parsed("/query bob"), parsed("!w @bob"));
+    assert!(matches!(parsed("/query"), Command::RefuseJoin { .. }));
     assert!(matches!(parsed("/query bob psst"), Command::Private { .. }));
 }
 
@@ -546,4 +547,89 @@ proptest! {
         let is_text = matches!(parsed(&format!("{stray}{sign}{name}{rest}")), Command::Send { group: None, .. });
         prop_assert!(!is_text);
     }
+}
+
+fn names(people: &[(&str, &str)]) -> Names {
+    let mut names = Names::default();
+    for (login, name) in people {
+        names.set(login.parse().unwrap(), name.parse().ok());
+    }
+    names
+}
+
+#[test]
+fn a_display_name_works_wherever_a_command_names_a_user() {
+    for (shown, typed) in [
+        ("李明", "李明"),
+        ("José", "@JOSE\u{301}"),
+        ("Mary Ann", "Mary Ann"),
+        ("Mary Ann", "\"mary ann\""),
+        ("Sara", "Sara (u1)"),
+    ] {
+        let names = names(&[("u1", shown)]);
+        for line in [
+            "!p %  two  spaces",
+            ">> %: hi",
+            "!text % \"hi\"",
+            "!w %",
+            "/query %",
+            "!re % yes",
+            "!re #ops % yes",
+            "!react % +1",
+            "!info %",
+            "!send % my map.pdf",
+            "!h % 5",
+            "!verify % 12 34",
+            "!block %",
+            "!unblock %",
+            "!remove % ops",
+            "!admin %",
+            "!secret eve % bob",
+        ] {
+            let expected = parsed(&line.replace('%', "@u1"));
+            assert!(!matches!(expected, Command::Refuse { .. } | Command::RefuseJoin { .. }), "{line}");
+            let line = line.replace('%', typed);
+            assert_eq!(parse_typed(&line, &names).unwrap(), expected, "{line}");
+            assert_eq!(parse_script(InputText::Whole(line.as_bytes()), &names).unwrap(), expected, "{line}");
+        }
+    }
+}
+
+#[test]
+fn no_display_name_catches_what_is_meant_for_others() {
+    let as_eve = |name: &str| names(&[("bob", ""), ("ann", "Zoë"), ("eve", name)]);
+    for (name, line) in [
+        ("Bob", "!p Bob psst"),
+        ("bob the", "!p \"bob\" the code"),
+        ("bob\" the", "!p \"bob\" the code"),
+        ("ops", "!w ops"),
+        ("last", "!react last +1"),
+        ("20", "!h 20"),
+        ("hi", "!text \"hi\""),
+    ] {
+        assert_eq!(parse_typed(line, &as_eve(name)).unwrap(), parsed(line), "{line}");
+    }
+    for (name, line) in [("bob the", "!p bob the code"), ("Zoë", "!p Zoë psst")] {
+        assert!(
+            matches!(
+                parse_typed(line, &as_eve(name)),
+                Some(Command::Refuse { code: ErrorCode::BadName, .. })
+            ),
+            "{line}"
+        );
+    }
+    for (name, line) in [("bob the", "!p bob the code"), ("stranger", "!p stranger psst")] {
+        assert_eq!(parse_script(InputText::Whole(line.as_bytes()), &as_eve(name)).unwrap(), parsed(line));
+    }
+    let Some(Command::SendFile { chats, .. }) = parse_typed("!send ops a.pdf", &as_eve("ops")) else {
+        panic!()
+    };
+    assert_eq!(chats, [Chat::Group("ops".parse().unwrap()), Chat::User("eve".parse().unwrap())]);
+}
+
+#[test]
+fn last_is_the_latest_message_unless_it_is_a_login_name() {
+    assert_eq!(parsed("!info last"), Command::Info { message: MessageRef::Last });
+    let message = MessageRef::LatestOf("last".parse().unwrap());
+    assert_eq!(parse_typed("!info last", &names(&[("last", "")])), Some(Command::Info { message }));
 }

@@ -443,3 +443,34 @@ fn a_right_to_left_text_keeps_its_direction_at_a_terminal_and_is_unchanged_in_a_
     assert!(terminal.ends_with(": Say שלום\n"), "{terminal:?}");
     assert_eq!(shown(false, &events).0, "#lobby bob: שלום Ann\n    מה נשמע?\n#lobby bob: Say שלום\n");
 }
+
+#[test]
+fn the_name_of_a_file_has_no_markup_and_mentions_no_one() {
+    let offer = crate::model::FileOffer {
+        name: "_draft_ for ann `1`.txt".to_owned(),
+        bytes: 1,
+        hash: crate::model::FileHash([0; 32]),
+    };
+    let event = SessionEvent::Message {
+        message: sample::message("bob", ""),
+        order: Order::Causal,
+        text: Text::new(offer.encode()),
+        again: false,
+    };
+    let (messages, _) = shown_with(true, true, &[ready(None), event]);
+    assert!(messages.contains(&offer.name) && !messages.contains('\x07'), "{messages:?}");
+}
+
+#[test]
+fn notices_and_answers_use_the_name_that_people_see() {
+    let (user, id) = (name("uaa2271"), MessageId { sender: ANN, count: 1 });
+    for event in [
+        SessionEvent::Notice { re: None, notice: Notice::PeerSuspected { group: name("lobby"), user } },
+        SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()) },
+        SessionEvent::Info { re: None, id, members: vec![(user, Spread::Delivered)] },
+        SessionEvent::Nearby { users: vec![user], groups: Vec::new() },
+    ] {
+        let (_, status) = shown(true, &[SessionEvent::Named { user, name: Some(name("李明")) }, event]);
+        assert!(status.contains("李明") && !status.contains("uaa2271"), "{status}");
+    }
+}

@@ -13,7 +13,7 @@ pub(in crate::ui) fn is_latin(c: char) -> bool {
 }
 
 /// Whether a character is a letter of a script that puts no space between a word and the next word or particle.
-pub(super) fn is_unspaced(c: char) -> bool {
+pub(in crate::ui) fn is_unspaced(c: char) -> bool {
     let is_han = matches!(c, '\u{3005}' | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{323af}');
     let is_katakana =
         matches!(c, '\u{30a1}'..='\u{30fa}' | '\u{30fc}'..='\u{30ff}' | '\u{ff66}'..='\u{ff9f}');

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use decury_cli::platform::{signals, terminal};
 use rustyline::completion::Completer;
-use rustyline::config::{BellStyle, Builder, ColorMode};
+use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
 use rustyline::error::ReadlineError;
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::Hinter;
@@ -25,6 +25,7 @@ use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
 use super::terminal_modes::Modes;
 use crate::model::{Chat, Command, ErrorCode, InputLine};
+use crate::ui::complete::{Completion, complete};
 use crate::ui::model::{Model, SharedModel};
 use crate::ui::suggest::meant;
 use crate::ui::threads::Requests;
@@ -70,7 +71,7 @@ impl LineEditor {
         let config = Builder::new().color_mode(ColorMode::Forced).bell_style(BellStyle::None);
         let config =
             config.keyseq_timeout(Some(ESCAPE_MS)).max_history_size(LINES_MAX).map_err(io::Error::other)?;
-        let config = config.build();
+        let config = config.completion_type(CompletionType::List).build();
         let widths = config.grapheme_cluster_mode();
         let mut history = MemHistory::with_config(&config);
         for line in lines {
@@ -120,7 +121,7 @@ impl LineEditor {
         while self.screen.begin() {
             let prompt = match &self.asked {
                 Some((_, question)) => question.prompt(),
-                None => prompt(self.model.read(|model| model.current_chat())),
+                None => prompt(self.model.read(addressee)),
             };
             let line = self.editor.readline(&prompt);
             if self.screen.finish().is_err() {
@@ -160,7 +161,7 @@ impl LineEditor {
     fn enter(&mut self, text: String, is_pasted: bool, requests: &Requests) -> bool {
         if let Some((entry, question)) = self.asked.take() {
             if let Some(reading) = question.answer(&text) {
-                return self.pass_on(entry::commands(&entry, reading), requests);
+                return self.pass_on(self.commands(&entry, reading), requests);
             }
             // Text that was typed ahead may be meant for the group of the invitation.
             if !text.trim().is_empty() && !text.starts_with(['!', '/']) {
@@ -180,7 +181,11 @@ impl LineEditor {
         if let Some(hint) = meant(&text).filter(|_| !is_pasted) {
             self.screen.add(&format!("{hint}\n"));
         }
-        self.pass_on(entry::commands(&text, reading), requests)
+        self.pass_on(self.commands(&text, reading), requests)
+    }
+
+    fn commands(&self, entry: &str, reading: Reading) -> Vec<(String, Command)> {
+        self.model.read(|model| entry::commands(entry, reading, model.names()))
     }
 
     /// Passes commands on, and remembers their lines. Returns whether more lines are wanted.
@@ -225,16 +230,19 @@ impl Drop for LineEditor {
     }
 }
 
-/// Returns the prompt with the conversation that the line goes to, once that is known.
-fn prompt(chat: Option<Chat>) -> String {
-    let group = match chat {
-        None => return "> ".to_owned(),
-        Some(Chat::Group(group)) => group.to_string(),
-        Some(Chat::User(user)) => format!("@{user}"),
-    };
-    match group.get(..PROMPT_NAME) {
-        Some(start) if group.len() > PROMPT_NAME => format!("{start}..> "),
-        _ => format!("{group}> "),
+/// Names the conversation that the line goes to, once that is known.
+fn addressee(model: &Model) -> Option<String> {
+    Some(match model.current_chat()? {
+        Chat::Group(group) => group.to_string(),
+        Chat::User(user) => format!("@{}", model.short_name(user)),
+    })
+}
+
+fn prompt(addressee: Option<String>) -> String {
+    let name = addressee.unwrap_or_default();
+    match name.char_indices().nth(PROMPT_NAME) {
+        Some((end, _)) => format!("{}..> ", &name[..end]),
+        None => format!("{name}> "),
     }
 }
 
@@ -242,10 +250,11 @@ fn prompt(chat: Option<Chat>) -> String {
 ///
 /// It keeps the old prompt's width, since the editor relies on that until the next line. If the group's name does not
 /// fit, the prompt omits it until then.
-fn redrawn(prompt_before: &str, chat: Option<Chat>) -> String {
-    let width = prompt_before.len();
-    let now = Some(prompt(chat)).filter(|now| now.len() <= width).unwrap_or_else(|| prompt(None));
-    format!("{now:>width$}")
+fn redrawn(prompt_before: &str, addressee: Option<String>, widths: GraphemeClusterMode) -> String {
+    let width = widths.width(prompt_before);
+    let now =
+        Some(prompt(addressee)).filter(|now| widths.width(now) <= width).unwrap_or_else(|| prompt(None));
+    " ".repeat(width.saturating_sub(widths.width(&now)).into()) + &now
 }
 
 /// Draws new output above the prompt, and the edited line in rows of its own.
@@ -284,7 +293,7 @@ impl Highlighter for Drawing {
         // In a window that has become narrower, rows of the old line may be left below.
         let mut drawn = ERASE_BELOW.to_owned() + &self.screen.draw();
         let prompt = match is_own && prompt.ends_with("> ") {
-            true => Cow::Owned(redrawn(prompt, self.model.read(|model| model.current_chat()))),
+            true => Cow::Owned(redrawn(prompt, self.model.read(addressee), self.widths)),
             false => Cow::Borrowed(prompt),
         };
         let mut end = RowEnd::new(self.columns.get(), self.widths);
@@ -316,6 +325,19 @@ impl Highlighter for Drawing {
 
 impl Completer for Drawing {
     type Candidate = String;
+
+    /// Replaces the beginning of a name. [`Tab`] does all other completion itself.
+    fn complete(
+        &self,
+        line: &str,
+        cursor: usize,
+        _: &rustyline::Context<'_>,
+    ) -> rustyline::Result<(usize, Vec<String>)> {
+        Ok(match self.model.read(|model| complete(&line[..cursor], model)) {
+            Completion::Replace(bytes, text) => (cursor - bytes, vec![text]),
+            _ => (cursor, Vec::new()),
+        })
+    }
 }
 
 impl Hinter for Drawing {
@@ -338,17 +360,16 @@ mod tests {
     #[test]
     fn a_prompt_names_the_group_and_stays_short() {
         assert_eq!(prompt(None), "> ");
-        assert_eq!(prompt(Some(Chat::Group("lobby".parse().unwrap()))), "lobby> ");
-        assert_eq!(prompt(Some(Chat::Group("sixteen-letters.".parse().unwrap()))), "sixteen-letters.> ");
-        assert_eq!(
-            prompt(Some(Chat::Group("x".repeat(50).parse().unwrap()))),
-            format!("{}..> ", "x".repeat(16))
-        );
+        assert_eq!(prompt(Some("lobby".to_owned())), "lobby> ");
+        assert_eq!(prompt(Some("sixteen-letters.".to_owned())), "sixteen-letters.> ");
+        assert_eq!(prompt(Some("x".repeat(50))), format!("{}..> ", "x".repeat(16)));
     }
 
     #[test]
     fn a_prompt_that_changes_amid_a_line_keeps_its_width() {
-        let group = |name: &str| Some(Chat::Group(name.parse().unwrap()));
+        let group = |name: &str| Some(name.to_owned());
+        let redrawn = |before, name| redrawn(before, name, GraphemeClusterMode::Unicode);
+        assert_eq!(redrawn("@李明> ", None), "     > ");
         assert_eq!(redrawn("lobby> ", group("lobby")), "lobby> ");
         assert_eq!(redrawn("lobby> ", None), "     > ");
         assert_eq!(redrawn("lobby> ", group("ops")), "  ops> ");

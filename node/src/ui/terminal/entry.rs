@@ -2,7 +2,7 @@
 //!
 //! Pasted lines are text. If they look like an invitation, or like commands that choose other readers, the editor asks.
 
-use crate::model::{Chat, Command, ErrorCode, Invitation};
+use crate::model::{Chat, Command, ErrorCode, Invitation, Names};
 use crate::ui::input::{self, as_text, held_invitation};
 use crate::ui::line_kind;
 use crate::ui::line_reader::InputText;
@@ -79,8 +79,8 @@ impl Question {
 }
 
 /// Returns an entry's commands, each with the line that repeats it when typed.
-pub(super) fn commands(entry: &str, reading: Reading) -> Vec<(String, Command)> {
-    let as_typed = |line: &str| Some((line.to_owned(), typed(line)?));
+pub(super) fn commands(entry: &str, reading: Reading, names: &Names) -> Vec<(String, Command)> {
+    let as_typed = |line: &str| Some((line.to_owned(), input::parse_typed(line, names)?));
     let one_line = || entry.split_whitespace().collect::<Vec<_>>().join(" ");
     match reading {
         Reading::Text => lines(entry).map(|line| pasted(line, None)).collect(),
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     fn read(entry: &str, reading: Reading) -> Vec<Command> {
-        commands(entry, reading).into_iter().map(|(_, command)| command).collect()
+        commands(entry, reading, &Names::default()).into_iter().map(|(_, command)| command).collect()
     }
 
     #[test]
@@ -175,7 +175,10 @@ mod tests {
             ("!re #ops bob one\ntwo", "!p #ops two"),
             ("!j ops\ntwo", "two"),
         ] {
-            assert_eq!(commands(entry, Reading::Typed)[1..], [(second.to_owned(), typed(second).unwrap())]);
+            assert_eq!(
+                commands(entry, Reading::Typed, &Names::default())[1..],
+                [(second.to_owned(), typed(second).unwrap())]
+            );
         }
         for entry in ["!p\ntwo", "!j my team\ntwo", "!find one\ntwo\nthree", "!send bob one\ntwo"] {
             assert!(matches!(read(entry, Reading::Typed)[..], [_, Command::Refuse { .. }]), "{entry}");

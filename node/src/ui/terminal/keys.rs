@@ -27,6 +27,7 @@ impl ConditionalEventHandler for Tab {
         Some(match self.model.read(|model| complete(typed, model)) {
             Completion::Nothing => Cmd::Noop,
             Completion::Insert(text) => Cmd::Insert(1, text),
+            Completion::Replace(..) => Cmd::Complete,
             Completion::Choice(all) => {
                 let more = if all.len() > OFFERS { " ..." } else { "" };
                 self.screen.add(&format!("{}{more}\n", all[..all.len().min(OFFERS)].join("  ")));

@@ -7,7 +7,7 @@ use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
 use super::requests::Asked;
 use super::{App, Output, menus};
-use crate::model::{Chat, Command, ErrorCode, MessageRef, PeopleCommand, Text};
+use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand, Text};
 use crate::ui::suggest::meant;
 use crate::ui::terminal::line_history::LINE_MAX;
 use crate::ui::typed::{Typed, text_for};
@@ -81,7 +81,7 @@ impl App {
             Kind::Plain | Kind::Knock(_) => return,
             Kind::Switcher => menus::conversations(&self.state, &menu.query),
             Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),
-            Kind::Search => match parse(&format!("!find {}", menu.query), None) {
+            Kind::Search => match parse(&format!("!find {}", menu.query), None, self.state.model.names()) {
                 Some(find @ Command::Find { .. }) => {
                     if menu.searched != menu.query && self.requests.ask_once(Asked::Search, find) {
                         menu.searched.clone_from(&menu.query);
@@ -184,9 +184,13 @@ impl App {
         let (draft, chat, is_pasted) = (self.draft.text(), self.state.open, self.draft.is_pasted);
         let typed = Typed { text: draft, chat, reply_to: None, is_pasted, is_text };
         let command = match self.state.current().purpose {
-            Some(Purpose::Edit(id, _)) => parse(&format!("!edit {id} {draft}"), chat),
-            Some(Purpose::Reply(id)) => Typed { reply_to: Some(id), ..typed }.command(),
-            None => typed.command(),
+            Some(Purpose::Edit(id, _)) => {
+                parse(&format!("!edit {id} {draft}"), chat, self.state.model.names())
+            }
+            Some(Purpose::Reply(id)) => {
+                Typed { reply_to: Some(id), ..typed }.command(self.state.model.names())
+            }
+            None => typed.command(self.state.model.names()),
         };
         let Some(command) = command.filter(|_| !draft.trim().is_empty()) else { return };
         let is_message = chat.is_some_and(|chat| text_for(&command, chat).is_some());
@@ -229,7 +233,9 @@ impl App {
 
     fn run(&mut self, line: &str) {
         self.drop_choice();
-        parse(line, self.state.open).into_iter().for_each(|command| self.submit(command));
+        if let Some(command) = parse(line, self.state.open, self.state.model.names()) {
+            self.submit(command);
+        }
     }
 
     fn submit(&mut self, command: Command) {
@@ -297,6 +303,6 @@ impl App {
     }
 }
 
-fn parse(text: &str, chat: Option<Chat>) -> Option<Command> {
-    Typed { text, chat, reply_to: None, is_pasted: false, is_text: false }.command()
+fn parse(text: &str, chat: Option<Chat>, names: &Names) -> Option<Command> {
+    Typed { text, chat, reply_to: None, is_pasted: false, is_text: false }.command(names)
 }

@@ -7,7 +7,7 @@ use decury::endpoint::{HeldMessage, Message};
 
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{Change, HistoryPart, MemberSummary, Text, Title};
-use crate::ui::mentions::is_mention;
+use crate::ui::mentions::Me;
 
 /// The number of messages to read from the history at once.
 pub(super) const PART: usize = 100;
@@ -153,17 +153,17 @@ impl Conversation {
     }
 
     /// Adds a message that has just come.
-    pub(super) fn add(&mut self, entry: HistoryEntry, me: Option<UserName>, is_open: bool, is_seen: bool) {
+    pub(super) fn add(&mut self, entry: HistoryEntry, me: &Me, is_open: bool, is_seen: bool) {
         self.pending.retain(|pending| pending.id != Some(entry.id));
         if self.position(entry.id).is_some() {
             return;
         }
-        if Some(entry.from) != me && !is_seen {
+        if !me.is(entry.from) && !is_seen {
             if self.unread == 0 {
                 self.new_after = Some(self.latest);
             }
             self.unread += 1;
-            self.mentions += usize::from(is_mention(me, entry.from, &entry.text));
+            self.mentions += usize::from(me.is_mentioned(entry.from, &entry.text));
         }
         self.latest = Some(entry.id);
         // What the user reads far above stays. New messages are read from the history later.
@@ -221,7 +221,7 @@ impl Conversation {
     }
 
     /// Takes the part of the history that was needed. `None` means that the node could not read it.
-    pub(super) fn end_reading(&mut self, past: Option<&[HistoryEntry]>, me: Option<UserName>, is_open: bool) {
+    pub(super) fn end_reading(&mut self, past: Option<&[HistoryEntry]>, me: &Me, is_open: bool) {
         let Some(Reading { part, has_missed, changes }) = self.reading.take() else { return };
         let Some(past) = past else {
             (self.is_unreadable, self.is_loaded, self.lacks_end) = (true, true, false);
@@ -260,17 +260,17 @@ impl Conversation {
     }
 
     /// Counts the messages after the last one that was read.
-    fn count_unread(&mut self, me: Option<UserName>) {
+    fn count_unread(&mut self, me: &Me) {
         let last_read = self.read.and_then(|id| self.position(id));
         let after = self.messages.range(last_read.map_or(0, |at| at + 1)..);
-        let unread: Vec<_> = after.filter(|entry| Some(entry.from) != me).collect();
-        let mentions = unread.iter().filter(|entry| is_mention(me, entry.from, &entry.text)).count();
+        let unread: Vec<_> = after.filter(|entry| !me.is(entry.from)).collect();
+        let mentions = unread.iter().filter(|entry| me.is_mentioned(entry.from, &entry.text)).count();
         (self.unread, self.mentions, self.new_after) =
             (unread.len(), mentions, unread.first().map(|_| self.read));
     }
 
     /// Notes that the user has read up to a message in another front end, or in a former run.
-    pub(super) fn note_read(&mut self, id: MessageId, me: Option<UserName>) {
+    pub(super) fn note_read(&mut self, id: MessageId, me: &Me) {
         self.read = Some(id);
         if self.latest == Some(id) {
             (self.unread, self.mentions) = (0, 0);

@@ -85,6 +85,11 @@ impl Draft {
         self.insert(&lines.join("\n"))
     }
 
+    /// Deletes this many bytes before the cursor.
+    pub(super) fn erase(&mut self, bytes: usize) {
+        self.line.delete_range(self.line.pos() - bytes..self.line.pos(), &mut Deleted::default());
+    }
+
     pub(super) fn remember(&mut self, entry: &str) {
         if self.past.back().is_none_or(|last| last != entry) {
             self.past.push_back(entry.to_owned());

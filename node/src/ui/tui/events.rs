@@ -18,7 +18,7 @@ impl App {
         self.state.now = at;
         let (summary, words) = self.words.apply(&mut self.state.model, at, event);
         summary.into_iter().for_each(|summary| self.note(summary));
-        if rings(self.words.settings.alerts, self.state.model.me(), event)
+        if rings(self.words.settings.alerts, &self.state.model.reader(), event)
             && !self.outputs.contains(&Output::Bell)
         {
             self.outputs.push_back(Output::Bell);
@@ -38,7 +38,7 @@ impl App {
     }
 
     fn apply_to_messages(&mut self, at: u64, event: &SessionEvent, asked: Option<Asked>) {
-        let me = self.state.model.me();
+        let me = self.state.model.reader();
         match *event {
             SessionEvent::Message { ref message, ref text, .. } => {
                 let (chat, id, clock) = (Chat::Group(message.group), message.id, message.clock.clone());
@@ -68,11 +68,11 @@ impl App {
             }
             SessionEvent::Amended { chat, id, from, ref change } => {
                 self.state.chat(chat).amend(id, from, change);
-                if *change == Change::Unsend && Some(from) == me {
+                if *change == Change::Unsend && me.is(from) {
                     self.draft.forget();
                 }
             }
-            SessionEvent::Read { re: None, chat, id } => self.state.chat(chat).note_read(id, me),
+            SessionEvent::Read { re: None, chat, id } => self.state.chat(chat).note_read(id, &me),
             SessionEvent::File { ref file, .. } => self.state.note_file(file),
             _ => {}
         }
@@ -80,8 +80,8 @@ impl App {
 
     fn add(&mut self, chat: Chat, entry: HistoryEntry) {
         let (me, is_open, is_seen) =
-            (self.state.model.me(), self.state.open == Some(chat), self.is_seen(chat));
-        self.state.chat(chat).add(entry, me, is_open, is_seen);
+            (self.state.model.reader(), self.state.open == Some(chat), self.is_seen(chat));
+        self.state.chat(chat).add(entry, &me, is_open, is_seen);
     }
 
     /// Adds a private message of the user, which no event brings. Its text is known only if it was typed here.
@@ -179,8 +179,8 @@ impl App {
                     SessionEvent::Error { code: ErrorCode::NoSuchGroup, .. } => Some(&[][..]),
                     _ => None,
                 };
-                let (me, is_open) = (self.state.model.me(), self.state.open == Some(chat));
-                self.state.chat(chat).end_reading(past, me, is_open);
+                let (me, is_open) = (self.state.model.reader(), self.state.open == Some(chat));
+                self.state.chat(chat).end_reading(past, &me, is_open);
                 return !matches!(event, SessionEvent::Error { code: ErrorCode::StoreUnavailable, .. });
             }
             (Asked::Members(group), SessionEvent::Members { members, .. }) => {

@@ -180,6 +180,10 @@ impl App {
         match completion {
             Completion::Nothing => {}
             Completion::Insert(text) => self.insert(&sanitise(&text)),
+            Completion::Replace(bytes, text) => {
+                self.draft.erase(bytes);
+                self.insert(&sanitise(&text));
+            }
             Completion::Choice(all) => self.say(sanitise(&all.join("  "))),
         }
     }

@@ -16,7 +16,7 @@ use crate::model::journal_record::HistoryEntry;
 use crate::model::{Chat, FileReport, FileState, Text, size};
 use crate::ui::file_lines::progress;
 use crate::ui::lists::held_in_words;
-use crate::ui::mentions::is_mention;
+use crate::ui::markup;
 use crate::ui::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.
@@ -145,7 +145,11 @@ impl<'a> Log<'a> {
                 talk.held.iter().filter_map(|(held, is_late)| is_late.then_some(*held)).collect();
             for run in held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(3)
             {
-                rows.extend(wrap(&[format!("┄ {} ┄", held_in_words(run)).yellow()], columns, 2));
+                rows.extend(wrap(
+                    &[format!("┄ {} ┄", held_in_words(run, &self.state.model)).yellow()],
+                    columns,
+                    2,
+                ));
             }
         }
         rows
@@ -163,7 +167,7 @@ impl<'a> Log<'a> {
         }
         let (time, is_chosen) =
             (Span::raw(written.strftime("%H:%M").to_string()), talk.chosen == Some(entry.id));
-        let time = if is_mention(state.model.me(), entry.from, &entry.text) {
+        let time = if state.model.reader().is_mentioned(entry.from, &entry.text) {
             time.yellow().reversed()
         } else {
             time.dim()
@@ -275,7 +279,8 @@ pub(super) fn summary(state: &State, id: MessageId) -> String {
 
 /// Returns the beginning of a text without its markup, on one line.
 pub(super) fn plain(text: &Text) -> String {
-    styled(&cut(&text.safe(), 300)).map(|span| span.content).collect()
+    let start = cut(&text.safe(), 300);
+    if markup::applies_to(text) { styled(&start).map(|span| span.content).collect() } else { start }
 }
 
 /// Returns what follows a text: whether it is edited, and how many have each reaction.

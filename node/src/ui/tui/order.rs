@@ -95,11 +95,17 @@ impl Diagram<'_> {
                 None if self.state.current().absent.contains(&user) => Some('·'),
                 Some(Spread::Delivered) | None => Some('▶'),
             };
-            let words = Span::raw(format!("{}-{} {}", entry.from, entry.id.count, plain(&entry.text)));
+            let words = Span::raw(format!(
+                "{}-{} {}",
+                self.state.model.short_name(entry.from),
+                entry.id.count,
+                plain(&entry.text)
+            ));
             let is_chosen = self.state.current().chosen == Some(entry.id);
             rows.push(self.row(entry.from, end, '─', if is_chosen { words.reversed() } else { words }));
             for (_, crossed, user) in late.extract_if(.., |(after, ..)| *after == at) {
-                let words = format!("{user} had not read {}-{}", crossed.from, crossed.id.count);
+                let [reader, author] = [user, crossed.from].map(|user| self.state.model.short_name(user));
+                let words = format!("{reader} had not read {author}-{}", crossed.id.count);
                 rows.push(self.row(crossed.from, |other| (other == user).then_some('▶'), '╌', words.dim()));
             }
         }

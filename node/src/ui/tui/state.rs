@@ -10,6 +10,7 @@ use jiff::{Timestamp, Zoned};
 use super::conversation::Conversation;
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{Chat, DisplayName, FileReport, GroupSummary, Restored};
+use crate::ui::mentions::Me;
 use crate::ui::model::Model;
 
 /// The number of files, and of messages whose way to the others is known.
@@ -49,7 +50,7 @@ impl State {
     pub(super) fn new(restored: &Restored, open: Option<Chat>, zone: TimeZone) -> State {
         let open = open.or(restored.groups.last().map(|place| Chat::Group(place.group)));
         let mut state = State {
-            model: Model::default(),
+            model: Model::restore(restored),
             chats: BTreeMap::new(),
             home: Conversation::default(),
             open,
@@ -71,7 +72,7 @@ impl State {
         groups.clone().for_each(|chat| state.chat(chat).is_introduced = true);
         groups.chain(open).for_each(|chat| state.chat(chat).is_joining = true);
         restored.correspondents().for_each(|user| _ = state.chat(Chat::User(user)));
-        restored.read.iter().for_each(|(chat, id)| state.chat(*chat).note_read(*id, None));
+        restored.read.iter().for_each(|(chat, id)| state.chat(*chat).note_read(*id, &Me::default()));
         restored.files.iter().for_each(|file| state.note_file(file));
         restored.outbox.iter().for_each(|message| state.note_spread(message.id, message.to, Spread::Sent));
         state

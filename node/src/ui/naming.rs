@@ -1,0 +1,159 @@
+//! Finds the user that a command names, by login name or by display name.
+//!
+//! Anyone can choose any display name, so none may catch a line that is meant for another reader: a known login name and a
+//! group go first, and a line with two readings is refused.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+
+use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word};
+use crate::model::{ErrorCode, Names, Restored, SessionEvent};
+
+/// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
+const TYPED_MAX: usize = 400;
+
+/// Returns the users of former runs. Their display names follow as events.
+pub fn restore(restored: &Restored) -> Names {
+    let mut names = Names::default();
+    names.meet(restored.correspondents());
+    names
+}
+
+/// Notes the users and names in an event.
+pub fn learn(names: &mut Names, event: &SessionEvent) {
+    match event {
+        SessionEvent::Named { user, name } => names.set(*user, name.clone()),
+        SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => names.meet(view.names()),
+        SessionEvent::Nearby { users, .. } => names.meet(users.iter().copied()),
+        SessionEvent::Users { users, .. } => names.meet(users.iter().map(|user| user.name)),
+        SessionEvent::Ready { user, .. }
+        | SessionEvent::Private { from: user, .. }
+        | SessionEvent::PrivateSent { to: user, .. } => names.meet([*user]),
+        _ => {}
+    }
+}
+
+/// How to read the names in a line.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Naming<'a> {
+    pub(super) names: &'a Names,
+    /// A script sees no display names, so a login name in lower case means that user, known or not.
+    pub(super) is_script: bool,
+}
+
+/// The arguments of a command, with login names in the place of display names.
+#[derive(Debug)]
+pub(super) struct Resolved {
+    pub(super) arguments: String,
+    /// The group that the replaced word names too.
+    pub(super) group: Option<GroupName>,
+}
+
+impl Naming<'_> {
+    /// Resolves the users in the arguments of the command with this usual name. `None` leaves them as they are.
+    pub(super) fn resolve(self, command: &str, arguments: &str) -> Result<Option<Resolved>, CommandError> {
+        let (head, text) = match split_word(arguments) {
+            (group, rest) if command == "re" && bare(group).starts_with('#') => (group, rest),
+            _ => ("", arguments),
+        };
+        let (word, after_word) = split_word(text);
+        let may_be_user = match command {
+            "p" | "text" | "send" | "verify" | "block" | "unblock" | "remove" | "admin" | "secret" => true,
+            "w" => group_name(text.trim()).is_err(),
+            "u" => !after_word.trim().is_empty(),
+            "h" => {
+                word.parse::<usize>().is_err() && !is_keyword(word, "before") && !is_keyword(word, "after")
+            }
+            "re" | "react" | "info" if is_keyword(word, "last") => {
+                self.names.called("last").iter().any(|user| user.as_str() == "last")
+            }
+            "re" | "react" | "info" => bare(word).parse::<MessageId>().is_err(),
+            _ => false,
+        };
+        let found = match command {
+            _ if !may_be_user => None,
+            "w" | "u" | "info" | "block" | "unblock" => self.whole(text)?.map(|user| (user, "")),
+            // A quoted text alone is the message.
+            "text" if serde_json::from_str::<String>(text).is_ok() => None,
+            "secret" => return Ok(Some(Resolved { arguments: self.all(text)?, group: None })),
+            _ => self.leading(text)?,
+        };
+        Ok(found.map(|(user, rest)| Resolved {
+            arguments: format!("{head} @{user}{rest}"),
+            group: group_name(text[..text.len() - rest.len()].trim()).ok(),
+        }))
+    }
+
+    /// Returns the user that a whole text names.
+    pub(super) fn whole(self, text: &str) -> Result<Option<UserName>, CommandError> {
+        let users = self.users(text.trim()).into_iter().map(|user| (user, ())).collect();
+        Ok(self.only(users)?.map(|(user, ())| user))
+    }
+
+    /// Returns the user that a text begins with, and the rest.
+    fn leading(self, text: &str) -> Result<Option<(UserName, &str)>, CommandError> {
+        let text = text.trim_start();
+        let is_quoted = text.trim_start_matches('@').starts_with(is_quote);
+        let ends = text.match_indices(char::is_whitespace).map(|(end, _)| end).chain([text.len()]);
+        let mut readings = BTreeMap::new();
+        for end in ends.take_while(|end| *end <= TYPED_MAX) {
+            let (typed, rest) = text.split_at(end);
+            if typed.ends_with(char::is_whitespace) || (is_quoted && !typed.ends_with(is_quote)) {
+                continue;
+            }
+            if let Some(user) = self.exact(plain(typed)) {
+                return Ok(Some((user, rest)));
+            }
+            readings.extend(self.users(typed).into_iter().map(|user| (user, rest)));
+            if is_quoted {
+                break;
+            }
+        }
+        self.only(readings)
+    }
+
+    /// Resolves a list of users.
+    fn all(self, mut text: &str) -> Result<String, CommandError> {
+        let mut logins = String::new();
+        while !text.trim().is_empty() {
+            let (word, rest) = split_word(text);
+            let (login, rest) =
+                self.leading(text)?.map_or((word.to_owned(), rest), |(user, rest)| (user.to_string(), rest));
+            logins += &format!(" {login}");
+            text = rest;
+        }
+        Ok(logins)
+    }
+
+    fn users(self, typed: &str) -> Vec<UserName> {
+        let name = plain(typed);
+        self.exact(name).map_or_else(|| self.names.called(name), |user| vec![user])
+    }
+
+    /// Returns the user if a name leaves no doubt: a script's login name, or both names as in `Sara (eve)`.
+    fn exact(self, name: &str) -> Option<UserName> {
+        let Some((chosen, login)) = name.strip_suffix(')').and_then(|both| both.split_once(" (")) else {
+            return name.parse().ok().filter(|user: &UserName| self.is_script && user.as_str() == name);
+        };
+        let user = login.parse().ok()?;
+        (self.names.shown().get(&user)?.chosen().as_str() == chosen).then_some(user)
+    }
+
+    fn only<T>(self, mut readings: BTreeMap<UserName, T>) -> Result<Option<(UserName, T)>, CommandError> {
+        if readings.len() < 2 {
+            return Ok(readings.pop_first());
+        }
+        let both = |user: &UserName| {
+            self.names.shown().get(user).map_or(user.to_string(), |name| name.beside(*user))
+        };
+        let users: Vec<_> = readings.keys().take(4).map(both).collect();
+        let text = format!("this could mean {}; put the login name in quotation marks", users.join(" or "));
+        Err((ErrorCode::BadName, text))
+    }
+}
+
+/// Removes what people put around a name.
+fn plain(typed: &str) -> &str {
+    bare(bare(typed.trim_end_matches(':')).trim_start_matches('@'))
+}
