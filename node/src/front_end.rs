@@ -71,6 +71,7 @@ pub(crate) fn choose(args: &NodeArgs) -> Ui {
     let (columns, rows) = tui::SIZE_MIN;
     let fits = |size: (u16, u16)| size.0 >= columns && size.1 >= rows;
     let why = match args.ui {
+        Ui::Auto if stays_in_background(args) => return Ui::Line,
         Ui::Auto if args.program == Program::Node || !terminal::can_draw() => return Ui::Line,
         Ui::Tui if !terminal::can_draw() => "a terminal that can move its cursor".to_owned(),
         Ui::Auto if !fits(tui::display::size()) => format!("{columns} columns and {rows} rows"),
@@ -79,6 +80,11 @@ pub(crate) fn choose(args: &NodeArgs) -> Ui {
     };
     print_status(&format!("the full screen needs {why}, so this is line mode"));
     Ui::Line
+}
+
+/// Whether the node must leave the terminal's settings alone, because changing them would stop it.
+fn stays_in_background(args: &NodeArgs) -> bool {
+    args.stay && terminal::is_in_background()
 }
 
 /// Returns the request with which a person in line mode sees where the conversation had stopped.
@@ -122,7 +128,7 @@ pub(crate) fn start(
         return Ok(FrontEndHandles { output, input, terminal: Some(TakenTerminal::Full(screen)) });
     }
     let stdout = terminal::stdout()?;
-    if ui == Ui::Line && terminal::can_edit() {
+    if ui == Ui::Line && terminal::can_edit() && !stays_in_background(args) {
         return edited(driver, settings, stdout, data, restored, group);
     }
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, stdout);
@@ -133,7 +139,7 @@ pub(crate) fn start(
             OutputThread::spawn(driver.waker(), LineMode::new(messages, io::stderr(), settings, model))
         }
     }?;
-    let input = InputThread::spawn(driver.waker(), io::stdin)?;
+    let input = InputThread::spawn(driver.waker(), || terminal::Stdin)?;
     Ok(FrontEndHandles { output, input, terminal: None })
 }
 

@@ -1,6 +1,6 @@
 //! The terminal's abilities and settings.
 //!
-//! In line mode, Windows' console edits lines by itself, so nothing here changes its settings.
+//! In line mode, Windows' console edits lines by itself, so only the full screen changes its settings.
 
 use std::io::{self, IsTerminal as _};
 
@@ -35,12 +35,58 @@ pub fn size() -> (u16, u16) {
 
 #[cfg(unix)]
 mod system {
-    use std::io;
+    use std::io::{self, IsTerminal as _};
     use std::os::fd::AsFd as _;
+    use std::time::Duration;
 
-    use rustix::process::{Signal, kill_current_process_group};
-    use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
+    use rustix::event::{PollFd, PollFlags, poll};
+    use rustix::process::{Signal, getpgrp, kill_current_process_group};
+    use rustix::termios::{
+        LocalModes, OptionalActions, Termios, tcgetattr, tcgetpgrp, tcgetwinsize, tcsetattr,
+    };
     use signal_hook::consts::signal::{SIGCONT, SIGWINCH};
+
+    /// How often a background job looks whether typed text is its own now.
+    const FOREGROUND_EVERY: Duration = Duration::from_millis(200);
+
+    /// Whether the process is a background job of the terminal at stdin, which stops it if it reads or changes settings.
+    pub fn is_in_background() -> bool {
+        tcgetpgrp(io::stdin()).is_ok_and(|foreground| foreground != getpgrp())
+    }
+
+    /// Standard input without a buffer. In a background job, reading waits until the job is in the foreground.
+    #[derive(Debug)]
+    pub struct Stdin;
+
+    impl io::Read for Stdin {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            let stdin = io::stdin();
+            // A read that is under way at Ctrl-Z would go on after `bg`, so none begins before there is input.
+            while stdin.is_terminal() {
+                poll(&mut [PollFd::new(&stdin, PollFlags::IN)], None)?;
+                if !is_in_background() {
+                    break;
+                }
+                std::thread::sleep(FOREGROUND_EVERY);
+            }
+            Ok(rustix::io::read(&stdin, buffer)?)
+        }
+    }
+
+    /// Makes a terminal in raw mode report keys and the mouse as escape sequences, or no longer. On Unix it always does.
+    pub fn set_escape_input(_is_on: bool) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Waits for the next bytes from a terminal in raw mode. There are none once it is closed.
+    pub fn read_keys(buffer: &mut [u8]) -> io::Result<usize> {
+        Ok(rustix::io::retry_on_intr(|| rustix::io::read(io::stdin(), &mut *buffer))?)
+    }
+
+    /// Calls `resized` on a thread of its own whenever the window has changed its size.
+    pub fn after_resizes(resized: impl FnMut() + Send + 'static) -> io::Result<()> {
+        after_signal(SIGWINCH, "resize", resized)
+    }
 
     /// Standard output. It has no buffer or lock, so a stalled reader blocks only the thread that writes.
     pub type Stdout = std::fs::File;
@@ -79,10 +125,18 @@ mod system {
     }
 
     /// Calls `resume` on a thread of its own whenever the process continues after a stop.
-    pub fn after_stops(mut resume: impl FnMut() + Send + 'static) -> io::Result<()> {
-        let mut signals = signal_hook::iterator::Signals::new([SIGCONT])?;
-        let watch = move || signals.forever().for_each(|_| resume());
-        std::thread::Builder::new().name("resume".to_owned()).spawn(watch).map(drop)
+    pub fn after_stops(resume: impl FnMut() + Send + 'static) -> io::Result<()> {
+        after_signal(SIGCONT, "resume", resume)
+    }
+
+    fn after_signal(signal: i32, thread: &str, mut call: impl FnMut() + Send + 'static) -> io::Result<()> {
+        let mut signals = signal_hook::iterator::Signals::new([signal])?;
+        let watch = move || {
+            for _ in signals.forever() {
+                call();
+            }
+        };
+        std::thread::Builder::new().name(thread.to_owned()).spawn(watch).map(drop)
     }
 
     /// Makes the line editor read the terminal's size again.
@@ -103,7 +157,64 @@ mod system {
 #[cfg(windows)]
 #[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
-    use std::io;
+    use std::io::{self, Read, Write as _};
+    use std::time::Duration;
+
+    use crossterm_winapi::{ConsoleMode, Handle, ScreenBuffer};
+
+    const ENABLE_VIRTUAL_TERMINAL_INPUT: u32 = 0x200;
+    /// How often the window is measured. Its changes are no part of the text that a console sends.
+    const MEASURE_EVERY: Duration = Duration::from_millis(200);
+
+    pub fn is_in_background() -> bool {
+        false
+    }
+
+    #[derive(Debug)]
+    pub struct Stdin;
+
+    impl Read for Stdin {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            io::stdin().read(buffer)
+        }
+    }
+
+    pub fn set_escape_input(is_on: bool) -> io::Result<()> {
+        let console = ConsoleMode::from(Handle::current_in_handle()?);
+        let (mode, mouse) = match is_on {
+            true => (console.mode()? | ENABLE_VIRTUAL_TERMINAL_INPUT, b"\x1b[?1000;1006h"),
+            false => (console.mode()? & !ENABLE_VIRTUAL_TERMINAL_INPUT, b"\x1b[?1000;1006l"),
+        };
+        console.set_mode(mode)?;
+        io::stdout().write_all(mouse)?;
+        io::stdout().flush()
+    }
+
+    /// Reads text and not key events, so that the system puts emoji and Alt codes together.
+    pub fn read_keys(buffer: &mut [u8]) -> io::Result<usize> {
+        loop {
+            // The standard library takes Ctrl-Z for the end. A closed console gives an error.
+            if let length @ 1.. = io::stdin().read(buffer)? {
+                return Ok(length);
+            }
+        }
+    }
+
+    pub fn after_resizes(mut resized: impl FnMut() + Send + 'static) -> io::Result<()> {
+        let measure = || Some(ScreenBuffer::current().ok()?.info().ok()?.terminal_size());
+        let watch = move || {
+            let mut before = measure();
+            loop {
+                std::thread::sleep(MEASURE_EVERY);
+                let size = measure();
+                if size != before {
+                    before = size;
+                    resized();
+                }
+            }
+        };
+        std::thread::Builder::new().name("resize".to_owned()).spawn(watch).map(drop)
+    }
 
     /// Only this converts UTF-8 for a console.
     pub type Stdout = io::Stdout;

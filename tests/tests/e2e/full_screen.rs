@@ -86,7 +86,9 @@ fn after_a_kill_the_next_start_has_the_history_and_knows_what_was_read() {
     (1..=150).for_each(|number| _ = bob.types(&format!("line {number}.")));
     ann.shows("line 150.");
     // A private message is on the disk before it is confirmed, and with it all that came before.
-    ann.press("!w @bob\rmark\r");
+    ann.press("/query bob\r");
+    ann.shows("@bob>");
+    ann.press("mark\r");
     ann.shows("✓✓");
     bob.types("unread");
     ann.shows("#lobby        1");
@@ -140,7 +142,9 @@ fn a_signal_restores_the_terminal_and_the_end_says_what_was_not_confirmed() {
     let (mut ann, bob) = pair(&world, &tracker, &[]);
     bob.signal("STOP");
     tracker.kill();
-    ann.press("!w @bob\rare you there?\r");
+    ann.press("!w @bob\r");
+    ann.shows("@bob>");
+    ann.press("are you there?\r");
     ann.until_screen("the message with its time", |screen| {
         screen.contents().lines().any(|row| row.contains(':') && row.contains("ann  are you there?"))
     });
@@ -199,4 +203,30 @@ fn a_terminal_that_cannot_show_the_screen_gets_line_mode() {
     bob.until_line(">");
     bob.press("!q\r");
     bob.until_row("bye");
+}
+
+#[test]
+fn a_paste_without_marks_or_without_its_end_is_one_message() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, bob) = pair(&world, &tracker, &[]);
+    for (mark, first) in [("", "bare"), ("\x1b[200~", "open")] {
+        ann.press(&format!("{mark}{first}\r!q\rend\r"));
+        ann.shows(&format!("#lobby> {first}"));
+        ann.press("\r");
+        bob.hears("lobby", "ann", &format!("{first}\n!q\nend"));
+    }
+}
+
+#[test]
+fn a_link_reaches_the_terminal_as_one() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (ann, mut bob) = pair(&world, &tracker, &[]);
+    let path = "a".repeat(80);
+    bob.types(&format!("https://example.org/ü{path} end"));
+    ann.shows(" end");
+    assert!(
+        ann.bytes().matches(&format!("\x1b]8;id=decury;https://example.org/%C3%BC{path}\x1b\\")).count() > 1
+    );
 }

@@ -483,3 +483,42 @@ fn messages_have_times_and_a_start_shows_the_last_ones() {
     ann.shows("#lobby bob: line 12.");
     ann.hides("line 2.");
 }
+
+#[test]
+fn tab_and_commands_know_display_names() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = together(&world, &tracker, &[]);
+    bob.types("!nick Émile Zola");
+    bob.types("hello");
+    ann.shows("Émile Zola (bob): hello");
+    ann.press("!w @em\t");
+    ann.until_line("lobby> !w @\"Émile Zola\"");
+    ann.press("\r");
+    ann.shows("you are talking to Émile Zola");
+    ann.press("psst\r");
+    bob.event("her message", |event| event["event"] == "private" && event["text"] == "psst");
+    ann.until_line("@Émile Zola>");
+}
+
+#[test]
+fn a_background_job_runs_and_reads_the_terminal_once_it_is_in_front() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut bob] = world.lobby(&tracker, "causal", ["bob"]);
+    for (name, output) in [("ann", ">/dev/null 2>&1"), ("cid", "")] {
+        let mut shell = PseudoTerminal::shell(&world, name, &[]);
+        shell.press(&format!(
+            "node --name {name} --tracker {} --join lobby --stay {output} &\r",
+            tracker.address
+        ));
+        bob.sees("lobby", &[name, "bob"]);
+        shell.press("echo $((6 * 7)) times\r");
+        shell.shows("42 times");
+        bob.types(&format!("!p {name} awake?"));
+        bob.event("the receipt", |event| event["state"] == "delivered" && event["by"] == name);
+        shell.press("fg\nhello\n!q\n");
+        bob.hears("lobby", name, "hello");
+        bob.sees("lobby", &["bob"]);
+    }
+}

@@ -16,10 +16,10 @@ use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::Hinter;
 use rustyline::history::{History as _, MemHistory};
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
-use rustyline::{Editor, Event, EventHandler, GraphemeClusterMode, Helper, KeyCode, KeyEvent, Modifiers};
+use rustyline::{Editor, Event, EventHandler, GraphemeClusterMode, Helper};
 
 use super::entry::{self, Question, Reading};
-use super::keys::{Interrupt, KeyWatch, LineStart, Suspend, Tab};
+use super::keys::{KeyWatch, LineStart, Suspend, Tab};
 use super::line_history::{LINES_MAX, LineHistory};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
@@ -91,12 +91,9 @@ impl LineEditor {
         editor.set_helper(Some(drawing));
         let tab = Tab { screen: screen.clone(), model: model.clone() };
         let line_start = Arc::new(LineStart::default());
-        let mut bind =
-            |event: Event, handler| _ = editor.bind_sequence(event, EventHandler::Conditional(handler));
-        bind(KeyEvent(KeyCode::Tab, Modifiers::NONE).into(), Box::new(tab));
-        bind(KeyEvent::ctrl('C').into(), Box::new(Interrupt));
-        bind(KeyEvent::ctrl('Z').into(), Box::new(Suspend(modes)));
-        bind(Event::Any, Box::new(KeyWatch(line_start.clone())));
+        let keys =
+            KeyWatch { line_start: line_start.clone(), tab, suspend: Suspend(modes), paste: None.into() };
+        editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
         Ok(LineEditor { editor, screen, model, line_history, line_start, asked: None, lines: 0 })
     }
 

@@ -1,12 +1,14 @@
 //! Keys with a special meaning in this editor: Tab, Ctrl-C, Ctrl-Z, and the marks around pasted text.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
 
 use rustyline::{
     Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, Movement, RepeatCount,
 };
 
+use super::paste::PasteTimer;
 use super::screen::Screen;
 use super::terminal_modes::Modes;
 use crate::ui::complete::{Completion, complete};
@@ -14,6 +16,8 @@ use crate::ui::model::SharedModel;
 
 /// The number of candidates that Tab shows at once.
 const OFFERS: usize = 60;
+/// The number of pasted characters that appear one by one. The editor lays its line out again for each.
+const ECHOED_MAX: usize = 100;
 
 /// Completes without waiting for the next key, so that new output is still drawn.
 pub(super) struct Tab {
@@ -38,7 +42,7 @@ impl ConditionalEventHandler for Tab {
 }
 
 /// Clears the typed text on Ctrl-C. At an empty prompt, Ctrl-C ends the program.
-pub(super) struct Interrupt;
+struct Interrupt;
 
 impl ConditionalEventHandler for Interrupt {
     fn handle(&self, _: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
@@ -86,17 +90,84 @@ impl LineStart {
     }
 }
 
-/// Watches all other keys for [`LineStart`].
-pub(super) struct KeyWatch(pub(super) Arc<LineStart>);
+/// A paste that has not ended. The editor's own way to read one waits for the end mark for ever.
+#[derive(Debug)]
+pub(super) struct OpenPaste {
+    timer: PasteTimer,
+    echoed: usize,
+    rest: String,
+    /// Whether a line feed would belong to the last line break.
+    is_after_return: bool,
+}
+
+/// Sees every key first: for pastes, for [`LineStart`], and for the keys above.
+pub(super) struct KeyWatch {
+    pub(super) line_start: Arc<LineStart>,
+    pub(super) tab: Tab,
+    pub(super) suspend: Suspend,
+    pub(super) paste: Mutex<Option<OpenPaste>>,
+}
 
 impl ConditionalEventHandler for KeyWatch {
-    fn handle(&self, event: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
-        self.0.is_command.store(context.line().trim_start().starts_with(['!', '/', '>']), Ordering::Relaxed);
-        if let Some(key) = event.get(0) {
-            self.0.follow(*key, context.pos() == 0);
+    fn handle(
+        &self,
+        event: &Event,
+        count: RepeatCount,
+        is_positive: bool,
+        context: &EventContext<'_>,
+    ) -> Option<Cmd> {
+        let key = *event.get(0)?;
+        self.line_start
+            .is_command
+            .store(context.line().trim_start().starts_with(['!', '/', '>']), Ordering::Relaxed);
+        let pasted =
+            follow_paste(&mut self.paste.lock().unwrap_or_else(PoisonError::into_inner), Instant::now(), key);
+        if pasted.is_none() || key.0 == KeyCode::BracketedPasteStart {
+            self.line_start.follow(key, context.pos() == 0);
         }
-        None
+        pasted.or_else(|| match key {
+            KeyEvent(KeyCode::Tab, Modifiers::NONE) => self.tab.handle(event, count, is_positive, context),
+            KeyEvent(KeyCode::Char('C'), Modifiers::CTRL) => {
+                Interrupt.handle(event, count, is_positive, context)
+            }
+            KeyEvent(KeyCode::Char('Z'), Modifiers::CTRL) => {
+                self.suspend.handle(event, count, is_positive, context)
+            }
+            _ => None,
+        })
     }
+}
+
+/// Returns what to do with a key that belongs to a paste, or ends one.
+fn follow_paste(open: &mut Option<OpenPaste>, now: Instant, key: KeyEvent) -> Option<Cmd> {
+    if key.0 == KeyCode::BracketedPasteStart {
+        let paste =
+            OpenPaste { timer: PasteTimer::new(now), echoed: 0, rest: String::new(), is_after_return: false };
+        return Some(open.replace(paste).map_or(Cmd::Noop, |lost| Cmd::Insert(1, lost.rest)));
+    }
+    let paste = open.as_mut()?;
+    let is_after_return = std::mem::replace(&mut paste.is_after_return, key.0 == KeyCode::Enter);
+    let character = match key {
+        KeyEvent(KeyCode::Char('J'), Modifiers::CTRL) => (!is_after_return).then_some('\n'),
+        KeyEvent(KeyCode::Enter, _) => Some('\n'),
+        KeyEvent(KeyCode::Tab, _) => Some('\t'),
+        KeyEvent(KeyCode::Char(character), Modifiers::NONE) => Some(character),
+        _ => None,
+    };
+    if key.0 == KeyCode::BracketedPasteEnd || now >= paste.timer.deadline() {
+        // Enter must not send what the user has not seen yet.
+        let mut rest = open.take().map(|paste| paste.rest).filter(|rest| !rest.is_empty())?;
+        rest.extend(character.filter(|character| !character.is_control()));
+        return Some(Cmd::Insert(1, rest));
+    }
+    let Some(character) = character else { return Some(Cmd::Noop) };
+    paste.timer.note(now);
+    if paste.echoed < ECHOED_MAX {
+        paste.echoed += 1;
+        return Some(Cmd::Insert(1, character.into()));
+    }
+    paste.rest.push(character);
+    Some(Cmd::Noop)
 }
 
 #[cfg(test)]
@@ -122,5 +193,19 @@ mod tests {
             keys.iter().for_each(|&(key, at_start)| line.follow(key, at_start));
             assert_eq!((line.take().0, line.take().0), (pasted, false), "{keys:?}");
         }
+    }
+
+    #[test]
+    fn a_long_paste_without_its_end_mark_appears_whole_at_the_next_key() {
+        let (mut open, now, mut line) = (None, Instant::now(), String::new());
+        let later = now + std::time::Duration::from_secs(3);
+        follow_paste(&mut open, now, KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE));
+        for (at, key) in "a\tb\r\n".repeat(50).chars().map(|key| (now, key)).chain([(later, '!')]) {
+            if let Cmd::Insert(_, text) = follow_paste(&mut open, at, key.into()).unwrap() {
+                line += &text;
+            }
+        }
+        assert_eq!(line, "a\tb\n".repeat(50) + "!");
+        assert_eq!(follow_paste(&mut open, later, '\r'.into()), None);
     }
 }

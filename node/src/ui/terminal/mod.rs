@@ -4,6 +4,7 @@ pub mod editor;
 mod entry;
 mod keys;
 pub mod line_history;
+pub(super) mod paste;
 mod rows;
 pub mod screen;
 pub mod terminal_modes;

@@ -78,7 +78,7 @@ impl App {
     pub(super) fn refill(&mut self) {
         let Some(Overlay::Menu(menu)) = &mut self.overlay else { return };
         menu.items = match menu.kind {
-            Kind::Plain | Kind::Knock(_) => return,
+            Kind::Plain | Kind::Knock(_) | Kind::Answer => return,
             Kind::Switcher => menus::conversations(&self.state, &menu.query),
             Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),
             Kind::Search => match parse(&format!("!find {}", menu.query), None, self.state.model.names()) {

@@ -7,25 +7,21 @@ use std::time::{Duration, Instant};
 
 use decury_cli::platform::signals;
 use decury_cli::platform::terminal::{self, Stdout};
-use ratatui::backend::{Backend as _, CrosstermBackend};
-use ratatui::buffer::Buffer;
-use ratatui::crossterm::cursor::{Hide, MoveTo, Show};
+use ratatui::crossterm::cursor::Show;
 use ratatui::crossterm::event::{
     DisableBracketedPaste, DisableFocusChange, DisableMouseCapture, EnableBracketedPaste, EnableFocusChange,
     EnableMouseCapture,
 };
+use ratatui::crossterm::execute;
 use ratatui::crossterm::terminal::{
-    Clear, ClearType, DisableLineWrap, EnableLineWrap, EnterAlternateScreen, LeaveAlternateScreen,
-    disable_raw_mode, enable_raw_mode,
+    DisableLineWrap, EnableLineWrap, EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode,
+    enable_raw_mode,
 };
-use ratatui::crossterm::{execute, queue};
-use ratatui::layout::Position;
+
+use super::picture::Picture;
 
 /// How long the end waits for a terminal that takes no output.
 const END_WITHIN: Duration = Duration::from_millis(500);
-
-/// A picture, and the place of the cursor.
-pub(super) type Picture = (Buffer, Option<Position>);
 
 /// Returns the terminal's columns and rows, or the usual ones if it does not know them.
 pub(crate) fn size() -> (u16, u16) {
@@ -68,6 +64,7 @@ impl Display {
         shown.picture = None;
         disable_raw_mode().and_then(|()| enable_raw_mode())?;
         execute!(shown.stdout, EnterAlternateScreen, DisableLineWrap, EnableFocusChange, EnableMouseCapture)?;
+        terminal::set_escape_input(true)?;
         // An old console of Windows does not mark pasted text.
         _ = execute!(shown.stdout, EnableBracketedPaste);
         Ok(())
@@ -103,14 +100,7 @@ impl Display {
         let Some(mut shown) = self.lock().filter(|shown| shown.picture.as_ref() != Some(&picture)) else {
             return Ok(());
         };
-        let mut bytes = Vec::new();
-        queue!(bytes, Hide)?;
-        let before = match shown.picture.take() {
-            Some((before, _)) if before.area == picture.0.area => before,
-            _ => queue!(bytes, Clear(ClearType::All)).map(|()| Buffer::empty(picture.0.area))?,
-        };
-        CrosstermBackend::new(&mut bytes).draw(before.diff(&picture.0).into_iter())?;
-        picture.1.iter().try_for_each(|cursor| queue!(bytes, MoveTo(cursor.x, cursor.y), Show))?;
+        let bytes = picture.bytes_after(shown.picture.as_ref())?;
         shown.picture = Some(picture);
         shown.write(&bytes)
     }
@@ -142,6 +132,7 @@ impl Shown {
 
     /// Errors are ignored, since the user may have closed the terminal.
     fn restore(&mut self) {
+        _ = terminal::set_escape_input(false);
         _ = execute!(self.stdout, DisableBracketedPaste);
         _ = execute!(
             self.stdout,

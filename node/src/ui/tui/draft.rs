@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rustyline::line_buffer::{ChangeListener, DeleteListener, Direction, LineBuffer};
 use rustyline::{At, Word};
+use termina::event::{KeyCode, KeyEvent, Modifiers};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::wrap::{cell, width};
@@ -13,6 +13,8 @@ use crate::ui::terminal::line_history::LINES_MAX;
 
 /// The longest draft in bytes: a message, and the command before it.
 const BYTES_MAX: usize = 66 * 1024;
+/// The longest paste that can fit, with two bytes for each line break.
+pub(super) const PASTE_MAX: usize = 2 * BYTES_MAX;
 
 /// The text that was deleted last.
 #[derive(Debug, Default)]
@@ -76,7 +78,7 @@ impl Draft {
 
     /// The same for pasted text, whose lines end as any system ends them.
     pub(super) fn paste(&mut self, text: &str) -> bool {
-        if text.len() > 2 * BYTES_MAX {
+        if text.len() > PASTE_MAX {
             return false;
         }
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
@@ -107,8 +109,8 @@ impl Draft {
     /// Handles a key that moves or deletes.
     pub(super) fn edit(&mut self, key: KeyEvent) {
         use KeyCode::{Backspace, Char, Delete, Down, End, Home, Left, Right, Up};
-        const CTRL: KeyModifiers = KeyModifiers::CONTROL;
-        const ALT: KeyModifiers = KeyModifiers::ALT;
+        const CTRL: Modifiers = Modifiers::CONTROL;
+        const ALT: Modifiers = Modifiers::ALT;
         let (line, killed, dropped) = (&mut self.line, &mut self.killed, &mut Deleted::default());
         match (key.code, key.modifiers) {
             (Left, CTRL | ALT) | (Char('b'), ALT) => line.move_to_prev_word(Word::Emacs, 1),

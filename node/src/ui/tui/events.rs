@@ -238,7 +238,7 @@ impl App {
         let is_answer = event.re().is_some();
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
-                self.show(Menu::new(Kind::Plain, "Found", "", menus::found(&self.state, messages)));
+                self.show(Menu::new(Kind::Answer, "Found", "", menus::found(&self.state, messages)));
             }
             (SessionEvent::History { chat, messages, .. }, None) => {
                 self.switch(*chat);

@@ -172,13 +172,14 @@ impl App {
         }
         let middle = middle.inner(Margin::new(u16::from(left > 0), 0));
         let [header, log] = middle.layout(&Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]));
-        self.header(header.width.into(), left > 0, has_members).render(header, buffer);
+        self.header(header.width.into(), has_members).render(header, buffer);
         self.areas.clicks.push((header, Action::Menu));
         self.areas.log = log;
         if self.shows_order {
             return Text::from(order::rows(&self.state, log.width.into(), log.height.into()))
                 .render(log, buffer);
         }
+        self.areas.links = self.log().links(log);
         for ((id, row), area) in self.log().rows().into_iter().zip(log.rows().rev()) {
             row.render(area, buffer);
             self.areas.clicks.extend(id.map(|id| (area, Action::Choose(id))));
@@ -186,7 +187,7 @@ impl App {
     }
 
     /// Names the open conversation and who reads along. It also stands in for the side panes that do not fit.
-    fn header(&self, columns: usize, has_list: bool, has_members: bool) -> Line<'static> {
+    fn header(&self, columns: usize, has_members: bool) -> Line<'static> {
         let (state, talk) = (&self.state, self.state.current());
         let mut facts: Vec<String> = Vec::new();
         let name = match state.open {
@@ -224,8 +225,12 @@ impl App {
                 })
             }
         };
-        let others = state.listed().filter(|(chat, _)| Some(*chat) != state.open);
-        let unread = if has_list { 0 } else { others.filter(|(_, talk)| talk.unread > 0).count() };
+        // The list is drawn by now. It may be folded away, or longer than the window.
+        let is_listed = |chat| {
+            self.areas.clicks.iter().any(|(area, action)| !area.is_empty() && *action == Action::Open(chat))
+        };
+        let hidden = state.listed().filter(|(chat, _)| Some(*chat) != state.open && !is_listed(*chat));
+        let unread: usize = hidden.map(|(_, talk)| talk.unread).sum();
         let elsewhere = if unread > 0 { format!(" {unread} unread ") } else { String::new() };
         let room = columns - elsewhere.len();
         let name = cut(&name, room);

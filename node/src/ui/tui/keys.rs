@@ -1,9 +1,7 @@
 //! What each key, paste and click does.
 
-use ratatui::crossterm::event::{
-    Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
-};
 use ratatui::layout::Position;
+use termina::event::{Event, KeyCode, KeyEvent, Modifiers, MouseButton, MouseEvent, MouseEventKind};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::overlay::{Action, Kind, Overlay};
@@ -11,26 +9,30 @@ use super::{App, Output};
 use crate::model::sanitise;
 use crate::ui::complete::{Completion, complete, complete_path};
 
-const CTRL: KeyModifiers = KeyModifiers::CONTROL;
-const ALT: KeyModifiers = KeyModifiers::ALT;
-const SHIFT: KeyModifiers = KeyModifiers::SHIFT;
+const CTRL: Modifiers = Modifiers::CONTROL;
+const ALT: Modifiers = Modifiers::ALT;
+const SHIFT: Modifiers = Modifiers::SHIFT;
 /// The rows for one step of the mouse wheel.
 const WHEEL: isize = 3;
 /// The longest text in a menu, in bytes.
 const QUERY_MAX: usize = 200;
 
-/// Returns the text that a key types. Windows reports AltGr as Ctrl and Alt.
+/// Returns the text that a key types.
 fn typed(key: KeyEvent) -> Option<String> {
-    let is_plain = key.modifiers.contains(CTRL) == key.modifiers.contains(ALT);
-    Some(sanitise(&key.code.as_char().filter(|_| is_plain)?.to_string()).into_owned())
+    match key.code {
+        KeyCode::Char(character) if !key.modifiers.intersects(CTRL | ALT) => {
+            Some(sanitise(&character.to_string()).into_owned())
+        }
+        _ => None,
+    }
 }
 
 impl App {
     pub(super) fn handle_input(&mut self, event: Event) {
         let is_shown = !self.areas.log.is_empty() && !self.is_quitting;
         match event {
-            Event::FocusGained | Event::FocusLost => self.has_focus = event == Event::FocusGained,
-            Event::Key(key) if key.kind != KeyEventKind::Release => {
+            Event::FocusIn | Event::FocusOut => self.has_focus = event == Event::FocusIn,
+            Event::Key(key) => {
                 self.has_focus = true;
                 if !self.handle_program_key(key, is_shown) && is_shown {
                     self.handle_key(key);
@@ -44,29 +46,30 @@ impl App {
 
     /// Handles the keys that work everywhere. Returns whether this is one.
     fn handle_program_key(&mut self, key: KeyEvent, is_shown: bool) -> bool {
-        match key.code.as_char().filter(|_| key.modifiers == CTRL) {
-            Some('c') if is_shown && self.overlay.is_some() => self.overlay = None,
-            Some('c') if is_shown && !self.draft.text().is_empty() => self.put_aside(),
-            Some('c') => {
+        let (KeyCode::Char(letter), CTRL) = (key.code, key.modifiers) else { return false };
+        match letter {
+            'c' if is_shown && self.overlay.is_some() => self.overlay = None,
+            'c' if is_shown && !self.draft.text().is_empty() => self.put_aside(),
+            'c' => {
                 self.begin_quitting();
                 self.outputs.push_back(Output::Interrupt);
             }
-            Some('q') if !self.is_quitting => self.act(Action::Quit),
-            Some('z') => self.outputs.push_back(Output::Suspend),
-            Some('l') => self.outputs.push_back(Output::Redraw),
+            'q' if !self.is_quitting => self.act(Action::Quit),
+            'z' => self.outputs.push_back(Output::Suspend),
+            'l' => self.outputs.push_back(Output::Redraw),
             _ => return false,
         }
         true
     }
 
     fn handle_key(&mut self, key: KeyEvent) {
-        use KeyCode::{BackTab, Char, Down, Enter, Esc, F, PageDown, PageUp, Tab, Up};
+        use KeyCode::{BackTab, Char, Down, Enter, Escape, Function, PageDown, PageUp, Tab, Up};
         let page = (self.areas.log.height as isize - 1).max(1);
         let is_choosing = self.state.current().chosen.is_some();
         match (key.code, key.modifiers) {
-            (F(1), _) => self.act(Action::Help),
-            (F(2), _) => self.act(Action::Order),
-            (F(3), _) | (Char('o'), CTRL) => self.act(Action::Menu),
+            (Function(1), _) => self.act(Action::Help),
+            (Function(2), _) => self.act(Action::Order),
+            (Function(3), _) | (Char('o'), CTRL) => self.act(Action::Menu),
             // In the middle of a text, these two have the meanings of readline.
             (Char('k'), CTRL) if self.draft.is_at_end() => self.act(Action::Switcher),
             (Char('f'), CTRL) if self.draft.is_at_end() => self.act(Action::Search),
@@ -80,7 +83,7 @@ impl App {
             (Down, _) if is_choosing => self.move_choice(1),
             (Enter, _) if is_choosing => self.move_choice(0),
             (Tab, _) if self.draft.text().is_empty() => self.move_choice(-1),
-            (Esc, _) => self.escape(),
+            (Escape, _) => self.escape(),
             (Char('d'), CTRL) if self.draft.text().is_empty() => self.act(Action::Quit),
             _ => {
                 self.drop_choice();
@@ -97,7 +100,8 @@ impl App {
 
     fn handle_overlay_key(&mut self, key: KeyEvent) {
         match (&mut self.overlay, key.code, typed(key)) {
-            (_, KeyCode::Esc, _) => self.overlay = None,
+            (_, KeyCode::Escape, _) => self.overlay = None,
+            (Some(Overlay::Code { shows_text, .. }), KeyCode::Tab, _) => *shows_text = !*shows_text,
             (_, KeyCode::Up | KeyCode::BackTab, _) => self.scroll(-1),
             (_, KeyCode::Down | KeyCode::Tab, _) => self.scroll(1),
             (Some(Overlay::Menu(menu)), KeyCode::Enter, _) => {
@@ -114,22 +118,24 @@ impl App {
                 }
                 self.refill();
             }
-            (Some(Overlay::Code { shows_text, .. }), KeyCode::Char('t'), _) => *shows_text = !*shows_text,
-            (Some(Overlay::Code { text, .. }), KeyCode::Char('c'), _) => {
+            (Some(Overlay::Code { text, .. }), KeyCode::Char('y'), None) => {
                 let copy = Action::Copy(text.clone());
                 self.act(copy);
             }
-            (Some(Overlay::Sheet { .. }), KeyCode::Char('q'), _) => self.overlay = None,
             (Some(Overlay::Menu(menu)), _, Some(text)) if menu.kind == Kind::Plain => {
                 let begins =
                     |(label, _): &(String, Action)| label.to_lowercase().starts_with(&text.to_lowercase());
                 let mut after = (1..=menu.items.len()).map(|step| (menu.index + step) % menu.items.len());
                 menu.index = after.find(|at| begins(&menu.items[*at])).unwrap_or(menu.index);
             }
-            // The user goes on typing.
+            // The user goes on typing, so no letter has a meaning of its own in what a command has opened.
             (_, _, Some(text)) => {
                 self.overlay = None;
                 self.insert(&text);
+            }
+            (_, KeyCode::Backspace, _) => {
+                self.overlay = None;
+                self.draft.edit(key);
             }
             _ => {}
         }

@@ -3,15 +3,20 @@
 //! Only what is on the screen is laid out. Block 0 is what stands above all messages, and block `n` is the `n`th message
 //! with its separators and the notes after it.
 
+use std::sync::Arc;
+
 use decury::base::id::MessageId;
 use decury::endpoint::Spread;
 use jiff::civil::Date;
-use ratatui::style::Stylize as _;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Stylize as _};
 use ratatui::text::{Line, Span};
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::conversation::{Anchor, Conversation};
+use super::picture::Link;
 use super::state::{FileStates, State};
-use super::wrap::{colour_of, cut, rule, styled, width, wrap};
+use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{Chat, FileReport, FileState, Text, size};
 use crate::ui::file_lines::progress;
@@ -55,6 +60,25 @@ impl<'a> Log<'a> {
     /// Returns the rows on the screen from the lowest one up, each with its message.
     pub(super) fn rows(&self) -> Vec<(Option<MessageId>, Line<'static>)> {
         self.above(self.bottom()).map(|(block, row)| (self.id(block), row)).collect()
+    }
+
+    /// Returns the links on the screen, if the conversation is drawn in this area.
+    pub(super) fn links(&self, area: Rect) -> Vec<Link> {
+        let (last, shown) = self.bottom();
+        let (mut links, mut places) = (Vec::new(), area.rows().rev());
+        for block in (1..=last).rev() {
+            let mut rows = links_in(&self.talk.messages[block - 1].text, &self.block(block));
+            if block == last {
+                rows.truncate(shown);
+            }
+            for row in rows.into_iter().rev() {
+                let Some(place) = places.next() else { return links };
+                for Link { area, url } in row {
+                    links.push(Link { area: Rect { x: place.x + area.x, y: place.y, ..area }, url });
+                }
+            }
+        }
+        links
     }
 
     /// Returns the user's place after a move down by this many rows, or `None` at the end.
@@ -268,6 +292,31 @@ impl<'a> Log<'a> {
         };
         states.values().map(describe).collect()
     }
+}
+
+/// Returns the links in each row of a message. In a text with markup, they are all that is underlined.
+fn links_in(text: &Text, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
+    let is_link = |span: &Span<'_>| span.style.add_modifier.contains(Modifier::UNDERLINED);
+    let safe = if markup::applies_to(text) { text.safe() } else { "".into() };
+    // The address for each byte that is shown of the links.
+    let mut urls = styled(&safe).filter(is_link).flat_map(|link| {
+        let bytes = link.content.graphemes(true).map(|it| cell(it).len()).sum();
+        std::iter::repeat_n(Arc::<str>::from(link.content), bytes)
+    });
+    let mut links = vec![Vec::new(); rows.len()];
+    for (row, links) in rows.iter().zip(&mut links) {
+        let mut x = 0;
+        for span in row.iter().filter(|span| !span.content.is_empty()) {
+            let area = Rect::new(x, 0, width(&span.content) as u16, 1);
+            if is_link(span)
+                && let Some(url) = urls.nth(span.content.len() - 1)
+            {
+                links.push(Link { area, url });
+            }
+            x = area.right();
+        }
+    }
+    links
 }
 
 /// Names a message of the open conversation by its author and its beginning.

@@ -2,7 +2,8 @@
 //!
 //! `App` is a state machine without I/O: events and keys go in, and commands and a picture come out. `state` and
 //! `conversation` hold what the node has reported, `events` and `keys` change it, and `actions` carries out what the user
-//! chooses. `frame`, `log`, `order` and `overlay` draw. [`display`] owns the real terminal, and `threads` joins the two.
+//! chooses. `frame`, `log`, `order` and `overlay` draw. `keyboard` and `picture` translate from and to a terminal's bytes,
+//! [`display`] owns the real terminal, and `threads` joins them.
 
 mod actions;
 mod conversation;
@@ -10,11 +11,13 @@ pub mod display;
 mod draft;
 mod events;
 mod frame;
+mod keyboard;
 mod keys;
 mod log;
 mod menus;
 mod order;
 mod overlay;
+mod picture;
 mod requests;
 mod state;
 pub(crate) mod threads;

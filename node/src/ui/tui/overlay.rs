@@ -7,6 +7,7 @@ use ratatui::style::{Color, Stylize as _};
 use ratatui::text::{Line, Text};
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 
+use super::picture::Link;
 use super::wrap::{cut, width, wrap};
 use crate::model::Chat;
 use crate::model::journal_record::HistoryEntry;
@@ -54,6 +55,7 @@ pub(super) struct Areas {
     pub(super) log: Rect,
     /// What a click does. Later ones lie on top.
     pub(super) clicks: Vec<(Rect, Action)>,
+    pub(super) links: Vec<Link>,
 }
 
 #[derive(Debug)]
@@ -79,6 +81,8 @@ pub(super) enum Kind {
     Plain,
     /// It has come by itself, so typing closes it and goes on in the input.
     Knock(UserName),
+    /// The same for the answer to a typed command.
+    Answer,
     Switcher,
     Search,
     Emoji(MessageId),
@@ -108,7 +112,7 @@ impl Menu {
     }
 
     pub(super) fn takes_text(&self) -> bool {
-        !matches!(self.kind, Kind::Plain | Kind::Knock(_))
+        !matches!(self.kind, Kind::Plain | Kind::Knock(_) | Kind::Answer)
     }
 
     fn draw(&self, buffer: &mut Buffer, areas: &mut Areas) -> Option<Position> {
@@ -152,6 +156,7 @@ impl Overlay {
     /// Draws over the screen, and returns the place of the cursor if it takes text.
     pub(super) fn draw(&mut self, buffer: &mut Buffer, areas: &mut Areas) -> Option<Position> {
         areas.clicks.clear();
+        areas.links.clear();
         match self {
             Overlay::Menu(menu) => return menu.draw(buffer, areas),
             Overlay::Sheet { title, text, top } => {
@@ -169,7 +174,7 @@ impl Overlay {
                 );
                 Text::from_iter(rows.into_iter().skip(*top)).render(inner, buffer);
             }
-            Overlay::Code { words, text, shows_text } => code(buffer, words, text, *shows_text),
+            Overlay::Code { words, text, shows_text } => code(buffer, words, text, *shows_text, areas),
         }
         None
     }
@@ -199,7 +204,7 @@ fn frame(buffer: &mut Buffer, title: &str, keys: &str, size: (usize, usize), are
 }
 
 /// Fills the screen, because a code needs all of 24 rows.
-fn code(buffer: &mut Buffer, words: &str, text: &str, shows_text: bool) {
+fn code(buffer: &mut Buffer, words: &str, text: &str, shows_text: bool, areas: &mut Areas) {
     let (screen, squares) = (buffer.area, qr_code::draw(text, false).unwrap_or_default());
     Clear.render(screen, buffer);
     let (columns, height) = (squares.lines().next().map_or(0, width), squares.lines().count());
@@ -207,14 +212,18 @@ fn code(buffer: &mut Buffer, words: &str, text: &str, shows_text: bool) {
     let fits = height > 0 && height <= usize::from(screen.height) && beside >= BESIDE_MIN;
     if shows_text || !fits {
         let columns = usize::from(screen.width);
-        let other = if fits { "t  show the QR code" } else { "The QR code needs a larger window." };
-        let rest = format!("\nc  copy   Esc  close\n{other}\n\n{words}");
+        if text.starts_with("http") {
+            let area = Rect { height: width(text).div_ceil(columns) as u16, ..screen };
+            areas.links.push(Link { area, url: text.into() });
+        }
+        let other = if fits { "Tab  show the QR code" } else { "The QR code needs a larger window." };
+        let rest = format!("\nCtrl-Y  copy   Esc  close\n{other}\n\n{words}");
         return Text::from([wrap(&[text.into()], columns, 0), wrap(&[rest.into()], columns, 0)].concat())
             .render(screen, buffer);
     }
     let area = Rect { width: columns as u16, height: height as u16, ..screen };
     Text::raw(squares.as_str()).fg(Color::White).bg(Color::Black).render(area, buffer);
-    let rest = format!("\n{words}\n\nt    show it as text\nc    copy\nEsc  close");
+    let rest = format!("\n{words}\n\nTab     show as text\nCtrl-Y  copy\nEsc     close");
     let area = Rect { x: area.width + 2, width: beside as u16, ..screen };
     Text::from(wrap(&[rest.into()], beside.min(60), 0)).render(area, buffer);
 }

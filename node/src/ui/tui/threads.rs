@@ -1,4 +1,4 @@
-//! Runs the screen on three threads. One applies the node's events, one reads keys, and one draws.
+//! Runs the screen on threads. One applies the node's events, one reads the terminal, one decodes that, and one draws.
 //!
 //! A key is drawn at once. Events are drawn together, so that a flood of them costs no more than a trickle.
 
@@ -6,14 +6,16 @@ use std::io::{self, Write as _};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, Sender, bounded, never, select_biased};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, never, select_biased};
 use decury::io::Waker;
 use decury_cli::platform::{signals, terminal};
 use ratatui::buffer::Buffer;
-use ratatui::crossterm::event::{self, Event, MouseEvent, MouseEventKind};
 use ratatui::layout::Rect;
+use termina::Event;
 
 use super::display::{self, Display};
+use super::keyboard::Keyboard;
+use super::picture::Picture;
 use super::{App, Output};
 use crate::model::SessionEvent;
 use crate::ui::FrontEnd;
@@ -27,6 +29,9 @@ const TICK: Duration = Duration::from_secs(1);
 const STOPS_WITHIN: Duration = Duration::from_millis(500);
 /// The number of keys that are read ahead.
 const KEYS_MAX: usize = 4_096;
+/// The bytes of one read from the terminal, and the number of reads that wait to be decoded.
+const READ_BYTES: usize = 16 * 1024;
+const READS_MAX: usize = 256;
 
 /// The running screen.
 #[derive(Clone, Debug)]
@@ -49,7 +54,14 @@ impl FullScreen {
         let screen = FullScreen { app: Arc::new(Mutex::new(app)), display: Display::take()?, changed };
         let painter = Painter { screen: screen.clone(), typed, keys, changes, resumptions };
         let output = Events(screen.clone());
-        std::thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&read))?;
+        let resized = screen.clone();
+        terminal::after_resizes(move || {
+            resized.display.forget();
+            _ = resized.changed.try_send(());
+        })?;
+        let (arrived, reads) = bounded(READS_MAX);
+        std::thread::Builder::new().name("terminal".to_owned()).spawn(move || read_terminal(&arrived))?;
+        std::thread::Builder::new().name("keys".to_owned()).spawn(move || decode_keys(&reads, &read))?;
         let output = OutputThread::spawn(waker.clone(), output)?;
         let input = InputThread::spawn_with(waker, move |mut requests| {
             if let Err(error) = painter.run(&requests) {
@@ -76,16 +88,40 @@ impl FullScreen {
     }
 }
 
-fn read_keys(keys: &Sender<io::Result<Event>>) {
+/// The bytes of one read, with the time of their arrival.
+type Arrival = io::Result<(Instant, Vec<u8>)>;
+
+fn read_terminal(reads: &Sender<Arrival>) {
+    let mut buffer = [0; READ_BYTES];
     loop {
-        let event = event::read();
-        let has_failed = event.is_err();
-        let is_noise = matches!(
-            event,
-            Ok(Event::Mouse(MouseEvent { kind: MouseEventKind::Moved | MouseEventKind::Drag(_), .. }))
-        );
-        if (!is_noise && keys.send(event).is_err()) || has_failed {
+        let read = match terminal::read_keys(&mut buffer) {
+            Ok(0) => Err(io::Error::other("the terminal is closed")),
+            read => read.map(|length| (Instant::now(), buffer[..length].to_vec())),
+        };
+        let has_failed = read.is_err();
+        if reads.send(read).is_err() || has_failed {
             return;
+        }
+    }
+}
+
+fn decode_keys(reads: &Receiver<Arrival>, keys: &Sender<io::Result<Event>>) {
+    let mut keyboard = Keyboard::default();
+    loop {
+        let read = match keyboard.poll_timeout() {
+            Some(deadline) => reads.recv_deadline(deadline),
+            None => reads.recv().map_err(RecvTimeoutError::from),
+        };
+        match read {
+            Ok(Ok((at, bytes))) => keyboard.handle_bytes(at, &bytes),
+            Ok(Err(error)) => _ = keys.send(Err(error)),
+            Err(RecvTimeoutError::Timeout) => keyboard.handle_timeout(Instant::now()),
+            Err(RecvTimeoutError::Disconnected) => return,
+        }
+        while let Some(event) = keyboard.poll_event() {
+            if keys.send(Ok(event)).is_err() {
+                return;
+            }
         }
     }
 }
@@ -146,10 +182,7 @@ impl Painter {
             recv(self.keys) -> first => {
                 let first = first.map_err(io::Error::other)?;
                 for event in [first].into_iter().chain(self.keys.try_iter().take(KEYS_MAX)) {
-                    match event? {
-                        Event::Resize(..) => self.screen.display.forget(),
-                        event => self.screen.app().handle_input(event),
-                    }
+                    self.screen.app().handle_input(event?);
                 }
             }
             recv(self.resumptions) -> _ => self.screen.display.enter()?,
@@ -163,10 +196,12 @@ impl Painter {
         let ((columns, rows), display) = (display::size(), &self.screen.display);
         let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
         // The lock is not held while the terminal or the node make this thread wait.
-        let (cursor, outputs) = {
+        let (picture, outputs) = {
             let mut app = self.screen.app();
             app.settle();
-            (app.draw(&mut buffer), std::iter::from_fn(|| app.poll_output()).collect::<Vec<_>>())
+            let cursor = app.draw(&mut buffer);
+            let picture = Picture { cells: buffer, cursor, links: app.areas.links.clone() };
+            (picture, std::iter::from_fn(|| app.poll_output()).collect::<Vec<_>>())
         };
         for output in outputs {
             match output {
@@ -184,6 +219,6 @@ impl Painter {
                 }
             }
         }
-        display.show((buffer, cursor))
+        display.show(picture)
     }
 }

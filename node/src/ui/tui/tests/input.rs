@@ -1,8 +1,11 @@
 //! Typing, and who gets what is typed.
 
-use decury::endpoint::Cause;
-use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
+use std::time::{Duration, Instant};
 
+use decury::endpoint::Cause;
+use termina::event::{MouseButton, MouseEvent, MouseEventKind};
+
+use super::keyboard::Keyboard;
 use super::*;
 use crate::model::{Change, ErrorCode, Notice, PeopleCommand, PeopleNotice, Response};
 
@@ -97,7 +100,7 @@ fn each_conversation_keeps_its_draft() {
     stage.ctrl('k');
     stage.types("op\rfor ops");
     stage.shows("#ops> for ops▏");
-    stage.input(Event::Key(KeyEvent::new(KeyCode::Up, KeyModifiers::ALT)));
+    stage.input(Event::Key(KeyEvent::new(KeyCode::Up, Modifiers::ALT)));
     stage.shows("#camp> for camp▏");
     stage.ctrl('q');
     assert_eq!(*stage.last_command(), Command::Quit);
@@ -160,7 +163,7 @@ fn the_mouse_opens_conversations_and_messages() {
         let (row, before) =
             (0..).zip(screen.lines()).find_map(|(y, row)| Some((y, row.split_once(words)?.0))).unwrap();
         let (kind, column) = (MouseEventKind::Down(MouseButton::Left), wrap::width(before) as u16);
-        stage.input(Event::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }));
+        stage.input(Event::Mouse(MouseEvent { kind, column, row, modifiers: Modifiers::NONE }));
     }
     stage.shows("▸ Reply");
     stage.shows("#ops>");
@@ -238,4 +241,93 @@ fn no_note_quotes_a_private_message_that_waits() {
     stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(text("oops")) });
     stage.shows("bob is away");
     stage.lacks("oops");
+}
+
+/// Returns the screen after these reads from a terminal, each so many milliseconds after the one before.
+fn after_reads<'a>(reads: impl IntoIterator<Item = (u64, &'a [u8])>) -> Stage {
+    let (mut stage, mut keyboard, mut now) = (Stage::after(0), Keyboard::default(), Instant::now());
+    for (pause, bytes) in reads {
+        now += Duration::from_millis(pause);
+        keyboard.handle_bytes(now, bytes);
+    }
+    keyboard.handle_timeout(now + Duration::from_secs(2));
+    while let Some(event) = keyboard.poll_event() {
+        stage.app.handle_input(event);
+    }
+    stage.settle();
+    stage
+}
+
+#[test]
+fn a_burst_of_several_lines_is_a_paste_however_it_is_cut() {
+    for end in ["\r", "\n", "\r\n"] {
+        for size in [1, 2, 5, 100] {
+            let text = "!q 👍🏽\n\tTwo\x11\n!e\n".replace('\n', end);
+            let stage = after_reads(text.as_bytes().chunks(size).map(|piece| (1, piece)));
+            assert_eq!(stage.app.draft.text(), "!q 👍🏽\n\tTwo\n!e", "{end:?} {size}");
+            assert!(stage.app.draft.is_pasted && !has_sent(&stage) && !stage.app.is_quitting);
+        }
+    }
+}
+
+#[test]
+fn one_entry_and_enter_in_a_burst_sends() {
+    for (burst, text) in [
+        ("hi 😀\r", "hi 😀"),
+        ("hi\r\n", "hi"),
+        ("a\nb\r", "a\nb"),
+        ("a\x1b\rb\r", "a\nb"),
+        ("\x1b[200~a\rb\x1b[201~\r", "a\nb"),
+    ] {
+        let stage = after_reads([(0, &b"first\r"[..]), (50, burst.as_bytes())]);
+        assert_eq!((stage.last_command(), stage.app.draft.text()), (&to_camp(text), ""), "{burst:?}");
+    }
+}
+
+#[test]
+fn a_typed_key_does_not_wait() {
+    for (byte, code) in [(b'a', KeyCode::Char('a')), (b'\r', KeyCode::Enter), (0x1b, KeyCode::Escape)] {
+        let mut keyboard = Keyboard::default();
+        keyboard.handle_bytes(Instant::now(), &[byte]);
+        assert_eq!(keyboard.poll_event(), Some(Event::Key(code.into())));
+    }
+}
+
+#[test]
+fn keys_come_back_after_a_sequence_without_an_end_while_the_user_keeps_trying() {
+    for start in [&b"\x1b[200~half"[..], b"\x1b[200~half\x1b[20", b"half\x1b]", b"half\x1bP"] {
+        let stage = after_reads([(0, start)].into_iter().chain([(100, &b"\r"[..]); 20]));
+        assert_eq!(*stage.last_command(), to_camp("half"));
+    }
+}
+
+#[test]
+fn a_slow_paste_stays_one_and_an_endless_one_is_refused() {
+    let slow = [(1_000, &b"a line from far away\r"[..]); 9];
+    let stage = after_reads(
+        [(0, &b"\x1b[200~"[..])].into_iter().chain(slow).chain([(0, &b"\x1b"[..]), (50, b"[201~")]),
+    );
+    assert_eq!(stage.app.draft.text(), ["a line from far away"; 9].join("\n"));
+    after_reads([(0, "line\r".repeat(50_000).as_bytes())]).shows("nothing was pasted");
+}
+
+#[test]
+fn typing_on_after_any_answer_keeps_the_whole_sentence() {
+    for sentence in ["quick question", "come in", "take this"] {
+        let mut stage = Stage::after(0);
+        let message = stage.stores(group("ops"), "bob", text("tea"));
+        for answer in [
+            SessionEvent::Help { re: Some(99), topic: Some("lm"), text: "two\nlines".to_owned() },
+            SessionEvent::Invite { re: Some(99), group: "camp".parse().unwrap(), text: invitation() },
+            SessionEvent::Found {
+                re: Some(99),
+                messages: vec![crate::model::journal_record::FoundMessage { chat: group("ops"), message }],
+            },
+        ] {
+            stage.hears(answer);
+            assert!(stage.app.overlay.is_some());
+            stage.types(sentence);
+            assert_eq!(stage.app.draft.replace(""), sentence);
+        }
+    }
 }

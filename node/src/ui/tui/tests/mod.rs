@@ -11,8 +11,8 @@ use decury::endpoint::{Message, ViewInfo, ViewMember};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury::order::Order;
 use ratatui::buffer::Buffer;
-use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::{Position, Rect};
+use termina::event::{Event, KeyCode, KeyEvent, Modifiers};
 
 use super::*;
 use crate::model::journal_record::HistoryEntry;
@@ -228,7 +228,7 @@ impl Stage {
     }
 
     fn ctrl(&mut self, letter: char) {
-        self.input(Event::Key(KeyEvent::new(KeyCode::Char(letter), KeyModifiers::CONTROL)));
+        self.input(Event::Key(KeyEvent::new(KeyCode::Char(letter), Modifiers::CONTROL)));
     }
 
     fn types(&mut self, keys: &str) {

@@ -44,7 +44,7 @@ fn camp() -> (Stage, FileReport) {
         left: vec![user("dev")],
         cause: Cause::Suspected,
     });
-    stage.input(Event::FocusLost);
+    stage.input(Event::FocusOut);
     stage.says("bob", "I have one");
     (0..3).for_each(|_| _ = stage.says_in(group("ops"), "bob", text("disk full")));
     stage.says_in(Chat::User(user("bob")), "bob", text("psst"));
@@ -107,13 +107,13 @@ fn the_first_screen_says_how_to_begin() {
 fn overlays_fit_a_usual_terminal() {
     let (mut stage, _) = camp();
     stage.resize(80, 24);
-    stage.key(KeyCode::F(1));
+    stage.key(KeyCode::Function(1));
     let Command::Help { topic, text } = stage.last_command().clone() else { panic!("no help") };
     stage.hears(SessionEvent::Help { re: stage.asked(|it| matches!(it, Command::Help { .. })), topic, text });
     compare(&stage, "help");
     stage.ctrl('k');
     compare(&stage, "switch");
-    stage.key(KeyCode::F(3));
+    stage.key(KeyCode::Function(3));
     compare(&stage, "menu");
     stage.types("\r");
     let invitation = invitation();
@@ -123,7 +123,7 @@ fn overlays_fit_a_usual_terminal() {
         text: invitation.clone(),
     });
     compare(&stage, "invitation");
-    stage.types("t");
+    stage.types("\t");
     assert!(stage.screen().replace('\n', "").starts_with(&invitation));
     let knock = PeopleNotice::Knock("camp".parse().unwrap(), user("zoe"), "Zoë".parse().unwrap());
     stage.hears(SessionEvent::Notice { re: None, notice: Notice::People(knock) });
@@ -161,7 +161,7 @@ fn the_diagram_shows_what_has_crossed_and_what_waits() {
     for entry in [question, crossing] {
         stage.delivers(group("camp"), entry);
     }
-    stage.key(KeyCode::F(2));
+    stage.key(KeyCode::Function(2));
     compare(&stage, "order");
 }
 

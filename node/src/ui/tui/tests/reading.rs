@@ -41,7 +41,7 @@ fn new_messages_do_not_move_a_reader() {
     (0..700).for_each(|number| _ = stage.says("cleo", &format!("news {number}")));
     assert_eq!(numbers(&stage), before);
     stage.shows("Esc 99+ new below");
-    stage.key(KeyCode::Esc);
+    stage.key(KeyCode::Escape);
     stage.shows("news 699");
     stage.lacks("99+");
 }
@@ -55,11 +55,11 @@ fn what_is_read_is_shared_with_the_node() {
     stage.hears(SessionEvent::Read { re: None, chat: group("ops"), id: ids[1] });
     stage.shows("#ops          1");
 
-    stage.input(Event::FocusLost);
+    stage.input(Event::FocusOut);
     let id = stage.says("bob", "in the background");
     stage.shows("#camp         1");
     assert!(!stage.lines.iter().any(|line| matches!(line.command, Command::Read { .. })));
-    stage.input(Event::FocusGained);
+    stage.input(Event::FocusIn);
     stage.asked(|command| *command == Command::Read { chat: group("camp"), id });
 }
 
@@ -123,7 +123,7 @@ fn a_withdrawal_that_overtakes_the_history_still_counts() {
 
 #[derive(Clone, Debug)]
 enum Step {
-    Key(KeyCode, KeyModifiers),
+    Key(KeyCode, Modifiers),
     Paste(String),
     Resize(u16, u16),
     Say(String, usize),
@@ -150,9 +150,9 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         Up,
     ];
     let letters = prop::sample::select("abefjkrtuwy日\u{301}".chars().map(Char).collect::<Vec<_>>());
-    let modifiers = prop::sample::select(vec![KeyModifiers::NONE, KeyModifiers::CONTROL, KeyModifiers::ALT]);
+    let modifiers = prop::sample::select(vec![Modifiers::NONE, Modifiers::CONTROL, Modifiers::ALT]);
     let step = prop_oneof![
-        8 => prop::sample::select(keys).prop_map(|key| Step::Key(key, KeyModifiers::NONE)),
+        8 => prop::sample::select(keys).prop_map(|key| Step::Key(key, Modifiers::NONE)),
         3 => (letters, modifiers).prop_map(|(key, modifiers)| Step::Key(key, modifiers)),
         1 => "(.|\n){0,200}".prop_map(Step::Paste),
         1 => (30..130_u16, 8..30_u16).prop_map(|(columns, rows)| Step::Resize(columns, rows)),
@@ -194,4 +194,47 @@ proptest! {
             prop_assert!(stage.picture.1.is_none_or(|cursor| stage.picture.0.area.contains(cursor)));
         }
     }
+}
+
+#[test]
+fn the_header_counts_the_messages_below_a_long_list() {
+    let mut stage = Stage::after(0);
+    for number in 0..30 {
+        stage.joins(&format!("team{number}"), &["ann"]);
+    }
+    stage.says_in(group("ops"), "bob", text("in sight"));
+    stage.lacks("unread");
+    for count in 1..=2 {
+        stage.says_in(Chat::User(user("bob")), "bob", text("psst"));
+        stage.shows(&format!(" {count} unread"));
+    }
+}
+
+#[test]
+fn every_row_of_a_wrapped_link_leads_to_its_whole_address() {
+    let mut stage = Stage::after(30);
+    let urls = [format!("https://example.org/{}", "grün/".repeat(30)), "http://example.com/b".to_owned()];
+    stage.says("bob", &format!("日本 {} or *{}*", urls[0], urls[1]));
+    stage.says("cleo", "thanks");
+    let mut links = stage.app.areas.links.clone();
+    links.sort_by_key(|link| link.area.y);
+    for url in urls {
+        let places = links.iter().filter(|link| *link.url == url).flat_map(|link| link.area.positions());
+        assert_eq!(places.map(|at| stage.picture.0[at].symbol()).collect::<String>(), url);
+    }
+    stage.ctrl('k');
+    assert_eq!(stage.app.areas.links, []);
+}
+
+#[test]
+fn a_quoted_file_keeps_its_name() {
+    let mut stage = Stage::after(0);
+    let offer = crate::model::FileOffer {
+        name: "_draft_ 2.txt".to_owned(),
+        bytes: 1,
+        hash: crate::model::FileHash([0; 32]),
+    };
+    let id = stage.says_in(group("camp"), "bob", Text::new(offer.encode()));
+    stage.says_in(group("camp"), "cleo", text("thanks").answering(id));
+    stage.shows("╭ bob: file: _draft_ 2.txt");
 }
