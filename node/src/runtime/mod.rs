@@ -212,7 +212,7 @@ impl Runtime {
             let request = match (self.first.pop_front(), &self.input) {
                 (Some(request), _) => request,
                 (None, None) => return,
-                (None, Some(input)) => match input.take() {
+                (None, Some(input)) => match input.take(self.session.names()) {
                     Read::Request(request) => request,
                     Read::Nothing => return,
                     Read::End(why) => {

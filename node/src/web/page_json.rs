@@ -9,10 +9,9 @@ use super::page_lines::LineMeaning;
 use super::snapshot::Snapshot;
 use crate::model::journal_record::HistoryEntry;
 use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
-use crate::ui::FrontEnd as _;
 use crate::ui::json_mode::JsonMode;
 use crate::ui::markup::{self, Style, StyledPart};
-use crate::ui::mentions::mentions;
+use crate::ui::mentions::Me;
 
 /// Fields that json mode does not have.
 type PageFields = Map<String, Value>;
@@ -21,12 +20,12 @@ type PageFields = Map<String, Value>;
 pub(super) fn ready(snapshot: &Snapshot, at: u64, event: &SessionEvent, mut about: Value) -> Vec<u8> {
     (about["users"], about["blocked"]) = (json!(snapshot.users()), json!(snapshot.blocked()));
     about["unconfirmed"] = snapshot.unconfirmed().map(MessageId::to_string).collect();
-    with_fields(plain(at, event), about.as_object().cloned().unwrap_or_default())
+    with_fields(plain(snapshot, at, event), about.as_object().cloned().unwrap_or_default())
 }
 
 /// Returns the line for an event.
 pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
-    let line = plain(at, event);
+    let line = plain(snapshot, at, event);
     let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
     let fields = match event {
         SessionEvent::Message { message, text, .. } => {
@@ -84,11 +83,10 @@ pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
 
 fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text) -> PageFields {
     let safe = text.safe();
-    let is_mention = snapshot.me().is_some_and(|me| me != from && mentions(&safe, me.as_str()));
+    let is_mention = Me::new(snapshot.me(), snapshot.names()).is_mentioned(from, text);
     let flags = [("mention", is_mention), ("first_of_view", snapshot.is_first_of_view(id))];
     let flags = flags.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| (name.to_owned(), json!(true)));
-    // A file's name has no markup.
-    flags.chain(if text.offer().is_none() { parts(&safe) } else { None }).collect()
+    flags.chain(if markup::applies_to(text) { parts(&safe) } else { None }).collect()
 }
 
 /// Returns the field `parts` of a text with markup: start, end and styles of each. Positions count UTF-16, as JavaScript does.
@@ -113,9 +111,9 @@ fn parts(text: &str) -> Option<(String, Value)> {
 }
 
 /// Formats an event as `--ui json` does.
-fn plain(at: u64, event: &SessionEvent) -> Vec<u8> {
+fn plain(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
     let mut line = Vec::new();
-    if let Err(error) = JsonMode::new(&mut line).show(at, event) {
+    if let Err(error) = JsonMode::new(&mut line).show_named(at, event, snapshot.names()) {
         log::error!("internal error: cannot format an event: {error}");
     }
     line

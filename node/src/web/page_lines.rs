@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 
 use super::page_files::PageUploads;
-use crate::model::{Chat, Command, ErrorCode, MessageRef, PeopleCommand};
+use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand};
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 use crate::ui::typed::{Typed, text_for};
@@ -56,10 +56,14 @@ struct PageInput {
 }
 
 /// Returns the command of a message, and its meaning if a person has typed it. An empty line has none.
-pub(super) fn read(message: &str, mut places: PagePlaces<'_>) -> Option<(Command, Option<LineMeaning>)> {
+pub(super) fn read(
+    message: &str,
+    mut places: PagePlaces<'_>,
+    names: &Names,
+) -> Option<(Command, Option<LineMeaning>)> {
     let (command, meaning) = match message.starts_with('{') {
-        true => of_json(message).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
-        false => (input::parse(InputText::Whole(message.as_bytes()))?, None),
+        true => of_json(message, names).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
+        false => (input::parse_script(InputText::Whole(message.as_bytes()), names)?, None),
     };
     if meaning.is_none() && message.starts_with('{') {
         places.downloads = None;
@@ -67,7 +71,7 @@ pub(super) fn read(message: &str, mut places: PagePlaces<'_>) -> Option<(Command
     Some((for_page(command, places), meaning))
 }
 
-fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str> {
+fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>), &'static str> {
     const USAGE: &str = "expected a command, or an object with \"typed\" or \"offer\", and \"in\"";
     let input: PageInput = serde_json::from_str(message).map_err(|_| USAGE)?;
     let chat =
@@ -86,7 +90,7 @@ fn of_json(message: &str) -> Result<(Command, Option<LineMeaning>), &'static str
         _ => return Err(USAGE),
     };
     let entry = Typed { text: &typed, chat, reply_to, is_pasted: input.pasted, is_text: input.as_text };
-    let command = entry.command().ok_or("the line is empty")?;
+    let command = entry.command(names).ok_or("the line is empty")?;
     let is_invitation = matches!(command, Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. });
     let meaning = match chat.and_then(|chat| text_for(&command, chat)) {
         Some(text) => LineMeaning::Text(String::from_utf8_lossy(text).into_owned()),
@@ -118,7 +122,11 @@ fn for_page(command: Command, places: PagePlaces<'_>) -> Command {
         | Command::Export { chat: None, .. }
         | Command::People(
             PeopleCommand::Manage(None, _)
-            | PeopleCommand::Respond { chat: None, message: None | Some(MessageRef::LatestOf(_)), .. },
+            | PeopleCommand::Respond {
+                chat: None,
+                message: None | Some(MessageRef::LatestOf(_) | MessageRef::Last),
+                ..
+            },
         )
         | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
         Command::SendFile { chats, path } => match places.uploads.take(&path) {

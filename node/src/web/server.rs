@@ -335,7 +335,7 @@ impl PageServer {
             uploads: &mut page.uploads,
             downloads: is_local.then_some(seat.directories.downloads),
         };
-        let Some((command, meaning)) = page_lines::read(text, places) else { return };
+        let Some((command, meaning)) = page_lines::read(text, places, seat.snapshot.names()) else { return };
         page.unsent.extend(
             meaning.iter().flat_map(|meaning| page_json::understood(self.unix_us, line.line, meaning)),
         );

@@ -8,9 +8,8 @@ use decury::endpoint::ViewInfo;
 
 use super::recent::RecentMap;
 use super::standing_notices::StandingNotices;
-use crate::model::{
-    Chat, DisplayName, FileReport, FileState, Notice, PeopleNotice, Restored, SessionEvent, Title,
-};
+use crate::model::{Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title};
+use crate::ui::naming;
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;
@@ -34,7 +33,7 @@ pub(crate) struct Snapshot {
     /// The last message that the user has read in each conversation.
     read: RecentMap<Chat, MessageId>,
     notices: StandingNotices,
-    names: BTreeMap<UserName, DisplayName>,
+    names: Names,
     blocked: BTreeSet<UserName>,
     /// The members of all views so far.
     seen: RecentMap<UserName, ()>,
@@ -64,6 +63,7 @@ impl Snapshot {
         }
         restored.files.iter().for_each(|file| snapshot.note_file(0, file));
         restored.outbox.iter().for_each(|message| push_bounded(&mut snapshot.unconfirmed, message.id));
+        snapshot.names = naming::restore(restored);
         snapshot
     }
 
@@ -129,14 +129,13 @@ impl Snapshot {
     }
 
     fn note_people(&mut self, event: &SessionEvent) {
+        naming::learn(&mut self.names, event);
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
                 for name in view.names() {
                     self.seen.insert(name, ());
                 }
             }
-            SessionEvent::Named { user, name: Some(name) } => _ = self.names.insert(*user, name.clone()),
-            SessionEvent::Named { user, name: None } => _ = self.names.remove(user),
             SessionEvent::Titled { group, title, .. } => {
                 self.groups.entry(*group).and_modify(|group| group.title.clone_from(title));
             }
@@ -163,7 +162,11 @@ impl Snapshot {
 
     /// Returns the name under which this node's user is shown.
     pub(super) fn own_name(&self) -> Option<String> {
-        self.me().map(|me| self.names.get(&me).map_or(me.to_string(), DisplayName::to_string))
+        self.me().map(|me| self.names.of(me))
+    }
+
+    pub(super) fn names(&self) -> &Names {
+        &self.names
     }
 
     pub(super) fn title(&self, group: GroupName) -> Option<&Title> {
@@ -246,6 +249,7 @@ impl Snapshot {
         let receipts = self.receipts.iter().map(|(_, at, event)| (*at, event.clone()));
         let names = self
             .names
+            .shown()
             .iter()
             .map(|(&user, name)| (0, SessionEvent::Named { user, name: Some(name.clone()) }));
         let titles = self.groups.iter().filter(|(_, joined)| joined.title.is_some());
