@@ -16,7 +16,7 @@ pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, marks, place};
 use super::{FrontEnd, colour, markup, people_lines};
 use crate::model::journal_record::HistoryEntry;
-use crate::model::{Change, Chat, SessionEvent, Text};
+use crate::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]
@@ -153,7 +153,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
     }
 
     fn quote(&mut self, id: MessageId, from: UserName, text: &Text) {
-        self.quotes.add(id, &self.model.read(|model| model.name(from)), text);
+        self.quotes.add(id, from, &self.model.read(|model| model.name(from)), text);
     }
 
     /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order.
@@ -177,6 +177,9 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
             SessionEvent::Message { message: Message { id, from, .. }, text, .. } => {
                 self.typed_elsewhere.remove(id);
                 self.quote(*id, *from, text);
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Blocked(user, true)), .. } => {
+                self.quotes.remove_user(*user)
             }
             SessionEvent::Private { id, from, text, .. } => self.quote(*id, *from, text),
             SessionEvent::Amended { id, change: Change::Unsend, .. } => self.quotes.remove(*id),

@@ -474,3 +474,18 @@ fn notices_and_answers_use_the_name_that_people_see() {
         assert!(status.contains("李明") && !status.contains("uaa2271"), "{status}");
     }
 }
+
+#[test]
+fn a_reply_does_not_quote_a_blocked_user() {
+    let text = Text::plain("stop it".into()).answering(sample::message("eve", "boo").id);
+    let reply = SessionEvent::Message {
+        message: sample::message("bob", ""),
+        order: Order::Causal,
+        text,
+        again: false,
+    };
+    let block =
+        SessionEvent::Notice { re: None, notice: Notice::People(PeopleNotice::Blocked(name("eve"), true)) };
+    let (messages, _) = shown(false, &[message("eve", "boo"), block, reply]);
+    assert!(messages.ends_with("bob: (to an earlier message) stop it\n"), "{messages}");
+}

@@ -138,8 +138,10 @@ impl App {
 
     fn apply_to_people(&mut self, notice: &PeopleNotice) {
         match *notice {
-            PeopleNotice::Knock(group, user, ref name) => {
-                let knock = Knock { group, user, name: name.clone() };
+            PeopleNotice::Knock(group, user, ref name)
+            | PeopleNotice::KnockAgain(group, user, ref name, _) => {
+                let seat = if let PeopleNotice::KnockAgain(.., seat) = *notice { Some(seat) } else { None };
+                let knock = Knock { group, user, name: name.clone(), seat };
                 if self.draft.text().is_empty() && matches!(self.overlay, None | Some(Overlay::Code { .. })) {
                     self.show(menus::knock(&knock));
                 }
@@ -148,9 +150,14 @@ impl App {
                 self.outputs.push_back(Output::Bell);
             }
             PeopleNotice::Admitted(_, user) | PeopleNotice::Denied(_, user) => {
-                self.state.knocks.retain(|knock| knock.user != user);
-                self.overlay
-                    .take_if(|it| matches!(it, Overlay::Menu(menu) if menu.kind == Kind::Knock(user)));
+                let is_admitted = matches!(notice, PeopleNotice::Admitted(..));
+                let is_answered =
+                    |knock: &mut Knock| knock.user == user || (is_admitted && knock.seat == Some(user));
+                for knock in self.state.knocks.extract_if(.., is_answered) {
+                    self.overlay.take_if(
+                        |it| matches!(it, Overlay::Menu(menu) if menu.kind == Kind::Knock(knock.user)),
+                    );
+                }
             }
             PeopleNotice::Blocked(user, is_on) => {
                 _ = if is_on { self.state.blocked.insert(user) } else { self.state.blocked.remove(&user) };
@@ -160,7 +167,7 @@ impl App {
             PeopleNotice::Expelled(group, _) => {
                 self.state.chat(Chat::Group(group)).is_removed = true;
                 if self.state.open != Some(Chat::Group(group)) {
-                    self.complain(notice.to_string());
+                    self.complain(Notice::People(notice.clone()).to_string());
                 }
             }
             PeopleNotice::Removed(group, user) => {

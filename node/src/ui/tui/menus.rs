@@ -141,13 +141,19 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
 }
 
 /// The first item is the harmless one, because the user may be about to press Enter.
-pub(super) fn knock(Knock { group, user, name }: &Knock) -> Menu {
-    let items = vec![
-        item("Decide later", Action::Close),
-        run("Admit", format!("!admit {user}")),
-        run("Deny", format!("!deny {user}")),
-    ];
-    Menu::new(Kind::Knock(*user), "A visitor", format!("{name} wants to join #{group} as {user}."), items)
+pub(super) fn knock(Knock { group, user, name, seat }: &Knock) -> Menu {
+    let mut items =
+        vec![item("Decide later", Action::Close), run("Admit", format!("!admit {}", seat.unwrap_or(*user)))];
+    items.extend(seat.map(|_| run(&format!("Someone else: add as {user}"), format!("!admit {user}"))));
+    items.push(run("Deny", format!("!deny {user}")));
+    let intro = match seat {
+        None => format!("{name} wants to join #{group} as {user}."),
+        Some(seat) => format!(
+            "{name} wants to join #{group}, and has the name of your visitor {seat}. Admit gives that seat back, \
+             with its groups and private messages."
+        ),
+    };
+    Menu::new(Kind::Knock(*user), "A visitor", intro, items)
 }
 
 pub(super) fn confirmation(question: String, line: String) -> Menu {

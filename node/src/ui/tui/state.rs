@@ -25,6 +25,8 @@ pub(super) struct Knock {
     pub(super) group: GroupName,
     pub(super) user: UserName,
     pub(super) name: DisplayName,
+    /// The visitor who has this name already.
+    pub(super) seat: Option<UserName>,
 }
 
 #[derive(Debug)]

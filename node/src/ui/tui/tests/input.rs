@@ -331,3 +331,16 @@ fn typing_on_after_any_answer_keeps_the_whole_sentence() {
         }
     }
 }
+
+#[test]
+fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
+    let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
+    let notice = |notice| SessionEvent::Notice { re: None, notice: Notice::People(notice) };
+    stage.hears(notice(PeopleNotice::KnockAgain(camp, user("pia2"), "Pia".parse().unwrap(), user("pia"))));
+    stage.shows("Admit gives that seat back");
+    stage.types("\t\r");
+    let admit = crate::model::DoorRequest::Admit("pia".to_owned());
+    assert_eq!(*stage.last_command(), Command::People(PeopleCommand::Door(admit)));
+    stage.hears(notice(PeopleNotice::Admitted(camp, user("pia"))));
+    stage.lacks("F3: Pia");
+}

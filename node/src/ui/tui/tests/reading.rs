@@ -238,3 +238,23 @@ fn a_quoted_file_keeps_its_name() {
     stage.says_in(group("camp"), "cleo", text("thanks").answering(id));
     stage.shows("╭ bob: file: _draft_ 2.txt");
 }
+
+#[test]
+fn a_visitor_is_shown_with_the_host() {
+    let mut stage = Stage::after(0);
+    let members = vec![crate::model::MemberSummary {
+        name: user("cleo"),
+        reached: decury::endpoint::Reached::Direct,
+        rtt: None,
+        obstacle: None,
+        is_verified: false,
+        host: Some(user("bob")),
+    }];
+    let re = stage.asked(|command| matches!(command, Command::Members { .. }));
+    let answer = |re| SessionEvent::Members { re, group: "camp".parse().unwrap(), members: members.clone() };
+    stage.hears(answer(re));
+    stage.shows("│   visitor of bob");
+    stage.shows("· 1 visitor");
+    stage.hears(answer(Some(99)));
+    stage.shows("cleo, visitor of bob");
+}
