@@ -63,7 +63,7 @@ impl PseudoTerminal {
             ("PATH", &path),
             ("DECURY_NO_DISCOVER", "1"),
             ("DECURY_BIND", "127.0.0.1:0"),
-            ("DECURY_SUSPECT_AFTER", "1s"),
+            ("DECURY_SUSPECT_AFTER", "4s"),
             ("DECURY_DATA", data.to_str().unwrap()),
         ];
         let terminal = PseudoTerminal::spawn_as(shell, &[&variables, further].concat());
@@ -78,7 +78,7 @@ impl PseudoTerminal {
         variables: &[(&str, &str)],
     ) -> PseudoTerminal {
         let mut command = CommandBuilder::new(program("node").get_program());
-        command.args(["--bind", "127.0.0.1:0", "--suspect-after", "1s", "--data"]);
+        command.args(["--bind", "127.0.0.1:0", "--suspect-after", "4s", "--data"]);
         command.arg(world.data(data));
         command.args(arguments);
         PseudoTerminal::spawn_as(command, variables)
