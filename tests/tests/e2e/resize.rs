@@ -13,9 +13,8 @@ struct Window {
 }
 
 impl Window {
-    /// Returns `None` if tmux is missing.
-    fn open(world: &TestWorld, tracker: &RunningTracker) -> Option<Window> {
-        let mut tmux = Tmux::find(world)?;
+    fn open(world: &TestWorld, tracker: &RunningTracker) -> Window {
+        let mut tmux = Tmux::new(world);
         let bob = world.node("bob", &["--tracker", &tracker.address, "--join", "lobby"]);
         tmux.session = "ann".to_owned();
         let session = ["-f", "/dev/null", "new-session", "-d", "-s", "ann", "-x", "40", "-y", "24"];
@@ -28,7 +27,7 @@ impl Window {
         tmux.shows(0, "lobby>");
         let mut window = Window { tmux, bob, said: Vec::new() };
         (1..=9).for_each(|number| window.bob_says(&format!("number {number}")));
-        Some(window)
+        window
     }
 
     fn resize(&self, columns: &str, rows: &str) {
@@ -47,10 +46,11 @@ impl Window {
 }
 
 #[test]
+#[cfg_attr(not(has_tmux), ignore = "needs tmux")]
 fn messages_above_a_long_line_survive_every_change_of_the_window() {
     let world = TestWorld::new();
     let tracker = world.tracker();
-    let Some(mut window) = Window::open(&world, &tracker) else { return };
+    let mut window = Window::open(&world, &tracker);
     window.tmux.press(0, &[&"long line ".repeat(20)]);
     // With the cursor at the line's beginning, the terminal may remove the rows below it.
     for key in ["End", "Home"] {
@@ -64,10 +64,11 @@ fn messages_above_a_long_line_survive_every_change_of_the_window() {
 }
 
 #[test]
+#[cfg_attr(not(has_tmux), ignore = "needs tmux")]
 fn messages_above_a_long_line_survive_a_change_of_the_window_while_the_node_is_stopped() {
     let world = TestWorld::new();
     let tracker = world.tracker();
-    let Some(mut window) = Window::open(&world, &tracker) else { return };
+    let mut window = Window::open(&world, &tracker);
     window.tmux.press(0, &[&"long line ".repeat(20)]);
     for (round, columns) in ["150", "40", "150"].into_iter().enumerate() {
         window.tmux.press(0, &["C-z"]);

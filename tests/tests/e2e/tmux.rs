@@ -15,15 +15,6 @@ pub(crate) struct Tmux {
 }
 
 impl Tmux {
-    /// Returns `None`, and reports it, if tmux is missing.
-    pub(crate) fn find(world: &TestWorld) -> Option<Tmux> {
-        if Command::new("tmux").arg("-V").output().is_err() {
-            eprintln!("skipped: tmux is missing (for example: apt-get install tmux)");
-            return None;
-        }
-        Some(Tmux::new(world))
-    }
-
     pub(crate) fn new(world: &TestWorld) -> Tmux {
         let directory = world.data("tmux");
         std::fs::create_dir_all(&directory).unwrap();
