@@ -53,9 +53,11 @@ impl FileLines {
                 let path = file.path.as_ref().map(|path| path.display().to_string());
                 format!("{name} is here: {}", path.unwrap_or_default())
             }
-            (FileState::Cancelled, _) if is_mine => format!("{name} is no longer offered"),
+            (FileState::Cancelled, _) if is_mine || file.is_forgotten => {
+                format!("{name} is no longer offered")
+            }
             (FileState::Cancelled, _) if file.done == offer.bytes => {
-                format!("{name} stays here, and the others no longer get it from you")
+                format!("the others no longer get {name} from you; a copy that you have saved stays")
             }
             (FileState::Failed, _) if is_mine => {
                 format!("{name} is no longer offered: {}", file.why.as_deref().unwrap_or("unknown reason"))

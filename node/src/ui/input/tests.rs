@@ -257,7 +257,7 @@ fn a_wrong_argument_is_answered_with_what_was_expected() {
         ("!delete", ErrorCode::BadCommand, "no user given; usage: !delete NAME [NAME]"),
         ("!delete ann bob", ErrorCode::BadCommand, "the two names differ"),
         ("!j my team", ErrorCode::BadCommand, "a group's name has no spaces"),
-        ("!p 李 hi", ErrorCode::BadName, "which !lm shows"),
+        ("!p 李 hi", ErrorCode::BadName, "no one here is called 李; !lm lists the members"),
         ("!p José hi", ErrorCode::BadName, "did you mean jose?"),
         ("!re José hi", ErrorCode::BadCommand, "did you mean jose?"),
         ("!send José a.txt", ErrorCode::BadName, "did you mean jose?"),
@@ -514,7 +514,7 @@ fn an_open_conversation_takes_the_place_of_the_current_group() {
         ("!h", bob, None, "!h @bob".to_owned()),
         (" !p bob psst", ops, None, " !p bob psst".to_owned()),
     ] {
-        assert_eq!(parse_in(line, chat, reply_to), Some(parsed(&named)), "{line}");
+        assert_eq!(parse_in(line, chat, reply_to, &Names::default()), Some(parsed(&named)), "{line}");
     }
 }
 

@@ -9,7 +9,7 @@ use ratatui::text::{Line, Span, Text};
 use ratatui::widgets::Widget as _;
 
 use super::conversation::{Conversation, Purpose};
-use super::log::summary;
+use super::log::{is_link, summary};
 use super::overlay::{Action, Areas};
 use super::wrap::{colour_of, cut, width, wrap};
 use super::{App, SIZE_MIN, order};
@@ -179,8 +179,11 @@ impl App {
             return Text::from(order::rows(&self.state, log.width.into(), log.height.into()))
                 .render(log, buffer);
         }
-        self.areas.links = self.log().links(log);
-        for ((id, row), area) in self.log().rows().into_iter().zip(log.rows().rev()) {
+        let rows = self.log().rows();
+        if rows.iter().any(|(_, row)| row.iter().any(is_link)) {
+            self.areas.links = self.log().links(log);
+        }
+        for ((id, row), area) in rows.into_iter().zip(log.rows().rev()) {
             row.render(area, buffer);
             self.areas.clicks.extend(id.map(|id| (area, Action::Choose(id))));
         }

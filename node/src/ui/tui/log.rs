@@ -294,9 +294,13 @@ impl<'a> Log<'a> {
     }
 }
 
-/// Returns the links in each row of a message. In a text with markup, they are all that is underlined.
+/// Whether a span may be a link. In a text with markup, nothing else is underlined.
+pub(super) fn is_link(span: &Span<'_>) -> bool {
+    span.style.add_modifier.contains(Modifier::UNDERLINED)
+}
+
+/// Returns the links in each row of a message.
 fn links_in(text: &Text, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
-    let is_link = |span: &Span<'_>| span.style.add_modifier.contains(Modifier::UNDERLINED);
     let safe = if markup::applies_to(text) { text.safe() } else { "".into() };
     // The address for each byte that is shown of the links.
     let mut urls = styled(&safe).filter(is_link).flat_map(|link| {

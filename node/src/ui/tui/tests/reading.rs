@@ -132,16 +132,16 @@ enum Step {
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
-    use KeyCode::{BackTab, Backspace, Char, Down, Enter, Esc, F, Left, PageDown, PageUp, Tab, Up};
+    use KeyCode::{BackTab, Backspace, Char, Down, Enter, Escape, Function, Left, PageDown, PageUp, Tab, Up};
     let keys = vec![
         BackTab,
         Backspace,
         Down,
         Enter,
         Enter,
-        Esc,
-        F(2),
-        F(3),
+        Escape,
+        Function(2),
+        Function(3),
         Left,
         PageDown,
         PageUp,
