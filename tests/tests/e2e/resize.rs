@@ -1,7 +1,12 @@
 //! Tests a window that changes its size while a user types a long line: no received message disappears.
 
+use std::time::{Duration, Instant};
+
+use rustix::fs::{Mode, OFlags};
+use rustix::termios::tcgetwinsize;
+
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
-use crate::process::program;
+use crate::process::{PATIENCE, program};
 use crate::tmux::Tmux;
 
 /// Ann, who types in a window with a shell, and bob, who talks to her.
@@ -32,6 +37,19 @@ impl Window {
 
     fn resize(&self, columns: &str, rows: &str) {
         self.tmux.says(&["resize-window", "-t", "ann", "-x", columns, "-y", rows]);
+        // tmux passes a new size on with a delay.
+        let terminal = self.tmux.says(&["display-message", "-p", "-t", "ann", "#{pane_tty}"]);
+        let terminal =
+            rustix::fs::open(terminal.trim(), OFlags::RDONLY | OFlags::NOCTTY, Mode::empty()).unwrap();
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let size = tcgetwinsize(&terminal).unwrap();
+            if size.ws_col.to_string() == columns && size.ws_row.to_string() == rows {
+                return;
+            }
+            assert!(Instant::now() < deadline, "the terminal keeps its size: {size:?}");
+            std::thread::sleep(Duration::from_millis(20));
+        }
     }
 
     /// Sends a message from bob, and checks that ann's window shows it and all earlier ones.
@@ -51,7 +69,8 @@ fn messages_above_a_long_line_survive_every_change_of_the_window() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let mut window = Window::open(&world, &tracker);
-    window.tmux.press(0, &[&"long line ".repeat(20)]);
+    window.tmux.press(0, &[&("long line ".repeat(20) + "%")]);
+    window.tmux.shows(0, "%");
     // With the cursor at the line's beginning, the terminal may remove the rows below it.
     for key in ["End", "Home"] {
         window.tmux.press(0, &[key]);
@@ -69,7 +88,8 @@ fn messages_above_a_long_line_survive_a_change_of_the_window_while_the_node_is_s
     let world = TestWorld::new();
     let tracker = world.tracker();
     let mut window = Window::open(&world, &tracker);
-    window.tmux.press(0, &[&"long line ".repeat(20)]);
+    window.tmux.press(0, &[&("long line ".repeat(20) + "%")]);
+    window.tmux.shows(0, "%");
     for (round, columns) in ["150", "40", "150"].into_iter().enumerate() {
         window.tmux.press(0, &["C-z"]);
         window.tmux.runs(0, "bash");
