@@ -30,6 +30,8 @@ pub(super) struct Anchor {
 pub(super) struct Note {
     pub(super) after: Option<MessageId>,
     pub(super) text: String,
+    /// The users that the text has by their login names, because their display names had not arrived.
+    unnamed: Vec<UserName>,
 }
 
 /// A message of the user that is not delivered here yet.
@@ -147,8 +149,24 @@ impl Conversation {
     }
 
     pub(super) fn note(&mut self, text: String) {
+        self.note_about(text, Vec::new());
+    }
+
+    pub(super) fn note_about(&mut self, text: String, unnamed: Vec<UserName>) {
         if self.notes.back().is_none_or(|last| last.text != text) {
-            push_bounded(&mut self.notes, Note { after: self.latest, text });
+            push_bounded(&mut self.notes, Note { after: self.latest, text, unnamed });
+        }
+    }
+
+    /// Puts a display name into the notes that lacked it.
+    pub(super) fn name_in_notes(&mut self, user: UserName, name: &str) {
+        for note in self.notes.iter_mut().filter(|note| note.unnamed.contains(&user)) {
+            note.unnamed.retain(|other| *other != user);
+            let words = note.text.split(' ').take_while(|word| word.trim_end_matches(',') != user.as_str());
+            let start: usize = words.map(|word| word.len() + 1).sum();
+            if start < note.text.len() {
+                note.text.replace_range(start..start + user.as_str().len(), name);
+            }
         }
     }
 

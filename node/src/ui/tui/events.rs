@@ -130,6 +130,11 @@ impl App {
             SessionEvent::Entrance { group: Some(group), ref url, .. } => {
                 self.state.chat(Chat::Group(group)).has_visitors = url.is_some()
             }
+            SessionEvent::Named { user, name: Some(ref name) } => {
+                for talk in self.state.chats.values_mut() {
+                    talk.name_in_notes(user, &name.beside(user));
+                }
+            }
             SessionEvent::Nearby { ref groups, .. } => self.state.nearby.clone_from(groups),
             SessionEvent::Notice { notice: Notice::People(ref notice), .. } => self.apply_to_people(notice),
             _ => {}
@@ -291,6 +296,12 @@ impl App {
                     talk.note(words.lines().take(1).collect());
                 }
             }
+            // A newcomer's display name follows the view.
+            (SessionEvent::View { group, joined, .. }, Some(words)) => {
+                let names = self.state.model.names().shown();
+                let unnamed = joined.iter().copied().filter(|user| !names.contains_key(user)).collect();
+                self.state.chat(Chat::Group(*group)).note_about(words, unnamed);
+            }
             (_, Some(words)) if !is_answer || lasts(event) => {
                 match concerned(event).filter(|chat| self.state.listed().any(|(listed, _)| listed == *chat)) {
                     Some(chat) => self.state.chat(chat).note(words),
@@ -331,9 +342,7 @@ fn lasts(event: &SessionEvent) -> bool {
 /// Returns the conversation that an event is about.
 fn concerned(event: &SessionEvent) -> Option<Chat> {
     match event {
-        SessionEvent::View { group, .. }
-        | SessionEvent::Left { group, .. }
-        | SessionEvent::Titled { group, .. } => Some(Chat::Group(*group)),
+        SessionEvent::Left { group, .. } | SessionEvent::Titled { group, .. } => Some(Chat::Group(*group)),
         SessionEvent::Notice { notice, .. } => notice.group().map(Chat::Group),
         _ => None,
     }

@@ -258,3 +258,17 @@ fn a_visitor_is_shown_with_the_host() {
     stage.hears(answer(Some(99)));
     stage.shows("cleo, visitor of bob");
 }
+
+#[test]
+fn the_line_about_a_newcomer_gets_the_name_that_follows_it() {
+    let mut stage = Stage::after(0);
+    stage.hears(SessionEvent::View {
+        group: "camp".parse().unwrap(),
+        view: view(&["ann", "joe", "jo"]),
+        joined: vec![user("joe"), user("jo")],
+        left: Vec::new(),
+        cause: decury::endpoint::Cause::Join,
+    });
+    stage.hears(SessionEvent::Named { user: user("jo"), name: "Jô".parse().ok() });
+    stage.shows("joe, Jô joined #camp");
+}
