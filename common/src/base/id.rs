@@ -10,6 +10,7 @@ pub use super::name::BadName;
 use super::name::Name;
 pub use super::user_name::UserName;
 use crate::base::order::Order;
+use crate::base::rng::mix;
 
 /// A group's name, as users type it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -88,9 +89,7 @@ impl GroupId {
         let hash = bytes.fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
         });
-        let hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let hash = (hash ^ (hash >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        GroupId(hash ^ (hash >> 31))
+        GroupId(mix(hash))
     }
 }
 

@@ -71,7 +71,7 @@ pub const DELIVERIES_MAX: usize = 1_024;
 /// Events other than messages that may wait for the application. Further ones replace those that they outdate.
 pub const NEWS_MAX: usize = 1_024;
 
-/// Messages of a burst that each have their own signature. After that, one covers all of ten milliseconds.
+/// Messages of a burst that each have their own signature. After that, one covers up to ten milliseconds.
 pub const SIGNATURES_AT_ONCE: u32 = 256;
 /// Messages of history that a new member receives.
 pub const HISTORY_MAX: usize = 100;
@@ -81,8 +81,12 @@ pub const HISTORY_MAX: usize = 100;
 pub const STORE_MESSAGES: usize = 8_192;
 /// Payload bytes of the delivered messages that a member keeps. This limit doubles likewise.
 pub const STORE_BYTES: usize = 8 * 1024 * 1024;
-/// Members for which a member remembers up to which message it knows their messages.
+/// Senders in one digest. Members of a group that has had more compare them in several steps.
 pub const KNOWN_MAX: usize = 1_024;
+/// Senders of which a member remembers the last known message. The oldest are forgotten first.
+pub const KNOWN_SENDERS_MAX: usize = 32_768;
+/// Buckets into which members sort senders to compare them.
+pub const SENDER_BUCKETS: usize = 128;
 /// Messages in one part of the history that a member sends to another.
 pub const PAST_MESSAGES_MAX: usize = 1_024;
 /// Bytes of messages after which a part of the history ends.
@@ -188,4 +192,6 @@ const _: () = {
     // A part of the history, one more message of the largest size, and all that its sender knows.
     assert!(PAST_BYTES + PAYLOAD_MAX + 2 * LABEL_MAX + MEMBERS_MAX * 64 + KNOWN_MAX * 32 <= BULK_MAX);
     assert!(HISTORY_MAX <= STORE_MESSAGES);
+    // Members compare half of the senders that they remember. That must cover a store of twice its usual size.
+    assert!(2 * STORE_MESSAGES <= KNOWN_SENDERS_MAX / 2);
 };

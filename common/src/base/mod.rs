@@ -10,6 +10,7 @@ pub mod member;
 pub mod name;
 pub mod order;
 pub mod payloads;
+pub mod recent;
 pub mod rng;
 pub mod time;
 pub mod user_name;

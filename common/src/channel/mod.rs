@@ -234,8 +234,12 @@ impl Channel {
 
     /// Whether a node may get frames that need this capability.
     pub fn understands(&self, node: Incarnation, capability: Capabilities) -> bool {
-        let shared = if self.is_sealed() { self.shared_capabilities(node) } else { Some(self.assumed) };
-        shared.is_some_and(|shared| shared.has(capability))
+        self.understood_by(node).has(capability)
+    }
+
+    /// Returns the capabilities that frames for this node may need.
+    pub fn understood_by(&self, node: Incarnation) -> Capabilities {
+        if self.is_sealed() { self.shared_capabilities(node).unwrap_or_default() } else { self.assumed }
     }
 
     /// Returns a datagram that this node has just sealed as it would be without protection.

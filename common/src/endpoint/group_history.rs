@@ -5,6 +5,7 @@ use bytes::Bytes;
 use super::{Endpoint, StoredMessage};
 use crate::base::id::{GroupName, MessageId};
 use crate::base::time::Instant;
+use crate::group::HistoryBounds;
 
 impl Endpoint {
     /// Whether this node has delivered a message of the group, now or earlier.
@@ -26,6 +27,21 @@ impl Endpoint {
         before: &[MessageId],
     ) -> bool {
         self.group_mut(group).is_some_and(|group| group.add_history(now, messages, before))
+    }
+
+    /// Says which messages count among the hundred that a newcomer gets. Call this before joining a group.
+    #[doc(hidden)]
+    pub fn count_history_by(&mut self, is_counted: fn(&Bytes) -> bool) {
+        self.history.is_counted = is_counted;
+    }
+
+    /// Shrinks the tables that groups fill as they grow old, so that a simulation overflows them.
+    #[doc(hidden)]
+    pub fn set_history_bounds(&mut self, bounds: HistoryBounds) {
+        self.history.bounds = bounds;
+        for group in self.groups.values_mut() {
+            group.set_history_bounds(bounds);
+        }
     }
 
     /// Returns the label that a message has got here or at the member that passed it on.

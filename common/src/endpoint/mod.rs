@@ -45,14 +45,14 @@ pub use versions::ForeignDatagram;
 
 use crate::base::address::{Addresses, outside_node};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::{GROUPS_MAX, RECEIVE_BUFFER};
+use crate::base::limits::{GROUPS_MAX, HISTORY_MAX, RECEIVE_BUFFER};
 use crate::base::member::NodeContact;
 use crate::base::payloads::Payloads;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::channel::{Channel, OpenError, Opened};
 use crate::gossip::Gossip;
-use crate::group::{Group, GroupSettings, Received};
+use crate::group::{Group, GroupSettings, HistorySettings, Received, Remembered};
 use crate::identity::Member;
 use crate::machine::{Machine, Transmit, Wakeup};
 use crate::mesh::{Arrival, ClockOffset, Mesh};
@@ -133,6 +133,7 @@ pub struct Endpoint {
     cards: cards::Cards,
     names: UserNames,
     former: FormerGroups,
+    history: HistorySettings,
     /// Groups that the application has left before any member was found.
     cancelled: Vec<GroupName>,
     /// The size of the socket's receive buffer that the peers may use, in bytes.
@@ -172,6 +173,7 @@ impl Endpoint {
             mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
             groups: BTreeMap::new(),
             former: FormerGroups::default(),
+            history: HistorySettings::new(config.history, config.store),
             cancelled: Vec::new(),
             buffer: RECEIVE_BUFFER as u32,
             rng,
@@ -205,7 +207,7 @@ impl Endpoint {
         &mut self,
         now: Instant,
         join: JoinGroup,
-        history: Option<usize>,
+        latest: Option<usize>,
         prepare: impl FnOnce(&mut Group),
     ) -> Result<MemberId, JoinError> {
         if self.groups.contains_key(&join.id) || self.group(join.name).is_some() {
@@ -219,10 +221,13 @@ impl Endpoint {
         let (addresses, proof) = (self.config.addresses.clone(), self.config.protection.proof());
         let me = Member { id, name: self.config.name, addresses, proof };
         let Config { suspect_after, deliveries, .. } = self.config;
-        let store = if history == Some(0) { 0 } else { self.config.store };
-        let history = history.unwrap_or(self.config.history);
-        let settings = GroupSettings { suspect_after, history, store, deliveries, seed: self.rng.bits() };
-        let former = Former::of(self.former.take(join.name), join.id);
+        let mut history = self.history;
+        history.latest = latest.unwrap_or(history.latest).min(HISTORY_MAX);
+        if latest == Some(0) {
+            history.bounds.store = 0;
+        }
+        let settings = GroupSettings { suspect_after, history, deliveries, seed: self.rng.bits() };
+        let former = Remembered::of(self.former.take(join.name), join.id);
         let mut group = Group::new(now, join.name, join.id, me, join.order, former, settings);
         if let Protection::Sealed(keys) = &self.config.protection {
             group.sign(now, keys.user().clone());
@@ -285,7 +290,15 @@ impl Endpoint {
     ///
     /// The node then gets no message twice, and sends other members the messages they lack.
     pub fn remember(&mut self, group: GroupName, former: Former) {
-        self.former.restore(group, former);
+        self.former.restore(group, former.into());
+    }
+
+    /// Like [`Endpoint::remember`], with the group's senders in the order in which events have last named them.
+    ///
+    /// A node forgets the oldest senders of a group first. Without this order it knows the age only of those with
+    /// stored messages, and may report false gaps once the group has had 32,768 senders.
+    pub fn remember_in_order(&mut self, group: GroupName, former: Former, senders: Vec<MemberId>) {
+        self.former.restore(group, Remembered { former, senders });
     }
 
     /// Leaves a group after all messages sent there have left.
@@ -440,7 +453,10 @@ impl Endpoint {
                 continue;
             }
             match &frame {
-                Frame::Hello(hello) => self.mesh.handle_hello(now, from, arrival, hello),
+                Frame::Hello(hello) => {
+                    self.mesh.handle_hello(now, from, arrival, hello);
+                    self.mesh.set_capabilities(from, self.channel.understood_by(from));
+                }
                 // A probe tests one address. Its echo must not prove that of a relay.
                 Frame::Ping(_) if arrival.address().is_none() => break,
                 Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping),

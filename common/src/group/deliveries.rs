@@ -8,14 +8,14 @@
 use std::collections::VecDeque;
 
 use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
-use super::history::store::{Former, History, StoredMessage};
+use super::history::store::{History, Remembered, StoredMessage};
 use super::unread::Unread;
 use super::{Batch, Delivery, Event, HeldMessage, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::STORE_MESSAGES;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
-use crate::membership::{Known, View, digest, note_delivered};
+use crate::membership::{Known, KnownSenders, View};
 use crate::mesh::Mesh;
 use crate::wire::membership::{Digest, HistoryChunk};
 
@@ -67,7 +67,7 @@ impl Deliveries {
     pub(super) fn new(group: GroupName, history: History) -> Deliveries {
         Deliveries {
             group,
-            former: history.known().clone(),
+            former: Known::clone(history.known()),
             history,
             has_unshared: false,
             ready: Unread::default(),
@@ -199,7 +199,7 @@ impl Deliveries {
     }
 
     /// Consumes the queue at the end of a stay. The result begins the next stay.
-    pub(super) fn into_former(self, group: GroupId) -> Former {
+    pub(super) fn into_former(self, group: GroupId) -> Remembered {
         self.history.into_former(group)
     }
 
@@ -212,14 +212,13 @@ impl Deliveries {
     ///
     /// `delivered` has the last messages of the current view.
     pub(super) fn known_with(&self, delivered: Vec<MessageId>) -> Digest {
-        let mut known = self.history.known().clone();
-        let is_member =
-            |member| self.history.is_member(member) || self.beginnings().any(|b| b.view.contains(member));
+        let limit = self.history.settings.bounds.digest;
+        let mut known = KnownSenders::from_iter(self.history.known().digest(limit));
         let ended = self.beginnings().map(|beginning| &beginning.ended);
         for last in ended.chain([&delivered]) {
-            note_delivered(&mut known, last, is_member);
+            known.note_delivered(last);
         }
-        digest(&known)
+        known.digest(limit)
     }
 
     /// Whether the event that announces this view is still waiting.
@@ -307,11 +306,9 @@ impl Deliveries {
         self.history.enter(&view);
         self.history.end_view(&ended);
         self.history.mark_before(now, &view);
-        let known = self.history.known();
-        match sources.filter(|sources| !self.is_over && sources.may_have_news(known)) {
+        match sources.filter(|sources| !self.is_over && sources.may_have_news(&self.history)) {
             Some(sources) if self.size() < PAST_MAX => {
-                let is_continued = self.history.is_complete();
-                self.catch_up = Some(CatchUp::new(now, sources, known.clone(), is_continued));
+                self.catch_up = Some(CatchUp::new(now, sources, &self.history));
             }
             skipped => {
                 if skipped.is_some() {
@@ -336,8 +333,11 @@ impl Deliveries {
     /// when they are there.
     pub(super) fn pass_history(&mut self, now: Instant, view: ViewId, history: RecoveredHistory) {
         let RecoveredHistory { mut entries, claimed, has_gap } = history;
+        if entries.is_empty() && claimed.is_empty() && !has_gap {
+            return;
+        }
         let (before, stored) = (self.history.known().clone(), self.history.ids());
-        self.history.learn(claimed.iter().map(|(&sender, &count)| MessageId { sender, count }));
+        self.history.learn(claimed.by_age().iter().map(|&(sender, count)| MessageId { sender, count }));
         self.history.learn_received(entries.iter().map(|entry| entry.id).collect());
         entries.retain(|entry| !stored.contains(&entry.id));
         if has_gap || entries.iter().any(|entry| !self.knows(entry.id)) {
@@ -349,10 +349,9 @@ impl Deliveries {
                 self.ready.push(Delivery::Batch(Batch::history(entry, self.group, view)));
             }
         }
-        let is_news =
-            |(sender, count): &(&MemberId, &u64)| before.get(sender).is_none_or(|last| last < count);
-        let news = self.history.known().iter().filter(is_news);
-        let last: Vec<MessageId> = news.map(|(&sender, &count)| MessageId { sender, count }).collect();
+        let news =
+            self.history.known().by_age().iter().filter(|&&(sender, count)| !before.covers(sender, count));
+        let last: Vec<MessageId> = news.map(|&(sender, count)| MessageId { sender, count }).collect();
         self.has_unshared |= last.iter().any(|id| claimed.get(&id.sender) < Some(&id.count));
         if !last.is_empty() {
             self.ready.push(Event::HistoryKnown { group: self.group, last });

@@ -21,7 +21,7 @@ impl Group {
             }
             ended.extend(live.known());
             former = Some(live.view);
-            membership::note_delivered(&mut self.before, &ended, |_| true);
+            self.before.extend(ended.iter().map(|id| (id.sender, id.count)));
             self.former_counters = self.former_counters.plus(live.multicast.counters());
         }
         if installed.out {
@@ -34,11 +34,14 @@ impl Group {
         self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
         if former.is_some() && !installed.merged {
             let fresh = installed.view.members.iter().filter(|m| installed.joined.contains(&m.name));
-            membership::note(&mut self.before, fresh.map(|m| (m.id, 0)), |_| true);
+            for member in fresh {
+                self.before.entry(member.id).or_default();
+            }
         }
         self.before.retain(|&member, _| installed.view.contains(member));
         let Some(view) = self.view() else { return };
-        let sources = Sources::new(self.lineage(), &installed, former, me);
+        let digest_max = self.deliveries.history.settings.bounds.digest;
+        let sources = Sources::new(self.lineage(), &installed, former, me, digest_max);
         let cause = match () {
             () if installed.merged => Cause::Merge,
             () if !installed.lost.is_empty() => Cause::Suspected,

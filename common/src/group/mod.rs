@@ -35,7 +35,7 @@ use crate::base::time::Instant;
 use crate::identity::{Author, GroupKey, Member, UserSecret};
 use crate::machine::Wakeup;
 pub use crate::membership::Known;
-use crate::membership::{Context, EndingView, Membership, MembershipOutcome, digest};
+use crate::membership::{Context, EndingView, Membership, MembershipOutcome};
 use crate::mesh::{Mesh, MeshEvent, Rtt};
 use crate::multicast::Counters;
 pub use crate::multicast::Spread;
@@ -50,8 +50,9 @@ pub use event::{
     ViewMember, WaitsFor,
 };
 pub use flow::Outstanding;
+pub use history::settings::{HistoryBounds, HistorySettings};
 use history::store::History;
-pub use history::store::{Former, StoredMessage};
+pub use history::store::{Former, Remembered, StoredMessage};
 use leaving::Departure;
 pub use message::Message;
 use notices::GroupNotices;
@@ -71,10 +72,8 @@ const SHORTEST_TIMEOUT: Duration = Duration::from_millis(20);
 pub struct GroupSettings {
     /// Time without a datagram from a member after which it is suspected.
     pub suspect_after: Duration,
-    /// Number of recent messages that new members receive.
-    pub history: usize,
-    /// Number of recent messages kept for sides that merge again.
-    pub store: usize,
+    /// What is kept for members that join, return or merge.
+    pub history: HistorySettings,
     /// Number of deliveries that may wait for the application.
     pub deliveries: usize,
     /// Seed for the random back-offs.
@@ -121,7 +120,7 @@ impl Group {
         id: GroupId,
         me: Member,
         order: Order,
-        former: Former,
+        former: Remembered,
         settings: GroupSettings,
     ) -> Group {
         Group {
@@ -135,7 +134,7 @@ impl Group {
             shows_partitions: false,
             outbox: Outbox::default(),
             signer: None,
-            deliveries: Deliveries::new(name, History::new(settings.history, settings.store, former)),
+            deliveries: Deliveries::new(name, History::new(settings.history, former)),
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
             outside_waits_since: None,
@@ -228,7 +227,7 @@ impl Group {
             return Err(SendError::NotAMember);
         }
         if !self.outbox.has_room(payloads.size()) {
-            self.pump(now);
+            self.pump_before(now, Outbox::takes(&payloads));
         }
         Ok(MessageId { sender: self.membership.me().id, count: self.outbox.push(now, payloads)? })
     }
@@ -261,7 +260,7 @@ impl Group {
     }
 
     /// Ends the stay. The result begins the next stay.
-    pub fn into_former(self) -> Former {
+    pub fn into_former(self) -> Remembered {
         self.deliveries.into_former(self.id)
     }
 
@@ -374,6 +373,11 @@ impl Group {
 
     /// Delivers and sends all that can be delivered and sent.
     pub fn pump(&mut self, now: Instant) {
+        self.pump_before(now, false);
+    }
+
+    /// Like [`Group::pump`]. If `more_follow`, an empty outbox is not the end of a burst.
+    fn pump_before(&mut self, now: Instant, more_follow: bool) {
         self.now = now;
         let Some(live) = &mut self.live else { return };
         if live.multicast.is_frozen() || matches!(self.stage, Departure::Out(_) | Departure::Over) {
@@ -383,8 +387,10 @@ impl Group {
             while !self.outbox.is_empty() {
                 let is_whole = live.has_batches() && !self.signer.as_mut().is_some_and(|it| it.is_due(now));
                 let Some(queued) = self.outbox.pop_if(is_whole, |len| live.can_send(len)) else { break };
+                let is_last = self.outbox.is_empty() && !more_follow;
                 let signer = self.signer.as_mut();
-                let proof = signer.and_then(|signer| signer.sign(now, queued.count, &queued.payloads));
+                let proof =
+                    signer.and_then(|signer| signer.sign(now, queued.count, &queued.payloads, is_last));
                 live.send(now, queued, proof);
             }
             if !live.deliver(now, self.name, self.deliveries_max, &mut self.deliveries) {
@@ -534,7 +540,7 @@ impl Group {
         let is_member = self.live.is_some();
         let known = &|delivered| match is_member {
             true => deliveries.known_with(delivered),
-            false => digest(&deliveries.history.stored()),
+            false => deliveries.history.stored(),
         };
         let prior = self.live.as_mut().map(|live| live as &mut dyn EndingView);
         let unread = self.deliveries.size() as u64;
@@ -546,8 +552,8 @@ impl Group {
                 MembershipOutcome::MergeRefused => {
                     self.deliveries.push_news(now, Event::MergeRefused { group: self.name })
                 }
-                MembershipOutcome::HistoryRequest(from, request) => {
-                    self.handle_history_request(now, from, &request)
+                MembershipOutcome::HistoryRequest(from, request, comparison) => {
+                    self.handle_history_request(now, mesh, from, &request, comparison.as_ref())
                 }
                 MembershipOutcome::HistoryChunk(from, chunk) => self.handle_history_chunk(now, from, chunk),
                 MembershipOutcome::Alone(cut) => self.end_alone(now, &cut),

@@ -46,7 +46,7 @@ pub(crate) struct Outbox {
 impl Outbox {
     /// Queues messages of 1 to [`PAYLOAD_MAX`] bytes. Returns the number of the last one.
     pub(crate) fn push(&mut self, now: Instant, payloads: Payloads) -> Result<u64, SendError> {
-        if !(1..=PAYLOAD_MAX).contains(&payloads.size()) {
+        if !Outbox::takes(&payloads) {
             return Err(SendError::Size);
         }
         if !self.has_room(payloads.size()) {
@@ -64,6 +64,11 @@ impl Outbox {
             self.messages.close();
         }
         Ok(self.count)
+    }
+
+    /// Whether these messages have a size that can be sent.
+    pub(super) fn takes(payloads: &Payloads) -> bool {
+        (1..=PAYLOAD_MAX).contains(&payloads.size())
     }
 
     /// Whether `len` bytes can be queued now.

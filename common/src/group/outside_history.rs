@@ -13,7 +13,7 @@ use super::{Group, StoredMessage};
 use crate::base::id::{MessageId, ViewId};
 use crate::base::limits::PAST_MESSAGES_MAX;
 use crate::base::time::Instant;
-use crate::membership::Known;
+use crate::membership::KnownSenders;
 use crate::wire::membership::HistoryMessage;
 
 /// Longest wait for messages that the current view may still deliver. Invented ones must not block the others.
@@ -67,7 +67,9 @@ impl Group {
         messages.retain(|message| !is_of_member(message));
         // This sorts the messages of each sender, and removes duplicates.
         let mut messages = merge_lists(vec![messages]);
-        HistoryCheck::new(self.lineage(), view).check(&mut messages);
+        let mut check = HistoryCheck::new(self.lineage(), view);
+        check.begun = self.deliveries.history.unsigned();
+        check.check(&mut messages);
         let before: Vec<MessageId> = before.iter().copied().filter(|&id| !self.has_delivered(id)).collect();
         self.deliveries.add_history(now, view.id, messages, &before);
         true
@@ -100,7 +102,7 @@ impl Deliveries {
             self.knows(*id) || stored.contains(id) || entries.iter().any(|entry| entry.id == *id)
         };
         let has_gap = !before.iter().all(is_there);
-        self.pass_history(now, view, RecoveredHistory { entries, claimed: Known::new(), has_gap });
+        self.pass_history(now, view, RecoveredHistory { entries, claimed: KnownSenders::default(), has_gap });
     }
 }
 
@@ -108,8 +110,8 @@ impl Deliveries {
 mod tests {
     use super::*;
     use crate::base::id::{GroupId, Incarnation, MemberId};
-    use crate::group::Event;
     use crate::group::history::store::{Former, History};
+    use crate::group::{Event, HistorySettings};
 
     const NOW: Instant = Instant::ZERO;
 
@@ -123,7 +125,7 @@ mod tests {
     fn deliveries() -> Deliveries {
         let mut former = Former::nothing(GroupId(1));
         former.known.insert(message(1, 1).id.sender, 1);
-        Deliveries::new("lobby".parse().unwrap(), History::new(10, 100, former))
+        Deliveries::new("lobby".parse().unwrap(), History::new(HistorySettings::new(10, 100), former.into()))
     }
 
     fn delivered(deliveries: &mut Deliveries) -> (Vec<(u64, u64)>, bool) {
@@ -196,7 +198,7 @@ mod tests {
         assert_eq!(known(&deliveries), Some(1));
         assert!(!deliveries.has_unshared);
         let entries = (2..=4).map(|count| message(1, count)).collect();
-        let claimed = Known::from([(message(1, 4).id.sender, 4)]);
+        let claimed = KnownSenders::from_iter([(message(1, 4).id.sender, 4)]);
         let history = RecoveredHistory { entries, claimed, has_gap: false };
         deliveries.pass_history(NOW, view, history);
         assert_eq!(delivered(&mut deliveries), (vec![(1, 2), (1, 3)], false));

@@ -1,7 +1,7 @@
 //! Signs this member's messages, so that other members can pass them on.
 //!
 //! A signature takes longer than sending a message. So each message has its own one only as long as there are few. In a
-//! burst, one signature covers many.
+//! burst, one signature covers many. The last message in the outbox is always signed, because no other may ever follow.
 
 use std::time::Duration;
 
@@ -37,13 +37,19 @@ impl Signer {
     }
 
     /// Adds this member's next messages, up to number `count`. Returns the signature if the last one shall carry one.
-    pub(super) fn sign(&mut self, now: Instant, count: u64, payloads: &Payloads) -> Option<Box<AuthorProof>> {
+    pub(super) fn sign(
+        &mut self,
+        now: Instant,
+        count: u64,
+        payloads: &Payloads,
+        is_last: bool,
+    ) -> Option<Box<AuthorProof>> {
         let first = count + 1 - payloads.len() as u64;
         let hash = self.unsigned.get_or_insert_with(|| MessageHash::new(&self.author, first));
         payloads.iter().for_each(|payload| hash.add(payload));
         let is_full = !hash.has_room();
         self.grow(now);
-        if self.budget == 0 && !is_full {
+        if self.budget == 0 && !is_full && !is_last {
             return None;
         }
         self.budget = self.budget.saturating_sub(1);
@@ -72,11 +78,14 @@ mod tests {
         let mut covered = |micros: u64, messages: std::ops::Range<u64>| -> Vec<u16> {
             let now = Instant::from_micros(micros);
             let text = Payloads::one("text".into());
-            messages.filter_map(|count| Some(signer.sign(now, count, &text)?.messages)).collect()
+            messages
+                .filter_map(|count| Some(signer.sign(now, count, &text, count == 609)?.messages))
+                .collect()
         };
         assert_eq!(covered(0, 1..257), vec![1; 256], "each of those typed or pasted");
         assert_eq!(covered(9_999, 257..500), [0; 0]);
         assert_eq!(covered(10_000, 500..600), [244], "all since the last signature");
         assert_eq!(covered(30_000, 600..603), [100, 1]);
+        assert_eq!(covered(30_000, 603..610), [8], "the end of the burst");
     }
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::Group;
+use super::{Group, HistoryBounds};
 use crate::base::id::{GroupId, MessageId};
 
 impl Group {
@@ -19,6 +19,11 @@ impl Group {
     /// Passes on another content in the place of a stored message.
     pub fn replace_stored(&mut self, id: MessageId, payload: &Bytes) {
         self.deliveries.history.replace(id, payload);
+    }
+
+    /// Changes the sizes of the history's tables.
+    pub fn set_history_bounds(&mut self, bounds: HistoryBounds) {
+        self.deliveries.history.set_bounds(bounds);
     }
 
     /// Accepts signatures under messages that were sent while the group had one of these ids.

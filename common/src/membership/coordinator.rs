@@ -327,7 +327,7 @@ impl Membership {
     fn end_alone(&mut self, cx: &mut Context<'_>, attempt: ViewId) {
         let (prior, known) = self.report(cx);
         let promise = Promise { attempt, prior, known };
-        let cut = cut::compute(attempt, self.order, &BTreeSet::from([self.me.id]), &[&promise]);
+        let cut = cut::compute(attempt, self.order, &[&promise]);
         let Some((cut, prior)) = cut.priors.first().zip(cx.prior.as_mut()) else { return };
         prior.adopt(cut);
         self.outcomes.push(MembershipOutcome::Alone(cut.clone()));
@@ -357,8 +357,7 @@ impl Membership {
         let participants = attempt.prepare.participants.iter();
         let promises: Vec<&Promise> =
             participants.filter_map(|member| attempt.promises.get(&member.id)).collect();
-        let participants = attempt.prepare.participants.iter().map(|member| member.id).collect();
-        let cut = cut::compute(number, self.order, &participants, &promises);
+        let cut = cut::compute(number, self.order, &promises);
         let others: Vec<Incarnation> =
             attempt.prepare.participants.iter().map(|member| member.id.incarnation).collect();
         for node in others.into_iter().filter(|&node| node != self.me.id.incarnation) {

@@ -1,10 +1,11 @@
 //! The cut: the messages with which each prior view ends, computed from the promises.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
-use super::known_messages::{Known, digest, note};
-use crate::base::id::{MemberId, Rank, ViewId};
-use crate::base::limits::MEMBERS_MAX;
+use super::known_messages::{Known, KnownSenders};
+use crate::base::id::{Rank, ViewId};
+use crate::base::limits::{KNOWN_MAX, MEMBERS_MAX};
 use crate::base::list::List;
 use crate::multicast;
 use crate::order::{self, Order, OrderReport};
@@ -18,12 +19,7 @@ const POSITION_MAX: u64 = 1 << 63;
 /// For each of the view's senders, the cut has the longest prefix of whole messages that the promisers hold between
 /// them. If the sender is one of them, it has what the sender has sent. It also has the order layer's decisions.
 /// `promises` has one entry for each participant, in the order of the `Prepare`.
-pub(super) fn compute(
-    attempt: ViewId,
-    order: Order,
-    participants: &BTreeSet<MemberId>,
-    promises: &[&Promise],
-) -> Cut {
+pub(super) fn compute(attempt: ViewId, order: Order, promises: &[&Promise]) -> Cut {
     let mut by_view: BTreeMap<ViewId, Vec<&PriorState>> = BTreeMap::new();
     for prior in promises.iter().filter_map(|promise| promise.prior.as_ref()) {
         by_view.entry(prior.view).or_default().push(prior);
@@ -46,7 +42,7 @@ pub(super) fn compute(
     let priors: List<PriorCut, _> = priors.collect();
     let backlogs = promises.iter().map(|promise| promise.prior.as_ref());
     let backlogs = backlogs.map(|prior| prior.map_or(0, |prior| backlog(prior, &priors))).collect();
-    Cut { attempt, position, priors, origins, backlogs, known: known(participants, promises) }
+    Cut { attempt, position, priors, origins, backlogs, known: known(promises) }
 }
 
 /// Returns the last fragment to deliver of each member of a prior view.
@@ -72,12 +68,21 @@ fn backlog(prior: &PriorState, cuts: &[PriorCut]) -> u64 {
     lacking.fold(prior.unread, u64::saturating_add)
 }
 
-/// Returns, for each member, the last message that any of the promisers knows.
-fn known(participants: &BTreeSet<MemberId>, promises: &[&Promise]) -> Digest {
-    let mut known = Known::new();
-    let all = promises.iter().flat_map(|promise| promise.known.iter().copied());
-    note(&mut known, all, |member| participants.contains(&member));
-    digest(&known)
+/// Returns, for each sender, the last message that any of the promisers knows.
+///
+/// If that is more than a digest holds, it has the latest senders of each promiser.
+fn known(promises: &[&Promise]) -> Digest {
+    let mut entries = Vec::new();
+    for promise in promises {
+        entries.extend(promise.known.iter().copied().rev().enumerate());
+    }
+    entries.sort_by_key(|&(age, _)| Reverse(age));
+    let mut counts = Known::new();
+    for &(_, (sender, count)) in &entries {
+        let last = counts.entry(sender).or_default();
+        *last = count.max(*last);
+    }
+    KnownSenders::ordered(counts, entries.into_iter().map(|(_, (sender, _))| sender)).digest(KNOWN_MAX)
 }
 
 /// Returns the length of the group's sequence when a prior view ends.
@@ -92,7 +97,7 @@ fn end_of(priors: &[&PriorState]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::id::Incarnation;
+    use crate::base::id::{Incarnation, MemberId};
     use crate::wire::membership::Holding;
 
     fn view() -> ViewId {
@@ -110,14 +115,14 @@ mod tests {
     #[test]
     fn messages_that_a_member_still_fetches_count_as_unread() {
         let (ahead, behind) = (promise(0, 9, 1), promise(1, 2, 5));
-        let cut = compute(view(), Order::Fifo, &BTreeSet::new(), &[&ahead, &behind]);
+        let cut = compute(view(), Order::Fifo, &[&ahead, &behind]);
         assert_eq!(cut.backlogs[..], [1, 5 + 7]);
     }
 
     #[test]
     fn a_participant_knows_best_what_it_has_sent() {
         let (sender, liar) = (promise(0, 3, 0), promise(1, 9, 0));
-        let cut = compute(view(), Order::Fifo, &BTreeSet::new(), &[&sender, &liar]);
+        let cut = compute(view(), Order::Fifo, &[&sender, &liar]);
         assert_eq!(cut.priors[0].upto[..], [3], "the sender has sent no more");
     }
 }

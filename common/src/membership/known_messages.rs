@@ -1,10 +1,11 @@
-//! The known messages of a group, over all time: the last one of each member, former members included.
+//! The known messages of a group, over all time: the last one of each sender, former members included.
 //!
-//! The number of entries is limited. All members must forget the same entries, or what one has forgotten would be
-//! delivered again. So current members stay, and of the former ones, those with the lowest ids are forgotten. (When a
-//! member left is not known to all, so age cannot decide.)
+//! Each stay of a member is another sender, so a group never stops gaining them. Whatever is cut, for a digest or for
+//! good, is cut by age. A sender is as old as the last news of it at this member.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
+use std::sync::Arc;
 
 use crate::base::id::{MemberId, MessageId};
 use crate::base::limits::KNOWN_MAX;
@@ -13,48 +14,113 @@ use crate::wire::membership::Digest;
 /// The sequence number of each member's last known message.
 pub type Known = BTreeMap<MemberId, u64>;
 
-/// Notes the last messages of some members as known. If there are too many entries, current members stay.
-pub fn note(
-    known: &mut Known,
-    last: impl IntoIterator<Item = (MemberId, u64)>,
-    is_member: impl Fn(MemberId) -> bool,
-) {
-    for (member, count) in last {
-        let last = known.entry(member).or_default();
-        *last = count.max(*last);
-    }
-    let mut surplus = known.len().saturating_sub(KNOWN_MAX);
-    known.retain(|&member, _| {
-        let stays = surplus == 0 || is_member(member);
-        surplus -= usize::from(!stays);
-        stays
-    });
+/// A [`Known`] that also has the order of its senders' ages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KnownSenders {
+    counts: Known,
+    /// The same entries, the oldest first. Snapshots share it until it changes.
+    by_age: Arc<Vec<(MemberId, u64)>>,
 }
 
-/// Notes received messages as known, up to the first missing one of each sender.
-pub fn note_received(known: &mut Known, received: &BTreeSet<MessageId>) {
-    for id in received {
-        let last = known.get(&id.sender).copied().unwrap_or(0);
-        if id.count.checked_sub(1) == Some(last) {
-            known.insert(id.sender, id.count);
+impl KnownSenders {
+    /// Orders the senders by their last place in `by_age`. Those that it lacks are the oldest.
+    pub fn ordered(counts: Known, by_age: impl IntoIterator<Item = MemberId>) -> KnownSenders {
+        let places: BTreeMap<MemberId, usize> = by_age.into_iter().zip(0..).collect();
+        let mut by_age: Vec<(MemberId, u64)> = counts.clone().into_iter().collect();
+        by_age.sort_by_cached_key(|(sender, _)| places.get(sender));
+        KnownSenders { counts, by_age: Arc::new(by_age) }
+    }
+
+    /// The entries, the oldest first.
+    pub fn by_age(&self) -> &Arc<Vec<(MemberId, u64)>> {
+        &self.by_age
+    }
+
+    /// Returns the senders, the oldest first.
+    pub fn senders(&self) -> Vec<MemberId> {
+        self.by_age.iter().map(|&(sender, _)| sender).collect()
+    }
+
+    /// Whether this message of the sender is known.
+    pub fn covers(&self, sender: MemberId, count: u64) -> bool {
+        count <= self.counts.get(&sender).copied().unwrap_or(0)
+    }
+
+    /// Notes the last messages of some senders as known, the oldest first.
+    pub fn note(&mut self, last: impl IntoIterator<Item = (MemberId, u64)>) {
+        for (sender, count) in last {
+            if !self.covers(sender, count) {
+                self.set(sender, count);
+            }
         }
     }
-}
 
-/// Notes the last messages delivered from some members in a view that is over.
-///
-/// A member's numbers rise from view to view. So a higher known one was forged, and the delivered one replaces it.
-/// Otherwise the forged number would hide the member's later messages from merged sides.
-pub fn note_delivered(known: &mut Known, last: &[MessageId], is_member: impl Fn(MemberId) -> bool) {
-    for id in last {
-        known.remove(&id.sender);
+    /// Notes received messages as known, up to the first missing one of each sender.
+    pub fn note_received(&mut self, received: &BTreeSet<MessageId>) {
+        for id in received {
+            let last = self.counts.get(&id.sender).copied().unwrap_or(0);
+            if id.count.checked_sub(1) == Some(last) {
+                self.set(id.sender, id.count);
+            }
+        }
     }
-    note(known, last.iter().map(|id| (id.sender, id.count)), is_member);
+
+    /// Notes the last messages delivered from some members in a view that is over.
+    ///
+    /// A member's numbers rise from view to view. So a higher known one was forged, and the delivered one replaces it.
+    /// Otherwise the forged number would hide the member's later messages from merged sides.
+    pub fn note_delivered(&mut self, last: &[MessageId]) {
+        for id in last {
+            self.set(id.sender, id.count);
+        }
+    }
+
+    fn set(&mut self, sender: MemberId, count: u64) {
+        let by_age = Arc::make_mut(&mut self.by_age);
+        if self.counts.insert(sender, count).is_some()
+            && let Some(place) = by_age.iter().rposition(|entry| entry.0 == sender)
+        {
+            by_age.remove(place);
+        }
+        by_age.push((sender, count));
+    }
+
+    /// Forgets the oldest senders beyond `limit`, except for current members.
+    pub fn forget(&mut self, limit: usize, is_member: impl Fn(MemberId) -> bool) {
+        let surplus = self.counts.len().saturating_sub(limit);
+        let former = self.by_age.iter().map(|&(sender, _)| sender).filter(|&sender| !is_member(sender));
+        let forgotten: BTreeSet<MemberId> = former.take(surplus).collect();
+        if !forgotten.is_empty() {
+            self.counts.retain(|sender, _| !forgotten.contains(sender));
+            Arc::make_mut(&mut self.by_age).retain(|(sender, _)| !forgotten.contains(sender));
+        }
+    }
+
+    /// Returns the latest `limit` entries for the wire, the oldest first. Its reader knows that a full one may lack some.
+    pub fn digest(&self, limit: usize) -> Digest {
+        latest(&self.by_age, limit.min(KNOWN_MAX)).iter().copied().collect()
+    }
 }
 
-/// Converts the map for the wire.
-pub fn digest(known: &Known) -> Digest {
-    known.iter().map(|(&member, &count)| (member, count)).collect()
+/// Returns the last `limit` items.
+pub fn latest<T>(by_age: &[T], limit: usize) -> &[T] {
+    &by_age[by_age.len().saturating_sub(limit)..]
+}
+
+impl Deref for KnownSenders {
+    type Target = Known;
+
+    fn deref(&self) -> &Known {
+        &self.counts
+    }
+}
+
+impl FromIterator<(MemberId, u64)> for KnownSenders {
+    fn from_iter<I: IntoIterator<Item = (MemberId, u64)>>(last: I) -> KnownSenders {
+        let mut known = KnownSenders::default();
+        known.note(last);
+        known
+    }
 }
 
 #[cfg(test)]
@@ -62,17 +128,24 @@ mod tests {
     use super::*;
     use crate::base::id::Incarnation;
 
+    fn member(number: u64) -> MemberId {
+        MemberId { incarnation: Incarnation(number), join: 0 }
+    }
+
     #[test]
-    fn current_members_and_the_highest_ids_stay_whatever_the_order_of_arrival() {
-        let member = |n: u64| MemberId { incarnation: Incarnation(n), join: 0 };
-        let is_member = |id: MemberId| [1, 500].contains(&id.incarnation.0);
-        let last = 2 * KNOWN_MAX as u64;
-        let (mut rising, mut falling) = (Known::new(), Known::new());
-        (1..=last).for_each(|n| note(&mut rising, [(member(n), n)], is_member));
-        (1..=last).rev().for_each(|n| note(&mut falling, [(member(n), n)], is_member));
-        assert_eq!(rising, falling);
-        assert_eq!(rising.len(), KNOWN_MAX);
-        assert!([1, 500, last].iter().all(|&n| rising.get(&member(n)) == Some(&n)));
-        assert_eq!(digest(&rising).len(), KNOWN_MAX);
+    fn current_members_and_the_latest_senders_stay_whatever_their_ids() {
+        let mut known: KnownSenders = [9, 8, 7, 6, 1].into_iter().map(|n| (member(n), 1)).collect();
+        known.note([(member(8), 2), (member(7), 1)]);
+        known.forget(3, |sender| sender == member(9));
+        assert_eq!(known.senders(), [9, 1, 8].map(member));
+        assert_eq!(known.len(), 3);
+        assert_eq!(known.digest(2)[..], [(member(1), 1), (member(8), 2)]);
+    }
+
+    #[test]
+    fn senders_of_unknown_age_are_the_oldest() {
+        let counts = (1..=3).map(|n| (member(n), n)).collect();
+        let known = KnownSenders::ordered(counts, [1, 2, 7, 1].map(member));
+        assert_eq!(known.senders(), [3, 2, 1].map(member));
     }
 }

@@ -39,7 +39,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use known_messages::{Known, digest, note, note_delivered, note_received};
+pub use known_messages::{Known, KnownSenders, latest};
 pub use view::{View, listed};
 
 use crate::base::address::Addresses;
@@ -53,8 +53,8 @@ use crate::machine::Wakeup;
 use crate::mesh::Mesh;
 use crate::order::{Order, OrderReport};
 use crate::wire::membership::{
-    BulkKind, BulkMessage, Digest, HistoryChunk, HistoryRequest, Holdings, JoinRefused, JoinRequest,
-    PriorCut, Refusal,
+    BulkKind, BulkMessage, Comparison, Digest, HistoryChunk, HistoryRequest, Holdings, JoinRefused,
+    JoinRequest, PriorCut, Refusal,
 };
 use crate::wire::{Beacon, Frame, Packer, Section};
 use attempt::{Attempt, ViewChange};
@@ -120,7 +120,7 @@ pub enum MembershipOutcome {
     /// This node wanted to leave and is the last member. Its view ends with all that it holds.
     Alone(PriorCut),
     /// A request to this node for the messages before a view.
-    HistoryRequest(Incarnation, HistoryRequest),
+    HistoryRequest(Incarnation, HistoryRequest, Option<Comparison>),
     /// The answer to such a request from this node.
     HistoryChunk(Incarnation, HistoryChunk),
 }
@@ -337,9 +337,9 @@ impl Membership {
     /// Requests the messages before a view from this node.
     ///
     /// The same request is not sent again while it is still in flight.
-    pub fn request_history(&mut self, node: Incarnation, request: HistoryRequest, is_repeated: bool) {
+    pub fn request_history(&mut self, node: Incarnation, request: &BulkMessage, is_repeated: bool) {
         if !is_repeated || !self.bulk.is_sending(node, BulkKind::HistoryRequest) {
-            self.bulk.send(node, &BulkMessage::HistoryRequest(request));
+            self.bulk.send(node, request);
         }
     }
 

@@ -24,7 +24,10 @@ impl Membership {
             Some(BulkMessage::Promise(promise)) => self.handle_promise(cx, from, promise),
             Some(BulkMessage::Cut(cut)) => self.handle_cut(cx, from, cut),
             Some(BulkMessage::HistoryRequest(request)) => {
-                self.outcomes.push(MembershipOutcome::HistoryRequest(from, request))
+                self.outcomes.push(MembershipOutcome::HistoryRequest(from, request, None))
+            }
+            Some(BulkMessage::ComparingRequest(request, comparison)) => {
+                self.outcomes.push(MembershipOutcome::HistoryRequest(from, request, Some(comparison)))
             }
             Some(BulkMessage::HistoryChunk(chunk)) => {
                 self.outcomes.push(MembershipOutcome::HistoryChunk(from, chunk))

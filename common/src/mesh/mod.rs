@@ -39,6 +39,7 @@ use crate::base::id::Incarnation;
 use crate::base::limits::PEERS_MAX;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
+use crate::base::version::Capabilities;
 use crate::machine::Wakeup;
 use crate::wire::mesh::{Hello, Links, Neighbour, Ping};
 use link_state::LinkState;
@@ -344,6 +345,18 @@ impl Mesh {
     /// Notes the size of this peer's receive buffer. Returns whether that is news.
     pub fn set_buffer(&mut self, node: Incarnation, bytes: u32) -> bool {
         self.peers.get_mut(&node).is_some_and(|peer| peer.buffer.replace(bytes) != Some(bytes))
+    }
+
+    /// Whether this peer shares a capability. `None` before its first heartbeat.
+    pub fn understands(&self, node: Incarnation, capability: Capabilities) -> Option<bool> {
+        Some(self.peers.get(&node)?.capabilities?.has(capability))
+    }
+
+    /// Notes the capabilities that this peer shares.
+    pub fn set_capabilities(&mut self, node: Incarnation, capabilities: Capabilities) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.capabilities = Some(capabilities);
+        }
     }
 
     /// Returns what this peer's application tells all peers.

@@ -11,6 +11,7 @@ use super::rtt::Rtt;
 use crate::base::address::{Addresses, outside_node};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
+use crate::base::version::Capabilities;
 use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Hello, Ping};
 
@@ -75,6 +76,8 @@ pub(super) struct Peer {
     pub(super) rtt: Option<Rtt>,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
+    /// The capabilities that it shares with this node, once a heartbeat has come.
+    pub(super) capabilities: Option<Capabilities>,
     /// What its application tells all peers.
     pub(super) card: Option<bytes::Bytes>,
     /// Measurements of its clock.
@@ -131,6 +134,7 @@ impl Peer {
             doubted: false,
             rtt: None,
             buffer: None,
+            capabilities: None,
             card: None,
             clock: ClockFilter::default(),
             newest: None,

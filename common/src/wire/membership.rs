@@ -10,7 +10,8 @@ use super::multicast::Span;
 use super::order_report::{OrderReport, OrderTable};
 use crate::base::id::{MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{
-    BULK_FRAGMENTS_MAX, HOLDING_RANGES_MAX, KNOWN_MAX, MEMBERS_MAX, PAST_MESSAGES_MAX, PAYLOAD_MAX,
+    BULK_FRAGMENTS_MAX, HOLDING_RANGES_MAX, KNOWN_MAX, KNOWN_SENDERS_MAX, MEMBERS_MAX, PAST_MESSAGES_MAX,
+    PAYLOAD_MAX, SENDER_BUCKETS,
 };
 use crate::base::list::List;
 use crate::base::order::Order;
@@ -162,6 +163,8 @@ pub enum BulkMessage {
     HistoryRequest(HistoryRequest),
     /// The answer to such a request.
     HistoryChunk(HistoryChunk),
+    /// A request for history in a group with more senders than a [`Digest`] holds.
+    ComparingRequest(HistoryRequest, Comparison),
 }
 
 impl BulkMessage {
@@ -171,7 +174,7 @@ impl BulkMessage {
             BulkMessage::Prepare(_) => BulkKind::Prepare,
             BulkMessage::Promise(_) => BulkKind::Promise,
             BulkMessage::Cut(_) => BulkKind::Cut,
-            BulkMessage::HistoryRequest(_) => BulkKind::HistoryRequest,
+            BulkMessage::HistoryRequest(_) | BulkMessage::ComparingRequest(..) => BulkKind::HistoryRequest,
             BulkMessage::HistoryChunk(_) => BulkKind::HistoryChunk,
         }
     }
@@ -182,7 +185,7 @@ impl BulkMessage {
             BulkMessage::Prepare(m) => m.attempt,
             BulkMessage::Promise(m) => m.attempt,
             BulkMessage::Cut(m) => m.attempt,
-            BulkMessage::HistoryRequest(m) => m.view,
+            BulkMessage::HistoryRequest(m) | BulkMessage::ComparingRequest(m, _) => m.view,
             BulkMessage::HistoryChunk(m) => m.view,
         }
     }
@@ -201,7 +204,7 @@ impl BulkMessage {
     }
 }
 
-/// Members, each with the number of its last known message.
+/// Members, each with the number of its last known message. The oldest comes first, and is left out first.
 pub type Digest = List<(MemberId, u64), KNOWN_MAX>;
 
 /// A member's request for the messages before a view, repeated until a [`HistoryChunk`] answers it.
@@ -215,6 +218,34 @@ pub struct HistoryRequest {
     pub scope: HistoryScope,
     /// The messages that the requesting member knows already. They are not sent again.
     pub known: Digest,
+}
+
+/// Selects a *listing*: the source's senders in the buckets whose hashes differ from these, the oldest first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Comparison {
+    /// Number of its latest senders that each side compares.
+    pub depth: u32,
+    /// A hash of the requester's last known messages in each bucket.
+    pub hashes: List<u64, SENDER_BUCKETS>,
+    /// The requested part.
+    pub page: Page,
+}
+
+/// A part of the answer to a [`Comparison`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Page {
+    /// Entries of the listing, in [`HistoryChunk::known`].
+    Senders {
+        /// Number of entries that have arrived.
+        skip: u32,
+    },
+    /// Messages, except for those that the request's digest covers.
+    Messages {
+        /// A bit for each entry of the listing, the lowest first: whether the requester lacks messages of this sender.
+        lacking: List<u8, { KNOWN_SENDERS_MAX / 8 }>,
+        /// The last message that has arrived.
+        after: Option<MessageId>,
+    },
 }
 
 /// The messages that a member requests. It gets only those that are still stored and not in its digest.

@@ -35,7 +35,7 @@ fn received(net: &EndpointNet, n: u64) -> Vec<(String, bool)> {
 }
 
 /// Starts node `n` with messages that it claims to have kept from an earlier stay.
-fn start_with(net: &mut EndpointNet, n: u64, messages: Vec<StoredMessage>, contacts: &[u64]) {
+pub(crate) fn start_with(net: &mut EndpointNet, n: u64, messages: Vec<StoredMessage>, contacts: &[u64]) {
     let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
     config.protection = net.protection(n, n);
     config.addresses = addresses(n);
@@ -124,4 +124,30 @@ fn a_copy_from_outside_waits_while_the_view_may_deliver_the_message() {
         net.run_for(ms(100));
     }
     assert_eq!(received(&net, 1), [("once".to_owned(), true)]);
+}
+
+#[test]
+fn all_of_a_burst_is_proven_for_a_newcomer_and_for_a_member_that_has_its_beginning() {
+    let mut net = sealed(1);
+    for _ in 0..2_000 {
+        say(&mut net, 1, "line");
+        if net.node(1).unread("lobby".parse().unwrap()) > 900 {
+            net.step();
+        }
+    }
+    net.run_until(ms(5_000), |net| received(net, 1).len() == 2_000);
+    let stored = |event: &Event| match event {
+        Event::Message(message) => Some(StoredMessage::of(message)),
+        _ => None,
+    };
+    let beginning: Vec<StoredMessage> = net.events(1).iter().filter_map(stored).take(301).collect();
+    assert!(beginning[300].proof.is_none(), "a later signature covers it");
+    start_with(&mut net, 2, beginning, &[1]);
+    net.start(3, &[1]);
+    net.run_for(ms(3_000));
+    for (node, count) in [(2, 1_699), (3, 100)] {
+        let received = received(&net, node);
+        assert_eq!(received.len(), count);
+        assert_eq!(received.iter().filter(|(_, is_proven)| !is_proven).count(), 0, "at node {node}");
+    }
 }

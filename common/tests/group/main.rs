@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may")]
 
+mod age;
 mod authorship;
 mod crowd;
 mod flood;

@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, MemberId, MessageId, UserName};
 use decury::endpoint::{Former, StoredMessage, VectorClock};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury::order::Order;
@@ -404,6 +404,8 @@ pub struct Restored {
     pub former: BTreeMap<GroupName, Former>,
     /// The messages that waited for this node to enter their groups, in the order of writing.
     pub unsent: Vec<UnsentLine>,
+    /// The known senders of each of those groups, the oldest first.
+    pub senders: BTreeMap<GroupName, Vec<MemberId>>,
     /// The unsettled private messages from this node, in the order of writing.
     pub outbox: Vec<UnconfirmedMessage>,
     /// The last private message from each sender, the one with the oldest last message first: at most
@@ -518,6 +520,7 @@ impl Restored {
             pending: BTreeMap::new(),
             former: BTreeMap::new(),
             unsent: Vec::new(),
+            senders: BTreeMap::new(),
             outbox: Vec::new(),
             last_private: Vec::new(),
             unshown: Vec::new(),

@@ -37,6 +37,7 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::identity::UserKey;
+use decury::group::HistoryBounds;
 
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use files::{FileReply, FileTask, FoundFile};
@@ -208,12 +209,13 @@ impl Session {
     }
 
     /// Returns to the groups of a former session.
-    fn restore(&mut self, now: Instant, restored: Restored) {
+    fn restore(&mut self, now: Instant, mut restored: Restored) {
         // The endpoint remembers a limited number of groups, so those that this node returns to come first.
         let mut former = restored.former;
         let returning = restored.groups.iter().filter_map(|place| former.remove_entry(&place.group));
         for (group, former) in returning.collect::<Vec<_>>().into_iter().chain(former) {
-            self.core.endpoint.remember(group, former);
+            let senders = restored.senders.remove(&group).unwrap_or_default();
+            self.core.endpoint.remember_in_order(group, former, senders);
         }
         for journal_record::StoredGroup { group, order, key } in restored.groups {
             self.core.secrets.set(group, key, order);
@@ -344,6 +346,12 @@ impl Session {
     /// Whether events are queued, including those that wait for durable records.
     pub fn has_events(&self) -> bool {
         self.core.queued() > 0
+    }
+
+    /// Shrinks the tables of groups' histories and of private senders, so that a simulation overflows them.
+    pub fn set_bounds(&mut self, history: HistoryBounds, private_senders: usize) {
+        self.core.endpoint.set_history_bounds(history);
+        self.core.journal.limit_senders(private_senders);
     }
 
     /// Announces only these capabilities to peers and trackers, as an earlier version would. Call this first.

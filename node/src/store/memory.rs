@@ -6,9 +6,11 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
-use decury::base::limits::{GROUPS_MAX, STORE_BYTES, STORE_MESSAGES};
-use decury::endpoint::{Former, StoredMessage};
+use decury::base::limits::{GROUPS_MAX, KNOWN_SENDERS_MAX, STORE_BYTES, STORE_MESSAGES};
+use decury::base::recent::Recent;
+use decury::endpoint::{Former, Known, StoredMessage};
 use decury::identity::{GroupKey, UserSecret};
+use decury::membership::KnownSenders;
 use decury::order::Order;
 
 use crate::model::journal_record::{
@@ -18,7 +20,7 @@ use crate::model::journal_record::{
 use crate::model::{Chat, JournalRecord, Original, Restored, Review, StoreReply};
 use conversation::StoredChat;
 
-/// The number of conversations with stored messages.
+/// The number of conversations with stored messages. The one that has been silent longest goes first.
 const CHATS_MAX: usize = 4 * GROUPS_MAX;
 
 /// A session's records in memory.
@@ -26,8 +28,9 @@ const CHATS_MAX: usize = 4 * GROUPS_MAX;
 pub struct Memory {
     me: UserName,
     restored: Restored,
-    chats: BTreeMap<Chat, StoredChat>,
+    chats: Recent<Chat, StoredChat>,
     reviews: Vec<Review>,
+    known: BTreeMap<GroupName, KnownSenders>,
     /// The latest messages of each group, for other members.
     recent: BTreeMap<GroupName, RecentMessages>,
     /// The messages that the user may not have seen.
@@ -48,8 +51,9 @@ impl Memory {
         Memory {
             me,
             restored: Restored::nothing(user),
-            chats: BTreeMap::new(),
+            chats: Recent::new(CHATS_MAX),
             reviews: Vec::new(),
+            known: BTreeMap::new(),
             recent: BTreeMap::new(),
             unshown: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -59,6 +63,11 @@ impl Memory {
     /// Returns the state that a session starts with.
     pub fn restored(&self) -> Restored {
         let mut restored = self.restored.clone();
+        for (&group, known) in &self.known {
+            let new = || Former::nothing(GroupId::of(group, Order::default()));
+            restored.former.entry(group).or_insert_with(new).known = Known::clone(known);
+            restored.senders.insert(group, known.senders());
+        }
         for place in &self.restored.groups {
             if let Some(former) = restored.former.get_mut(&place.group) {
                 let recent = self.recent.get(&place.group);
@@ -113,11 +122,11 @@ impl Memory {
             JournalRecord::Delivered { group, message, caught_up, written_at } => {
                 return self.delivered(at, group, *message, caught_up, written_at);
             }
-            JournalRecord::Known { group, last } => note_known(restored, group, &last),
             JournalRecord::Unsent { kept, added } => {
                 restored.unsent.truncate(kept);
                 restored.unsent.extend(added);
             }
+            JournalRecord::Known { group, last } => self.note_known(group, &last),
             JournalRecord::PrivateSent { to, id, text } => {
                 restored.outbox.push(UnconfirmedMessage { to, id, text: text.clone() });
                 return self.add_message(
@@ -176,7 +185,7 @@ impl Memory {
     ) -> bool {
         // A record about what is known follows history.
         if !caught_up {
-            note_known(&mut self.restored, group, &[message.id]);
+            self.note_known(group, &[message.id]);
         }
         let is_new = self.add_message(Chat::Group(group), &message, at, caught_up, written_at);
         if is_new {
@@ -249,6 +258,13 @@ impl Memory {
         }
     }
 
+    /// Notes these messages of a group, and all earlier ones of their senders, as known.
+    fn note_known(&mut self, group: GroupName, last: &[MessageId]) {
+        let known = self.known.entry(group).or_default();
+        known.note(last.iter().map(|id| (id.sender, id.count)));
+        known.forget(KNOWN_SENDERS_MAX, |_| false);
+    }
+
     fn note_shown(&mut self, chat: Chat, id: MessageId) {
         if let Some(unshown) = self.unshown.get_mut(&chat)
             && let Some(place) = unshown.iter().position(|message| message.id == id)
@@ -268,14 +284,12 @@ impl Memory {
         caught_up: bool,
         written_at: Option<u64>,
     ) -> bool {
-        if self.chats.len() >= CHATS_MAX && !self.chats.contains_key(&chat) {
-            self.chats.pop_first();
-        }
-        let stored = self.chats.entry(chat).or_insert_with(|| StoredChat::new(chat));
+        let mut stored = self.chats.remove(&chat).unwrap_or_else(|| StoredChat::new(chat));
         let is_new = !stored.has(message.id);
         if is_new {
             self.reviews.extend(stored.add(message, at, caught_up, written_at));
         }
+        self.chats.insert(chat, stored);
         is_new
     }
 
@@ -302,7 +316,7 @@ impl Memory {
 
     /// Finds one message, and the highest version among the user's own amendments of it.
     pub fn look_up(&self, lookup: Lookup) -> Option<(Original, u64)> {
-        self.chats.values().find_map(|stored| stored.look_up(self.me, &lookup))
+        self.chats.iter().find_map(|(_, stored)| stored.look_up(self.me, &lookup))
     }
 
     fn note_unshown(&mut self, chat: Chat, message: StoredMessage) {
@@ -324,14 +338,4 @@ fn replace<T>(all: &mut Vec<T>, item: T, is_replaced: impl Fn(&T) -> bool) {
 fn stored(group: GroupName, order: Order, key: Option<GroupKey>) -> (StoredGroup, GroupId) {
     let place = StoredGroup { group, order, key };
     (place, place.id())
-}
-
-/// Notes these messages of a group, and all earlier ones of their senders, as known.
-fn note_known(restored: &mut Restored, group: GroupName, last: &[MessageId]) {
-    let new = || Former::nothing(GroupId::of(group, Order::default()));
-    let known = &mut restored.former.entry(group).or_insert_with(new).known;
-    for &MessageId { sender, count } in last {
-        let known = known.entry(sender).or_default();
-        *known = count.max(*known);
-    }
 }

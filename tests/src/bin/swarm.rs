@@ -13,7 +13,7 @@ use decury_tests::sim::people::{self, Reached};
 use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{panics, replica, report};
+use decury_tests::sim::{age, panics, replica, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -48,12 +48,23 @@ struct SwarmArgs {
     /// Simulate users of a secret group who amend messages and remove each other.
     #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas"])]
     people: bool,
+    /// Simulate a group that outgrows its tables of senders, stored messages and duplicates.
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people"])]
+    age: bool,
     /// Run the plan in this file once, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
     /// Write the first failing plan to this new file, for tests/regressions.
     #[arg(long, value_name = "FILE")]
     pin: Option<PathBuf>,
+}
+
+impl SwarmArgs {
+    /// Returns the option that selects a simulation without a plan.
+    fn kind(&self) -> Option<&'static str> {
+        let kinds = [("replicas", self.replicas), ("people", self.people), ("age", self.age)];
+        kinds.into_iter().find_map(|(kind, is_selected)| is_selected.then_some(kind))
+    }
 }
 
 /// The state that all threads share.
@@ -136,13 +147,14 @@ impl Swarm {
     fn work(&self) {
         while let Some(seed) = self.next_seed() {
             let pinned = self.pinned.as_deref().and_then(|text| PinnedPlan::parse(text).ok());
-            let drawn = || (!self.args.replicas && !self.args.people).then(|| Plan::from_seed(seed));
+            let drawn = || self.args.kind().is_none().then(|| Plan::from_seed(seed));
             let plan = pinned.map(|pinned| pinned.plan).or_else(drawn);
             let print = self.args.trace && !self.args.shrink;
             let outcome = match &plan {
                 Some(plan) if print => run::run_printed(plan),
                 Some(plan) => run::run(plan),
                 None if self.args.people => self.run_people(seed, print),
+                None if self.args.age => age::run(seed, print),
                 None => replica::run(seed, print),
             };
             self.done.fetch_add(1, Ordering::Relaxed);
@@ -174,7 +186,7 @@ impl Swarm {
         if !self.args.keep_going {
             self.stop.store(true, Ordering::Relaxed);
         }
-        let kind = if self.args.people { "people" } else { "replicas" };
+        let kind = self.args.kind().unwrap_or_default();
         match plan {
             Some(plan) => self.print_outcome(plan, outcome, failed.is_empty()),
             None => println!("{}\n", report::replay(&format!("--{kind} --seed {seed} --runs 1"))),

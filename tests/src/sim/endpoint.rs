@@ -16,6 +16,7 @@ use decury::base::time::Instant;
 use decury::endpoint::{
     Config, Endpoint, Event, JoinError, JoinGroup, MemberStatus, Message, SendError, Stats, ViewMember,
 };
+use decury::group::HistoryBounds;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
 
@@ -115,6 +116,7 @@ impl EndpointHost {
         };
         let mut endpoint = Endpoint::new(config, boot.now);
         endpoint.limit_capabilities(boot.capabilities);
+        endpoint.set_history_bounds(HistoryBounds { store, ..boot.bounds });
         EndpointHost {
             endpoint,
             incarnation: boot.incarnation(),

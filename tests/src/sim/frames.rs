@@ -308,7 +308,7 @@ fn describe_message(message: &BulkMessage) -> String {
                 .collect();
             format!("CUT {} {}", cut.attempt, priors.join("; "))
         }
-        BulkMessage::HistoryRequest(recall) => {
+        BulkMessage::HistoryRequest(recall) | BulkMessage::ComparingRequest(recall, _) => {
             let who = format!("{:?}", recall.scope);
             format!("RECALL before {} {who}, part {}, knows {}", recall.view, recall.part, recall.known.len())
         }

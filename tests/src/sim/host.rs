@@ -7,6 +7,7 @@ use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::LastAudit;
+use decury::group::HistoryBounds;
 use decury::machine::Wakeup;
 use decury_tracker::stream_machine::StreamId;
 use serde::{Deserialize, Serialize};
@@ -28,9 +29,17 @@ pub struct Habits {
     pub nudges: bool,
     /// Whether the host's programs announce no capabilities, like those of release 0.1.0.
     pub is_of_first_release: bool,
+    /// The number of senders in a digest, if it is so small that a young group overflows it.
+    pub digest: Option<usize>,
 }
 
 impl Habits {
+    /// Returns the sizes of the history's tables.
+    pub fn bounds(self) -> HistoryBounds {
+        let usual = HistoryBounds::default();
+        HistoryBounds { digest: self.digest.unwrap_or(usual.digest), ..usual }
+    }
+
     /// Returns the limit of the capabilities that the host's programs announce.
     pub fn capabilities(self) -> Capabilities {
         let all = decury::wire::CAPABILITIES.with(decury_tracker::protocol::stream::CAPABILITIES);

@@ -22,6 +22,7 @@
 //! faults exist at all) and turmoil's rules.
 
 mod adversary;
+pub mod age;
 pub mod checks;
 pub mod directory;
 pub mod endpoint;

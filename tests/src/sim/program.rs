@@ -7,6 +7,7 @@ use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, MemberStatus, Protection, Stats};
+use decury::group::HistoryBounds;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
@@ -190,6 +191,8 @@ pub struct Boot {
     pub protection: Protection,
     /// The limit of the capabilities that it announces.
     pub capabilities: Capabilities,
+    /// The sizes of its history's tables.
+    pub bounds: HistoryBounds,
     /// Seed for the random back-offs.
     pub seed: u64,
     /// The time by the host's clock.

@@ -184,7 +184,8 @@ impl World {
         let protection = Boot::protection(id, name, self.is_sealed, random);
         let incarnation = protection.incarnation();
         let (local, capabilities) = (host.habits.clock.local(now), host.habits.capabilities());
-        let boot = Boot { host: id, name, protection, capabilities, seed, now: local, disk };
+        let bounds = host.habits.bounds();
+        let boot = Boot { host: id, name, protection, capabilities, bounds, seed, now: local, disk };
         let remembers = match &boot.disk {
             Some(Disk::Node(disk)) => Some(HostEvent::Restored { former: disk.restored().former }),
             Some(Disk::Tracker(_)) | None => None,

@@ -7,6 +7,7 @@ mod pseudo_terminal;
 mod tmux;
 
 mod accounts;
+mod age;
 mod closed_tracker;
 mod crash;
 mod demo;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use decury_tests::sim::plan::{PinnedPlan, Plan};
-use decury_tests::sim::{people, report, run};
+use decury_tests::sim::{age, people, report, run};
 
 /// Runs a plan, which these options of `swarm` select.
 fn must_hold(plan: &Plan, options: &str) {
@@ -39,6 +39,15 @@ fn people_amend_messages_and_remove_each_other_under_faults() {
     }
     for situation in ["texts after a removal", "removals resisted", "amendments", "withdrawn texts"] {
         assert!(reached.contains_key(situation), "no run has {situation}");
+    }
+}
+
+#[test]
+fn groups_outgrow_their_tables() {
+    for seed in 1..=3 {
+        let outcome = age::run(seed, false);
+        let replay = report::replay(&format!("--age --seed {seed} --runs 1"));
+        assert!(outcome.violation.is_none() && outcome.delivered > 0, "{outcome:?}\n{replay}");
     }
 }
 

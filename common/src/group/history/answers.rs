@@ -70,6 +70,12 @@ impl HistoryAnswers {
         }
     }
 
+    /// Drops the first `count` messages of the current answer.
+    pub(super) fn skip(&mut self, count: usize) {
+        self.current.rotate_left(count);
+        self.truncate(self.current.len() - count);
+    }
+
     /// Ends the current answer. One that only repeats another is dropped, so that later sources still have room.
     pub(super) fn end_current(&mut self, is_finished: bool) {
         let has_all = |answer: &SourceAnswer| {

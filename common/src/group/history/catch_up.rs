@@ -5,20 +5,27 @@
 //! side for all messages that it lacks. If the asked one did not store all messages that it knew of, the next is asked.
 //! Newcomers that were in the group before may have kept messages that this side never received: they are asked while a
 //! message is missing. So are the members of its own side, which may have read a message from a mailbox.
+//!
+//! A request names what the member knows in a digest. In a group that has outgrown those, the two compare senders first.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::answers::HistoryAnswers;
 use super::check::HistoryCheck;
-use super::store::StoredMessage;
+use super::comparison::{Comparing, Listed};
+use super::settings::HistorySettings;
+use super::store::{History, StoredMessage};
 use crate::base::id::{GroupId, Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::HISTORY_MAX;
 use crate::base::time::Instant;
 use crate::group::Group;
-use crate::membership::{Installed, Known, View, digest, note, note_received};
+use crate::membership::{Installed, Known, KnownSenders, View, latest};
 use crate::mesh::Mesh;
-use crate::wire::membership::{HistoryChunk, HistoryMessage, HistoryRequest, HistoryScope};
+use crate::wire::LONG_HISTORY;
+use crate::wire::membership::{
+    BulkMessage, Comparison, HistoryChunk, HistoryMessage, HistoryRequest, HistoryScope,
+};
 
 /// Interval at which an unanswered request is repeated.
 const ASK_REPEAT: Duration = Duration::from_millis(100);
@@ -52,6 +59,7 @@ impl Sources {
         installed: &Installed,
         former: Option<ViewId>,
         me: MemberId,
+        digest_max: usize,
     ) -> Option<Sources> {
         let members = || installed.view.members.iter().zip(&installed.origins).filter(|(m, _)| m.id != me);
         let origins: BTreeSet<ViewId> = members().filter_map(|(_, &origin)| origin).collect();
@@ -71,7 +79,7 @@ impl Sources {
             None => Default::default(),
             Some(_) => (side(&|origin| origin.is_none()), side(&|origin| origin == former)),
         };
-        let known = installed.known.iter().copied().collect();
+        let known = latest(&installed.known, digest_max).iter().copied().collect();
         let (view, is_new) = (installed.view.id, former.is_none());
         let members = installed.view.members.iter().map(|member| (member.id, member.name)).collect();
         let is_any = !is_new || !others.is_empty();
@@ -88,10 +96,13 @@ impl Sources {
         }
     }
 
-    /// Whether to ask at all. Newcomers and mates say beforehand what they know.
-    pub(in crate::group) fn may_have_news(&self, known: &Known) -> bool {
-        let lacks = |(sender, count): (&MemberId, &u64)| known.get(sender).unwrap_or(&0) < count;
-        !self.others.is_empty() || self.known.iter().any(lacks)
+    /// Whether to ask at all. Newcomers and mates say beforehand what they know, as far as a digest holds it.
+    pub(in crate::group) fn may_have_news(&self, history: &History) -> bool {
+        let lacks = |(&sender, &count): (&MemberId, &u64)| !history.known().covers(sender, count);
+        let is_cut_short = self.known.len() >= history.settings.bounds.digest;
+        !self.others.is_empty()
+            || self.known.iter().any(lacks)
+            || (is_cut_short && !self.newcomers.is_empty())
     }
 }
 
@@ -101,6 +112,7 @@ pub(in crate::group) struct CatchUp {
     view: ViewId,
     members: BTreeMap<MemberId, UserName>,
     scope: HistoryScope,
+    settings: HistorySettings,
     /// The members left to ask on each side; the last two sides are the newcomers and this member's own.
     sides: Vec<VecDeque<Incarnation>>,
     /// Other sides of which no member has sent everything it had.
@@ -108,18 +120,20 @@ pub(in crate::group) struct CatchUp {
     /// The side whose first member is being asked.
     asking: Option<usize>,
     /// Messages that this member knew before. The sources leave them out, unless it has kept none of them.
-    known: Known,
+    known: KnownSenders,
     /// Messages that at least one member knew at the install.
     wanted: Known,
     /// Messages known to the sources that have sent everything.
-    claimed: Known,
+    claimed: KnownSenders,
     answers: HistoryAnswers,
     /// Checks who wrote the messages of the current answer.
     check: HistoryCheck,
     /// Messages that the current source need not send.
-    digest: Known,
+    digest: KnownSenders,
+    /// The comparison with the current source, if there is one.
+    comparing: Option<Comparing>,
     /// Messages that the current source knew.
-    source_knew: Known,
+    source_knew: KnownSenders,
     part: u32,
     ask_at: Instant,
     /// Whether the current part has been requested.
@@ -136,7 +150,7 @@ pub(in crate::group) struct RecoveredHistory {
     /// In the order in which the others delivered them, with each sender's messages in sequence.
     pub(in crate::group) entries: Vec<StoredMessage>,
     /// Messages known to the sources that sent everything. The missing ones will not come any more.
-    pub(in crate::group) claimed: Known,
+    pub(in crate::group) claimed: KnownSenders,
     /// Whether messages may be missing: no longer stored, or known only to members out of reach.
     pub(in crate::group) has_gap: bool,
 }
@@ -145,18 +159,18 @@ pub(in crate::group) struct RecoveredHistory {
 #[derive(Debug)]
 pub(in crate::group) struct DueRequest {
     pub(in crate::group) to: Incarnation,
-    pub(in crate::group) request: HistoryRequest,
+    pub(in crate::group) request: BulkMessage,
     /// Whether the same request has had no answer before.
     pub(in crate::group) is_repeated: bool,
 }
 
 impl CatchUp {
-    /// Starts the requests; `known` is what this member knows after all deliveries before that view, and
-    /// `is_continued` whether it continues an earlier stay.
-    pub(in crate::group) fn new(now: Instant, sources: Sources, known: Known, is_continued: bool) -> CatchUp {
-        let scope = sources.scope(is_continued);
-        let Sources { view, others: mut sides, newcomers, mates, known: wanted, members, check, .. } =
+    /// Starts the requests. `history` has all that this member has delivered before that view.
+    pub(in crate::group) fn new(now: Instant, sources: Sources, history: &History) -> CatchUp {
+        let scope = sources.scope(history.is_complete());
+        let Sources { view, others: mut sides, newcomers, mates, known: wanted, members, mut check, .. } =
             sources;
+        check.begun = history.unsigned();
         let silent = (0..sides.len()).collect();
         sides.extend([newcomers, mates]);
         let mut catch_up = CatchUp {
@@ -166,13 +180,15 @@ impl CatchUp {
             silent,
             sides,
             asking: None,
-            known,
+            settings: history.settings,
+            known: history.known().clone(),
             wanted,
-            claimed: Known::new(),
+            claimed: KnownSenders::default(),
             answers: HistoryAnswers::default(),
             check,
-            digest: Known::new(),
-            source_knew: Known::new(),
+            digest: KnownSenders::default(),
+            source_knew: KnownSenders::default(),
+            comparing: None,
             part: 0,
             ask_at: now,
             is_asked: false,
@@ -196,20 +212,44 @@ impl CatchUp {
             return;
         };
         let Some(known) = chunk.known else { return self.give_up_source(now) };
-        note(&mut self.source_knew, known, |member| self.members.contains_key(&member));
+        self.source_knew.note(known.iter().copied());
+        self.source_knew.forget(self.settings.bounds.senders, |member| self.members.contains_key(&member));
+        if let Some(comparing) = &mut self.comparing {
+            if comparing.is_listing() {
+                return match comparing.handle_senders(&self.digest, &known, chunk.more) {
+                    Listed::Continues => self.ask(now),
+                    Listed::NoNews => self.finish_source(now, side),
+                    Listed::Invalid => self.give_up_source(now),
+                };
+            }
+            if let Some(last) = chunk.said.last() {
+                comparing.continue_after(last.id);
+            }
+        }
         let before = self.answers.len();
-        chunk.said.into_iter().for_each(|said| self.take(said));
+        for said in chunk.said {
+            self.take(said);
+        }
         self.check.check(self.answers.current());
-        if !chunk.more || (self.scope == HistoryScope::Latest && self.answers.len() >= HISTORY_MAX) {
-            self.silent.remove(&side);
-            let knew = std::mem::take(&mut self.source_knew);
-            note(&mut self.claimed, knew, |member| self.members.contains_key(&member));
-            self.next_source(now, true);
+        if !chunk.more {
+            self.finish_source(now, side);
         } else if self.answers.len() == before {
             self.give_up_source(now);
         } else {
             self.ask(now);
         }
+    }
+
+    /// Moves on from a source that has sent everything.
+    fn finish_source(&mut self, now: Instant, side: usize) {
+        if self.scope == HistoryScope::Latest {
+            let payloads = self.answers.current().iter().map(|entry| &entry.payload);
+            let surplus = self.settings.start_of_last(HISTORY_MAX, payloads);
+            self.answers.skip(surplus);
+        }
+        self.silent.remove(&side);
+        self.claimed.note(self.source_knew.by_age().iter().copied());
+        self.next_source(now, true);
     }
 
     /// Stores a message if it is new and there is room.
@@ -218,7 +258,7 @@ impl CatchUp {
         if !self.answers.has_room() || said.id.count <= known {
             return;
         }
-        self.digest.insert(said.id.sender, said.id.count);
+        self.digest.note([(said.id.sender, said.id.count)]);
         self.answers.push(StoredMessage::from_wire(said));
     }
 
@@ -248,16 +288,44 @@ impl CatchUp {
                 self.give_up_source(now);
                 continue;
             }
+            let compares = mesh.understands(source, LONG_HISTORY);
+            // An earlier release would send much of its store again, so it is asked only for a reason.
+            if compares == Some(false) && self.is_old() && !self.is_asked && self.is_precaution(side) {
+                self.give_up_source(now);
+                continue;
+            }
             if self.ask_at > now {
                 return None;
             }
             self.ask_at = now + ASK_REPEAT;
             self.is_repeated = std::mem::replace(&mut self.is_asked, true);
-            let (view, part, scope, known) = (self.view, self.part, self.scope, digest(&self.digest));
-            let request = HistoryRequest { view, part, scope, known };
-            return Some(DueRequest { to: source, request, is_repeated: self.is_repeated });
+            // The form of the request must wait until the source's capabilities are known.
+            if self.is_old() && self.comparing.is_none() && compares? {
+                self.comparing = Some(Comparing::new(&self.digest, self.settings.bounds.senders));
+            }
+            return Some(DueRequest { to: source, request: self.request(), is_repeated: self.is_repeated });
         }
         None
+    }
+
+    /// Whether the group may have had more senders than a digest holds.
+    fn is_old(&self) -> bool {
+        self.known.len() + self.wanted.len() >= self.settings.bounds.digest
+    }
+
+    /// Whether this side is asked although no message is known to be missing.
+    fn is_precaution(&mut self, side: usize) -> bool {
+        !self.silent.contains(&side) && self.answers.current().is_empty() && !self.has_holes()
+    }
+
+    fn request(&self) -> BulkMessage {
+        let named = self.comparing.as_ref().map_or(&self.digest, |comparing| &comparing.partly_known);
+        let known = named.digest(self.settings.bounds.digest);
+        let request = HistoryRequest { view: self.view, part: self.part, scope: self.scope, known };
+        match &self.comparing {
+            Some(comparing) => BulkMessage::ComparingRequest(request, comparing.request.clone()),
+            None => BulkMessage::HistoryRequest(request),
+        }
     }
 
     /// Returns the current source, if it has not answered in time.
@@ -292,7 +360,7 @@ impl CatchUp {
     /// would then be delivered out of order.
     fn give_up_source(&mut self, now: Instant) {
         let mut reach = self.reach();
-        note(&mut reach, self.claimed.clone(), |_| true);
+        reach.note(self.claimed.by_age().iter().copied());
         let is_in_order = |entry: &&StoredMessage| reach.get(&entry.id.sender) >= Some(&entry.id.count);
         let in_order = self.answers.current().iter().take_while(is_in_order).count();
         self.answers.truncate(in_order);
@@ -316,17 +384,22 @@ impl CatchUp {
     /// Turns to the next source.
     ///
     /// The first choice is a side of which no member has sent everything. After that it is any member, while messages
-    /// are missing.
+    /// are missing. A full digest may not show all that the newcomers have, so then each of them is asked.
     fn begin(&mut self, now: Instant) {
         let is_left = |side: &usize| !self.sides[*side].is_empty();
         self.asking = self.silent.iter().copied().find(is_left).or_else(|| {
             let left = (0..self.sides.len()).find(is_left)?;
             (self.scope != HistoryScope::Latest && self.has_holes()).then_some(left)
         });
-        self.source_knew.clear();
+        if self.asking.is_none() && self.wanted.len() >= self.settings.bounds.digest {
+            let newcomers = self.sides.len() - 2;
+            self.asking = Some(newcomers).filter(is_left);
+        }
+        self.source_knew = KnownSenders::default();
+        self.comparing = None;
         let is_for_holes = self.asking.is_some_and(|side| !self.silent.contains(&side));
         self.digest = match self.scope {
-            HistoryScope::Latest => Known::new(),
+            HistoryScope::Latest => KnownSenders::default(),
             HistoryScope::Missed => self.known.clone(),
             // Only the messages around those that fill a hole show where these belong.
             HistoryScope::Side if is_for_holes && self.answers.has_room_for_store() => self.known.clone(),
@@ -342,9 +415,9 @@ impl CatchUp {
     }
 
     /// Returns how far each member's known and received messages reach without a gap.
-    fn reach(&self) -> Known {
+    fn reach(&self) -> KnownSenders {
         let mut reach = self.known.clone();
-        note_received(&mut reach, &self.answers.ids());
+        reach.note_received(&self.answers.ids());
         reach
     }
 
@@ -355,9 +428,9 @@ impl CatchUp {
         match self.scope {
             HistoryScope::Latest if self.known.is_empty() => false,
             HistoryScope::Latest => self.claimed.iter().any(lacks),
-            HistoryScope::Missed => self.wanted.iter().chain(&self.claimed).any(lacks),
+            HistoryScope::Missed => self.wanted.iter().chain(self.claimed.iter()).any(lacks),
             HistoryScope::Side => {
-                self.wanted.iter().chain(&self.claimed).any(lacks)
+                self.wanted.iter().chain(self.claimed.iter()).any(lacks)
                     || self.answers.ids().iter().map(|id| (&id.sender, &id.count)).any(lacks)
             }
         }
@@ -369,8 +442,10 @@ impl Group {
     pub(in crate::group) fn handle_history_request(
         &mut self,
         now: Instant,
+        mesh: &Mesh,
         from: Incarnation,
         request: &HistoryRequest,
+        comparison: Option<&Comparison>,
     ) {
         let Some(view) = self.membership.view() else { return };
         let is_member = view.rank_of_node(from).is_some();
@@ -381,7 +456,8 @@ impl Group {
         let is_unread = self.deliveries.has_event();
         if may_answer && !(is_unread && self.deliveries.history.labels.are_awaited(now, request.view)) {
             let history = &mut self.deliveries.history;
-            self.membership.send_history(from, || history.answer(now, request));
+            let takes_more = mesh.understands(from, LONG_HISTORY) == Some(true);
+            self.membership.send_history(from, || history.answer(now, request, comparison, takes_more));
         }
     }
 
@@ -400,7 +476,7 @@ impl Group {
     pub(in crate::group) fn advance_catch_up(&mut self, now: Instant, mesh: &Mesh) {
         let Some(view) = self.membership.view() else { return };
         if let Some(DueRequest { to, request, is_repeated }) = self.deliveries.advance(now, mesh, view) {
-            self.membership.request_history(to, request, is_repeated);
+            self.membership.request_history(to, &request, is_repeated);
         }
         self.learn_counts();
     }
@@ -409,7 +485,10 @@ impl Group {
     fn learn_counts(&mut self) {
         let (Some(view), known) = (self.membership.view(), self.deliveries.history.known()) else { return };
         let counts = view.members.iter().filter_map(|member| Some((member.id, *known.get(&member.id)?)));
-        note(&mut self.before, counts, |_| true);
+        for (member, count) in counts {
+            let before = self.before.entry(member).or_default();
+            *before = count.max(*before);
+        }
     }
 }
 

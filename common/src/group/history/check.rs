@@ -1,11 +1,11 @@
 //! Checks who wrote the messages that another member sends as history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::store::StoredMessage;
+use super::store::{StoredBatch, StoredMessage};
 use crate::base::id::{GroupId, MemberId};
 use crate::identity::{Author, Member, MessageHash, UserKey};
-use crate::membership::View;
+use crate::membership::{View, latest};
 
 /// Checks the signatures in one list of messages, while it grows.
 #[derive(Clone, Debug)]
@@ -16,6 +16,10 @@ pub(in crate::group) struct HistoryCheck {
     keys: BTreeMap<MemberId, UserKey>,
     /// The positions of each author's messages since its last signature.
     unsigned: BTreeMap<MemberId, Vec<usize>>,
+    /// The authors of which the list has had a signature.
+    signed: BTreeSet<MemberId>,
+    /// The messages that this member has of runs whose signatures it lacks.
+    pub(in crate::group) begun: BTreeMap<MemberId, Vec<StoredBatch>>,
     /// Number of messages in the list that are checked.
     checked: usize,
 }
@@ -24,11 +28,19 @@ impl HistoryCheck {
     pub(in crate::group) fn new(lineage: Vec<GroupId>, view: &View) -> HistoryCheck {
         let key = |member: &Member| Some(member.proof.as_ref()?.certificate.user);
         let keys = view.members.iter().filter_map(|member| Some((member.id, key(member)?)));
-        HistoryCheck { lineage, keys: keys.collect(), unsigned: BTreeMap::new(), checked: 0 }
+        HistoryCheck {
+            lineage,
+            keys: keys.collect(),
+            unsigned: BTreeMap::new(),
+            signed: BTreeSet::new(),
+            begun: BTreeMap::new(),
+            checked: 0,
+        }
     }
 
     /// Begins a new list.
     pub(super) fn restart(&mut self) {
+        self.signed.clear();
         self.unsigned.clear();
         self.checked = 0;
     }
@@ -41,26 +53,39 @@ impl HistoryCheck {
             run.push(position);
             if list[position].proof.is_some() {
                 let run = std::mem::take(run);
-                _ = self.lineage.iter().any(|&group| self.check_run(group, list, &run));
+                // Only an author's first signature in the list can reach back before it.
+                let is_first = self.signed.insert(id.sender);
+                let begun = self.begun.get(&id.sender).filter(|_| is_first).map_or(&[][..], Vec::as_slice);
+                _ = self.lineage.iter().any(|&group| self.check_run(group, begun, list, &run));
             }
         }
         self.checked = list.len();
     }
 
     /// Checks the signature of the last of these messages, which all have the same sender. Returns whether it fits.
-    fn check_run(&self, group: GroupId, list: &mut [StoredMessage], run: &[usize]) -> bool {
+    fn check_run(
+        &self,
+        group: GroupId,
+        begun: &[StoredBatch],
+        list: &mut [StoredMessage],
+        run: &[usize],
+    ) -> bool {
         let last = run.last().and_then(|&last| list.get(last));
         let Some((last, proof)) = last.and_then(|last| Some((last, last.proof.clone()?))) else {
             return false;
         };
-        let Some(covered) = run.len().checked_sub(usize::from(proof.messages)).map(|first| &run[first..])
-        else {
-            return false;
-        };
+        let covered = latest(run, usize::from(proof.messages));
         let author = Author { group, member: last.id.sender, name: last.from };
-        let Some(first) = covered.first().map(|&first| list[first].id.count) else { return false };
+        let Some(listed) = covered.first().map(|&first| list[first].id.count) else { return false };
+        let first = listed.saturating_sub(u64::from(proof.messages) - covered.len() as u64);
         let mut hash = MessageHash::new(&author, first);
-        for (count, message) in (first..=last.id.count).zip(covered.iter().map(|&position| &list[position])) {
+        for message in begun.iter().cloned().flatten() {
+            if (first..listed).contains(&message.id.count) {
+                hash.add(&message.payload);
+            }
+        }
+        for (count, message) in (listed..=last.id.count).zip(covered.iter().map(|&position| &list[position]))
+        {
             if message.id.count != count || message.from != author.name {
                 return false;
             }

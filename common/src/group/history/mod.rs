@@ -6,6 +6,8 @@
 mod answers;
 pub(super) mod catch_up;
 pub(super) mod check;
+mod comparison;
 pub(super) mod merge;
 pub(super) mod proofs;
+pub(super) mod settings;
 pub(super) mod store;

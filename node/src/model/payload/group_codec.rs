@@ -53,6 +53,11 @@ pub(crate) fn encode_extra(extra: &Extra) -> Bytes {
     with_kind(EXTRA, &extra.encode())
 }
 
+/// Whether a message is a line of the conversation, unlike an amendment or a title.
+pub(crate) fn is_line(payload: &Bytes) -> bool {
+    !extra(payload).is_some_and(|extra| extra.is_hidden())
+}
+
 /// Returns such a content, if the message has one.
 pub(crate) fn extra(payload: &Bytes) -> Option<Extra> {
     payload.first().filter(|kind| **kind == EXTRA).and_then(|_| Extra::decode(&payload.slice(1..)))

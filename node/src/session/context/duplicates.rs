@@ -1,8 +1,7 @@
 //! Detects duplicates of private messages, so that each is shown only once.
 
-use std::collections::BTreeMap;
-
 use decury::base::id::{MemberId, MessageId, UserName};
+use decury::base::recent::Recent;
 
 use crate::model::journal_record::SENDERS_MAX;
 
@@ -17,8 +16,6 @@ struct Last {
     before: u64,
     /// The conversation it came in, if that was in this run.
     conversation: Option<MemberId>,
-    /// When it came, by [`DuplicateFilter::clock`].
-    age: u64,
 }
 
 /// The last message from each sender. If there are too many senders, the one whose last message is oldest is forgotten.
@@ -29,23 +26,23 @@ struct Last {
 /// Within one conversation numbers only rise. A lower one there shows that the last one was forged, and replaces it:
 /// otherwise one forged number would make duplicates of all that follows. In a later conversation, a number that the last
 /// one has skipped is new too.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct DuplicateFilter {
-    last: BTreeMap<SenderRun, Last>,
-    by_age: BTreeMap<u64, SenderRun>,
-    /// The number of messages that were not duplicates.
-    clock: u64,
+    last: Recent<SenderRun, Last>,
 }
 
 impl DuplicateFilter {
     /// Creates a filter that knows these messages, the oldest first.
     pub(crate) fn new(last_private: &[(UserName, MessageId)]) -> DuplicateFilter {
-        let mut filter = DuplicateFilter::default();
-        for &(from, id) in last_private {
-            filter.insert(from, id, None);
+        let mut last = Recent::new(SENDERS_MAX);
+        for &(from, MessageId { sender, count }) in last_private {
+            last.insert((from, sender), Last { count, before: count, conversation: None });
         }
-        filter.last.values_mut().for_each(|last| last.before = last.count);
-        filter
+        DuplicateFilter { last }
+    }
+
+    pub(crate) fn set_limit(&mut self, senders: usize) {
+        self.last.set_limit(senders);
     }
 
     /// Whether a message has come before.
@@ -69,18 +66,7 @@ impl DuplicateFilter {
             return is_skipped;
         }
         let before = last.map_or(0, |last| last.count.min(id.count));
-        self.clock += 1;
-        self.last.insert(sender, Last { count: id.count, before, conversation, age: self.clock });
-        self.by_age.insert(self.clock, sender);
-        match last {
-            Some(last) => _ = self.by_age.remove(&last.age),
-            None if self.last.len() > SENDERS_MAX => {
-                if let Some((_, oldest)) = self.by_age.pop_first() {
-                    self.last.remove(&oldest);
-                }
-            }
-            None => {}
-        }
+        self.last.insert(sender, Last { count: id.count, before, conversation });
         true
     }
 }
@@ -97,7 +83,7 @@ mod tests {
 
     #[test]
     fn a_message_is_new_once() {
-        let mut filter = DuplicateFilter::default();
+        let mut filter = DuplicateFilter::new(&[]);
         let ann = "ann".parse().unwrap();
         let counts = [1, 1, 3, 2, 3, 4];
         assert_eq!(
@@ -110,7 +96,7 @@ mod tests {
 
     #[test]
     fn a_forged_number_counts_until_the_next_message_of_its_conversation() {
-        let mut filter = DuplicateFilter::default();
+        let mut filter = DuplicateFilter::new(&[]);
         let ann = "ann".parse().unwrap();
         let [one, other] = [1, 2].map(|join| Some(MemberId { join, ..id(1, 0).sender }));
         assert!(filter.insert(ann, id(1, 1), one) && filter.insert(ann, id(1, u64::MAX), one));
@@ -133,7 +119,7 @@ mod tests {
 
     #[test]
     fn the_sender_whose_last_message_is_oldest_is_forgotten_whatever_its_name() {
-        let mut filter = DuplicateFilter::default();
+        let mut filter = DuplicateFilter::new(&[]);
         let [ann, zoe] = ["ann", "zoe"].map(|name| name.parse().unwrap());
         assert!(filter.insert(zoe, id(0, 1), None) && filter.insert(zoe, id(1, 1), None));
         for run in 2..SENDERS_MAX as u64 {
@@ -146,7 +132,7 @@ mod tests {
                 && !filter.insert(zoe, id(0, 2), None)
                 && !filter.insert(zoe, id(2, 1), None)
         );
-        assert_eq!(filter.last.len(), SENDERS_MAX);
+        assert_eq!(filter.last.iter().count(), SENDERS_MAX);
         assert!(filter.insert(zoe, id(1, 1), None), "the oldest is forgotten");
     }
 }

@@ -49,6 +49,11 @@ impl Journal {
         }
     }
 
+    /// Changes the number of senders whose private messages are recognised as duplicates.
+    pub(crate) fn limit_senders(&mut self, limit: usize) {
+        self.duplicates.set_limit(limit);
+    }
+
     /// Returns the next task for the store.
     pub(crate) fn poll_task(&mut self) -> Option<StoreTask> {
         self.tasks.pop_front()

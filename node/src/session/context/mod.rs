@@ -32,6 +32,7 @@ use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::model::invitation::most_useful;
+use crate::model::payload::group_codec;
 use crate::model::payload::{self, private_codec};
 use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
 pub use config::{SessionConfig, TrackerChoice};
@@ -99,6 +100,7 @@ impl Core {
             seed: config.seed,
         };
         let mut endpoint = Endpoint::new(endpoint, now);
+        endpoint.count_history_by(group_codec::is_line);
         endpoint.expect_user(config.name, restored.user.key());
         let (certificate, protection) = match &config.protection {
             Protection::Sealed(keys) => {

@@ -5,8 +5,9 @@ use std::net::SocketAddr;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Known, StoredMessage};
+use decury::endpoint::StoredMessage;
 use decury::identity::GroupKey;
+use decury::membership::KnownSenders;
 use decury::order::Order;
 use decury_tracker::protocol::token::TrackerToken;
 use rusqlite::{Error, Statement, ToSql, Transaction, params};
@@ -38,7 +39,7 @@ struct StoredChat {
     number: i64,
     last: i64,
     bytes: u64,
-    known: Known,
+    known: KnownSenders,
     is_changed: bool,
     /// Whether an amendment may have come before its message.
     has_amendments: bool,
@@ -47,8 +48,7 @@ struct StoredChat {
 impl StoredChat {
     /// Notes this message and all earlier ones of its sender as known.
     fn note_known(&mut self, MessageId { sender, count }: MessageId) {
-        let last = self.known.entry(sender).or_default();
-        *last = count.max(*last);
+        self.known.note([(sender, count)]);
         self.is_changed = true;
     }
 
@@ -374,7 +374,7 @@ impl<'a> Batch<'a> {
                         number,
                         last,
                         bytes,
-                        known: Known::new(),
+                        known: KnownSenders::default(),
                         is_changed: false,
                         has_amendments: row.get(3)?,
                     })
@@ -386,7 +386,7 @@ impl<'a> Batch<'a> {
 
     /// Writes the changed rows of the conversations, and deletes the oldest messages of those that are too large.
     fn settle(&mut self) -> Result<(), Error> {
-        let at = self.next_recency()?;
+        let mut at = self.next_recency()?;
         let mut update = self.transaction.prepare("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;
         let mut know = self.transaction.prepare(
             "INSERT INTO known VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE \
@@ -399,13 +399,15 @@ impl<'a> Batch<'a> {
                 trim(self.transaction, stored, self.history)?;
             }
             update.execute(params![stored.last, stored.bytes.cast_signed(), stored.number])?;
-            for (sender, count) in std::mem::take(&mut stored.known) {
+            for &(sender, count) in std::mem::take(&mut stored.known).by_age().iter() {
+                at = at.saturating_add(1);
                 let (incarnation, joined, count) = id_columns(MessageId { sender, count });
                 know.execute(params![stored.number, incarnation, joined, count, at])?;
             }
             stored.is_changed = false;
         }
         drop((update, know));
+        self.cache.recency = Some(at);
         if has_private { self.trim_private() } else { Ok(()) }
     }
 

@@ -8,8 +8,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::limits::{STORE_BYTES, STORE_MESSAGES};
+use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::base::limits::{KNOWN_SENDERS_MAX, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury_cli::database::{DatabaseError, explain};
@@ -32,9 +32,6 @@ use crate::model::journal_record::{
 };
 use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
-
-/// The number of members of one group whose last message is remembered.
-const KNOWN_MAX: usize = 1_024;
 
 /// The open file.
 #[derive(Debug)]
@@ -209,6 +206,7 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         port: port.into_iter().next(),
         former: former(db)?,
         unsent: unsent(db)?,
+        senders: senders(db)?,
         outbox,
         last_private,
         unshown: unshown(db, me)?,
@@ -305,6 +303,17 @@ fn former(db: &Connection) -> Result<BTreeMap<GroupName, Former>, Error> {
     Ok(all)
 }
 
+/// Reads the known senders of each group, the oldest first.
+fn senders(db: &Connection) -> Result<BTreeMap<GroupName, Vec<MemberId>>, Error> {
+    let sql =
+        "SELECT incarnation, known.joined, count, name FROM known JOIN talks ON talk = number ORDER BY at";
+    let mut senders: BTreeMap<GroupName, Vec<MemberId>> = BTreeMap::new();
+    for (group, last) in list(db, sql, |row| Ok((parsed(row, 3)?, message_id(row)?)))? {
+        senders.entry(group).or_default().push(last.sender);
+    }
+    Ok(senders)
+}
+
 /// Returns the latest messages of a conversation from `since` on, as many as a member stores for others.
 fn last_messages(db: &Connection, chat: i64, since: i64) -> Result<Vec<StoredMessage>, Error> {
     let mut select = db.prepare(
@@ -368,7 +377,7 @@ fn tidy(connection: &Connection) -> Result<(), Error> {
         "DELETE FROM known WHERE (talk, incarnation, joined) IN
          (SELECT talk, incarnation, joined FROM
           (SELECT *, row_number() OVER (PARTITION BY talk ORDER BY at DESC) AS place FROM known) WHERE place > ?)",
-        params![KNOWN_MAX as i64],
+        params![KNOWN_SENDERS_MAX as i64],
     )?;
     Ok(())
 }

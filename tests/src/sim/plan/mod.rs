@@ -316,11 +316,13 @@ impl Plan {
         rng.between(Duration::ZERO, self.length)
     }
 
-    /// Lets some hosts of every second plan announce no capabilities.
+    /// Lets some hosts of every second plan announce no capabilities. In half of the other plans, digests overflow.
     fn draw_releases(&mut self, rng: &mut Rng) {
         let is_mixed = rng.chance(1, 2);
+        let digest = (!is_mixed && rng.chance(1, 2)).then(|| 2 + to_usize(rng.below(12)));
         for habits in self.hosts.iter_mut().chain([&mut self.tracker_habits]) {
             habits.is_of_first_release = is_mixed && rng.chance(1, 2);
+            habits.digest = digest;
         }
     }
 
@@ -400,7 +402,7 @@ fn habits(rng: &mut Rng, features: Features) -> Habits {
         true => Duration::from_micros(scaled(rng, 15)),
         false => Duration::ZERO,
     };
-    Habits { clock: HostClock { ppm }, gather, nudges: features.nudges, is_of_first_release: false }
+    Habits { clock: HostClock { ppm }, gather, nudges: features.nudges, ..Habits::default() }
 }
 
 /// Returns the duration of a fault, mostly about the suspicion time, where it matters most.

@@ -19,7 +19,7 @@ use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
 use decury_node::model;
-use decury_node::model::journal_record::StoredGroup;
+use decury_node::model::journal_record::{SENDERS_MAX, StoredGroup};
 use decury_node::model::{HostName, InputLine, JournalRecord, StoreReply, StoreTask};
 use decury_node::session::{Ending, Session, SessionConfig};
 use decury_node::store::memory::Memory;
@@ -318,8 +318,14 @@ fn intents(disk: &Memory) -> BTreeMap<GroupName, GroupIntent> {
     disk.restored().groups.into_iter().map(intent).collect()
 }
 
-fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
-    let config = SessionConfig {
+/// Returns the settings of a session that knows these trackers and peers.
+pub(super) fn config(
+    boot: &Boot,
+    trackers: &[SocketAddr],
+    peers: &[SocketAddr],
+    suspect_after: Duration,
+) -> SessionConfig {
+    SessionConfig {
         name: boot.name,
         protection: boot.protection.clone(),
         is_guest: false,
@@ -327,19 +333,24 @@ fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
         tracker_token: None,
         tracker_choice: Default::default(),
         addresses: std::iter::once(boot.host.address()).collect(),
-        trackers: known.trackers.iter().copied().map(HostName::from).collect(),
+        trackers: trackers.iter().copied().map(HostName::from).collect(),
         port: boot.host.address().port(),
-        peers: known.peers.iter().copied().map(HostName::from).collect(),
+        peers: peers.iter().copied().map(HostName::from).collect(),
         lists_nearby: false,
         discover: false,
-        suspect_after: known.suspect_after,
+        suspect_after,
         limits: decury::PeerLimits::default(),
         seed: boot.seed,
         faults: Vec::new(),
         input_can_wait: true,
-    };
+    }
+}
+
+fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
+    let config = config(boot, &known.trackers, &known.peers, known.suspect_after);
     let mut session = Session::new(config, disk.restored(), boot.now);
     session.limit_capabilities(boot.capabilities);
+    session.set_bounds(boot.bounds, SENDERS_MAX);
     session
 }
 

@@ -2,6 +2,7 @@ use super::*;
 use crate::base::id::MessageId;
 use crate::base::limits::STORE_MESSAGES;
 use crate::base::list::List;
+use crate::group::Former;
 
 const SOURCE: Incarnation = Incarnation(1);
 const MATE: Incarnation = Incarnation(2);
@@ -19,6 +20,12 @@ fn check() -> HistoryCheck {
     HistoryCheck::new(vec![GroupId(1)], &View { id: view(), members: Vec::new() })
 }
 
+fn start(sources: Sources, known: Known, is_complete: bool) -> CatchUp {
+    let former = Former { known, is_complete, ..Former::nothing(GroupId(1)) };
+    let history = History::new(HistorySettings::new(HISTORY_MAX, STORE_MESSAGES), former.into());
+    CatchUp::new(NOW, sources, &history)
+}
+
 /// Creates a member that knows the speaker's first message. It asks a source on the other side, and may ask
 /// one on its own.
 fn asking() -> CatchUp {
@@ -27,7 +34,7 @@ fn asking() -> CatchUp {
     let newcomers = VecDeque::new();
     let sources =
         Sources { view: view(), is_new: false, others, newcomers, mates, known, members, check: check() };
-    let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 1)]), true);
+    let mut catch_up = start(sources, Known::from([(speaker(), 1)]), true);
     catch_up.is_asked = true;
     catch_up
 }
@@ -70,7 +77,7 @@ fn messages_that_one_source_lacks_are_requested_from_others_or_reported_as_a_gap
         let mut catch_up = asking();
         catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 4, &[4], false));
         assert_eq!(answers(&mut catch_up), None, "the next source is asked");
-        assert_eq!(catch_up.digest, Known::from([(speaker(), 1)]), "for all missing messages");
+        assert_eq!(*catch_up.digest, Known::from([(speaker(), 1)]), "for all missing messages");
         catch_up.is_asked = true;
         catch_up.handle_history_chunk(NOW, MATE, chunk(2, 4, stored, false));
         assert_eq!(answers(&mut catch_up), Some(([stored, &[4]].concat(), gap)));
@@ -92,7 +99,7 @@ fn a_member_without_messages_of_its_earlier_stay_learns_of_a_gap_if_it_missed_mo
             members,
             check: check(),
         };
-        let mut catch_up = CatchUp::new(NOW, sources, known.into_iter().collect(), false);
+        let mut catch_up = start(sources, known.into_iter().collect(), false);
         catch_up.is_asked = true;
         catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[8, 9], false));
         assert_eq!(answers(&mut catch_up), Some((vec![8, 9], gap)));
@@ -106,7 +113,7 @@ fn a_newcomer_gets_the_last_messages_of_one_source_only() {
     let (newcomers, mates) = (none.clone(), none);
     let sources =
         Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-    let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
+    let mut catch_up = start(sources, Known::new(), false);
     catch_up.is_asked = true;
     catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[3, 4], true));
     catch_up.next_source(NOW, false);
@@ -121,7 +128,7 @@ fn messages_of_a_source_that_disappeared_do_not_count() {
     let (newcomers, mates, members) = Default::default();
     let sources =
         Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-    let mut catch_up = CatchUp::new(NOW, sources, Known::new(), false);
+    let mut catch_up = start(sources, Known::new(), false);
     let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
     let counts: Vec<u64> = (1..=all).collect();
     catch_up.is_asked = true;
@@ -141,8 +148,8 @@ fn a_member_that_returns_asks_for_all_it_has_missed_until_one_source_has_it() {
     let (newcomers, mates, members) = Default::default();
     let sources =
         Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-    let mut catch_up = CatchUp::new(NOW, sources, Known::from([(speaker(), 2)]), true);
-    assert_eq!(catch_up.digest, Known::from([(speaker(), 2)]), "what it knows is not sent again");
+    let mut catch_up = start(sources, Known::from([(speaker(), 2)]), true);
+    assert_eq!(*catch_up.digest, Known::from([(speaker(), 2)]), "what it knows is not sent again");
     catch_up.is_asked = true;
     catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 9, &[7, 8, 9], false));
     assert_eq!(answers(&mut catch_up), None, "the first source came later, and lacks older messages");
@@ -186,7 +193,7 @@ fn with_three_sources(is_new: bool, wanted: &[MessageId]) -> CatchUp {
     let (others, known) = (vec![VecDeque::from([SOURCE, MATE, THIRD])], known(wanted));
     let (newcomers, mates, members) = Default::default();
     let sources = Sources { view: view(), is_new, others, newcomers, mates, known, members, check: check() };
-    CatchUp::new(NOW, sources, Known::new(), true)
+    start(sources, Known::new(), true)
 }
 
 /// Answers as a source that knows `last`, and sends what was asked for of the messages in its `store`.

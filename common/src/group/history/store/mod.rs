@@ -11,23 +11,22 @@
 
 mod batch;
 mod labels;
+mod serving;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::settings::{HistoryBounds, HistorySettings};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::{
-    HISTORY_MAX, MEMBERS_MAX, PAST_BYTES, PAST_MESSAGES_MAX, STORE_BYTES, STORE_MESSAGES,
-};
-use crate::base::list::List;
+use crate::base::limits::{MEMBERS_MAX, STORE_BYTES};
 use crate::base::time::Instant;
 use crate::group::{Message, VectorClock};
 use crate::identity::AuthorProof;
-use crate::membership::{Known, View, note, note_delivered, note_received};
-use crate::wire::membership::{HistoryChunk, HistoryMessage, HistoryRequest, HistoryScope};
+use crate::membership::{Known, KnownSenders, View};
+use crate::wire::membership::{Digest, HistoryMessage, HistoryRequest, HistoryScope};
 pub(in crate::group) use batch::StoredBatch;
 use labels::Labels;
 
@@ -72,31 +71,47 @@ impl Former {
     pub fn nothing(group: GroupId) -> Former {
         Former { group, is_complete: false, known: Known::new(), messages: Vec::new() }
     }
+}
 
+/// A [`Former`], with the ages of its senders.
+#[derive(Clone, Debug)]
+pub struct Remembered {
+    /// The record.
+    pub former: Former,
+    /// Its senders, the oldest first.
+    pub senders: Vec<MemberId>,
+}
+
+impl Remembered {
     /// The record with which a stay in this group begins. Messages of another group of its name are left out.
-    pub(crate) fn of(former: Option<Former>, group: GroupId) -> Former {
-        let mut former = former.unwrap_or_else(|| Former::nothing(group));
-        if former.group != group {
-            former.messages.clear();
-            former.is_complete = false;
+    pub(crate) fn of(remembered: Option<Remembered>, group: GroupId) -> Remembered {
+        let mut remembered = remembered.unwrap_or_else(|| Former::nothing(group).into());
+        if remembered.former.group != group {
+            remembered.former.messages.clear();
+            remembered.former.is_complete = false;
         }
-        former
+        remembered
+    }
+}
+
+/// Takes the ages from the order of the messages.
+impl From<Former> for Remembered {
+    fn from(former: Former) -> Remembered {
+        let senders = former.messages.iter().map(|message| message.id.sender).collect();
+        Remembered { former, senders }
     }
 }
 
 /// The stored messages, the messages known, and the installs that other members may ask about.
 #[derive(Clone, Debug)]
 pub(in crate::group) struct History {
-    /// Number of messages that newcomers get.
-    limit: usize,
-    /// Number of messages to store.
-    store: usize,
+    pub(in crate::group) settings: HistorySettings,
     entries: VecDeque<StoredBatch>,
     messages: usize,
     bytes: usize,
     /// Number of messages dropped from the front of `entries`.
     gone: u64,
-    known: Known,
+    known: KnownSenders,
     /// Whether this node has got what a new member gets, now or in an earlier stay.
     is_complete: bool,
     /// The members of the last view delivered. Knowledge about them is never dropped.
@@ -122,39 +137,50 @@ struct Mark {
 struct HistoryPosition {
     /// Number of messages stored until then, dropped ones included.
     end: u64,
-    known: Known,
+    /// The last known message of each sender, the oldest first.
+    known: Arc<Vec<(MemberId, u64)>>,
 }
 
 impl History {
     /// Creates a store that begins with the messages and the knowledge of an earlier stay.
-    ///
-    /// Keeps the last `store` messages, at most [`STORE_MESSAGES`], and serves newcomers the last `limit`, at most
-    /// [`HISTORY_MAX`].
-    pub(in crate::group) fn new(limit: usize, store: usize, mut former: Former) -> History {
+    pub(in crate::group) fn new(settings: HistorySettings, remembered: Remembered) -> History {
+        let Remembered { mut former, senders } = remembered;
         let mut labels = Labels::default();
         labels.take_from(&mut former.messages);
         let mut history = History {
-            limit: limit.min(HISTORY_MAX),
-            store: store.min(STORE_MESSAGES),
+            settings,
             bytes: former.messages.iter().map(|entry| entry.payload.len()).sum(),
             messages: former.messages.len(),
             entries: former.messages.into_iter().map(StoredBatch::from).collect(),
             gone: 0,
-            known: former.known,
+            known: KnownSenders::ordered(former.known, senders),
             is_complete: former.is_complete,
             members: BTreeSet::new(),
             marks: Vec::new(),
             labels,
         };
-        history.trim(1);
+        history.set_bounds(settings.bounds);
         history
     }
 
+    /// Sets the bounds, and drops what exceeds them.
+    pub(in crate::group) fn set_bounds(&mut self, bounds: HistoryBounds) {
+        self.settings.bounds = bounds;
+        self.trim(1);
+        self.forget();
+    }
+
+    fn forget(&mut self) {
+        self.known.forget(self.settings.bounds.senders, |member| self.members.contains(&member));
+    }
+
     /// Ends the stay. The result begins the next one.
-    pub(in crate::group) fn into_former(self, group: GroupId) -> Former {
+    pub(in crate::group) fn into_former(self, group: GroupId) -> Remembered {
         let messages =
             self.entries.into_iter().flatten().flat_map(|entry| self.labels.attach(entry)).collect();
-        Former { group, is_complete: self.is_complete, known: self.known, messages }
+        let former =
+            Former { group, is_complete: self.is_complete, known: Known::clone(&self.known), messages };
+        Remembered { former, senders: self.known.senders() }
     }
 
     /// Stores delivered messages.
@@ -195,20 +221,32 @@ impl History {
 
     fn is_over(&self, times: usize) -> bool {
         let Some(first) = self.entries.front() else { return false };
-        self.messages - first.payloads.len() >= times * self.store || self.bytes > times * STORE_BYTES
+        self.messages - first.payloads.len() >= times * self.settings.bounds.store
+            || self.bytes > times * STORE_BYTES
     }
 
     /// The last known message of each member, from views that are over and from history received.
-    pub(in crate::group) fn known(&self) -> &Known {
+    pub(in crate::group) fn known(&self) -> &KnownSenders {
         &self.known
     }
 
     /// Returns the number of each sender's last stored message. This node can serve messages up to there.
-    pub(in crate::group) fn stored(&self) -> Known {
-        let mut stored = Known::new();
+    pub(in crate::group) fn stored(&self) -> Digest {
         let last = self.entries.iter().map(|entry| (entry.id.sender, entry.last().count));
-        note(&mut stored, last, |_| false);
-        stored
+        KnownSenders::from_iter(last).digest(self.settings.bounds.digest)
+    }
+
+    /// Returns each sender's stored messages since its last signature. Its next signature covers them too.
+    pub(in crate::group) fn unsigned(&self) -> BTreeMap<MemberId, Vec<StoredBatch>> {
+        let mut unsigned: BTreeMap<MemberId, Vec<StoredBatch>> = BTreeMap::new();
+        for entry in &self.entries {
+            if entry.proof.is_some() {
+                unsigned.remove(&entry.id.sender);
+            } else {
+                unsigned.entry(entry.id.sender).or_default().push(entry.clone());
+            }
+        }
+        unsigned
     }
 
     /// Whether this node has got what a new member gets, now or in an earlier stay.
@@ -236,7 +274,8 @@ impl History {
             let entries = self.entries.iter_mut().filter(|entry| forged(entry.id));
             entries.for_each(|entry| entry.id.count = 0);
         }
-        note_delivered(&mut self.known, ended, |member| self.members.contains(&member));
+        self.known.note_delivered(ended);
+        self.forget();
     }
 
     /// Notes messages received from before a view as known, up to the first missing one of each sender.
@@ -246,25 +285,19 @@ impl History {
         let senders: BTreeSet<MemberId> = received.iter().map(|id| id.sender).collect();
         let stored = self.entries.iter().flat_map(StoredBatch::ids);
         received.extend(stored.filter(|id| senders.contains(&id.sender)));
-        note_received(&mut self.known, &received);
-        // There may be too many entries now.
-        self.learn(std::iter::empty());
+        self.known.note_received(&received);
+        self.forget();
     }
 
     /// Notes messages from before a view, and all earlier ones of their senders, as known: none of them will arrive later.
     pub(in crate::group) fn learn(&mut self, messages: impl Iterator<Item = MessageId>) {
-        let last = messages.map(|id| (id.sender, id.count));
-        note(&mut self.known, last, |member| self.members.contains(&member));
+        self.known.note(messages.map(|id| (id.sender, id.count)));
+        self.forget();
     }
 
     /// Notes the members of a view that begins.
     pub(in crate::group) fn enter(&mut self, view: &View) {
         self.members = view.members.iter().map(|member| member.id).collect();
-    }
-
-    /// Whether this is a member of the last view delivered.
-    pub(in crate::group) fn is_member(&self, member: MemberId) -> bool {
-        self.members.contains(&member)
     }
 
     /// Adds the [`Mark`] of an install.
@@ -289,49 +322,13 @@ impl History {
     }
 
     fn place(&self) -> HistoryPosition {
-        HistoryPosition { end: self.gone + self.messages as u64, known: self.known.clone() }
+        HistoryPosition { end: self.gone + self.messages as u64, known: Arc::clone(self.known.by_age()) }
     }
 
     /// Whether to serve this request now. `None` if there is no [`Mark`] for its view.
     pub(in crate::group) fn may_answer(&self, node: Incarnation, request: &HistoryRequest) -> Option<bool> {
         let mark = self.marks.iter().find(|mark| mark.view == request.view)?;
         Some(mark.members.contains(&node) && (request.scope == HistoryScope::Side || mark.after.is_some()))
-    }
-
-    /// Returns the answer to a request.
-    pub(in crate::group) fn answer(&mut self, now: Instant, request: &HistoryRequest) -> HistoryChunk {
-        let &HistoryRequest { view, part, scope, known: ref digest } = request;
-        let mark = self.marks.iter_mut().find(|mark| mark.view == view);
-        let place = mark.and_then(|mark| {
-            mark.until = now + KEPT_FOR;
-            if scope == HistoryScope::Side { Some(&mark.before) } else { mark.after.as_ref() }
-        });
-        let Some(place) = place else {
-            return HistoryChunk { view, part, known: None, said: List::new(), more: false };
-        };
-        let digest: Known = digest.iter().copied().collect();
-        let is_news = |sender: &MemberId, count: u64| digest.get(sender).is_none_or(|&known| known < count);
-        let end = usize::try_from(place.end.saturating_sub(self.gone)).unwrap_or(usize::MAX);
-        let begin = if scope == HistoryScope::Latest { end.saturating_sub(self.limit) } else { 0 };
-        let entries = self.entries.iter().cloned().flatten().take(end).skip(begin);
-        let mut news = entries.filter(|entry| is_news(&entry.id.sender, entry.id.count)).peekable();
-        let (mut said, mut bytes) = (List::new(), 0);
-        while bytes < PAST_BYTES && said.len() + 2 <= PAST_MESSAGES_MAX {
-            let Some(entry) = news.next() else { break };
-            for entry in self.labels.attach(entry) {
-                bytes += entry.weight();
-                let _has_room = said.try_push(entry.to_wire());
-            }
-        }
-        let more = news.peek().is_some();
-        let known = place.known.iter().filter(|&(sender, &count)| is_news(sender, count));
-        HistoryChunk {
-            view,
-            part,
-            known: Some(known.map(|(&sender, &count)| (sender, count)).collect()),
-            said,
-            more,
-        }
     }
 }
 
@@ -407,6 +404,8 @@ impl StoredMessage {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::limits::{KNOWN_SENDERS_MAX, STORE_MESSAGES};
+    use crate::base::list::List;
     use crate::identity::Member;
 
     const NOW: Instant = Instant::ZERO;
@@ -423,7 +422,7 @@ mod tests {
     }
 
     fn store(limit: usize, store: usize) -> History {
-        History::new(limit, store, Former::nothing(GroupId(1)))
+        History::new(HistorySettings::new(limit, store), Former::nothing(GroupId(1)).into())
     }
 
     fn say(history: &mut History, now: Instant, counts: std::ops::RangeInclusive<u64>) {
@@ -436,7 +435,8 @@ mod tests {
 
     fn ask(history: &mut History, scope: HistoryScope, known: u64) -> (Vec<u64>, bool) {
         let known = [(member(), known)].into_iter().collect();
-        let chunk = history.answer(NOW, &HistoryRequest { view: view().id, part: 1, scope, known });
+        let chunk =
+            history.answer(NOW, &HistoryRequest { view: view().id, part: 1, scope, known }, None, true);
         (chunk.said.iter().map(|said| said.id.count).collect(), chunk.more)
     }
 
@@ -466,11 +466,11 @@ mod tests {
         let second = MessageId { sender: member(), count: 2 };
         history.labels.insert(second, "at noon".into());
         history.replace(second, &"gone".into());
-        let mut history = History::new(3, 100, history.into_former(GroupId(1)));
+        let mut history = History::new(HistorySettings::new(3, 100), history.into_former(GroupId(1)));
         history.mark_before(NOW, &view());
         let request =
             HistoryRequest { view: view().id, part: 1, scope: HistoryScope::Side, known: List::new() };
-        let said = history.answer(NOW, &request).said.into_iter().map(StoredMessage::from_wire);
+        let said = history.answer(NOW, &request, None, true).said.into_iter().map(StoredMessage::from_wire);
         let said: Vec<_> = said.map(|said| (said.id.count, said.is_label(), said.payload.len())).collect();
         assert_eq!(said, [(1, false, 10_000), (2, false, 4), (2, true, 7), (3, false, 10_000)]);
         assert_eq!((history.messages, history.bytes), (3, 20_004));
@@ -487,7 +487,11 @@ mod tests {
             history.mark_before(second(n), &numbered(n));
             let request =
                 HistoryRequest { view: numbered(0).id, part: 1, scope: HistoryScope::Side, known: known() };
-            assert_eq!(history.answer(second(n), &request).said.len(), 2, "after {n} further changes");
+            assert_eq!(
+                history.answer(second(n), &request, None, true).said.len(),
+                2,
+                "after {n} further changes"
+            );
         }
     }
 
@@ -496,8 +500,8 @@ mod tests {
         let mut history = store(3, 100);
         say(&mut history, NOW, 1..=9);
         let former = history.into_former(GroupId(1));
-        let mut history = History::new(3, 6, former);
-        assert_eq!(history.stored(), Known::from([(member(), 9)]));
+        let mut history = History::new(HistorySettings::new(3, 6), former);
+        assert_eq!(history.stored()[..], [(member(), 9)]);
         assert_eq!(history.ids().first().map(|id| id.count), Some(4), "there is no room for more");
         history.mark_before(NOW, &view());
         assert_eq!(ask(&mut history, HistoryScope::Side, 0), ((4..=9).collect(), false));
@@ -511,8 +515,9 @@ mod tests {
         history.enter(&view());
         history.learn([MessageId { sender: member(), count: 7 }].into_iter());
         let gone = |n| MemberId { incarnation: Incarnation(n), join: 0 };
-        history.learn((2..5_000).map(|n| MessageId { sender: gone(n), count: 1 }));
+        history.learn((2..KNOWN_SENDERS_MAX as u64 + 9).map(|n| MessageId { sender: gone(n), count: 1 }));
         assert_eq!(history.known().get(&member()), Some(&7));
+        assert_eq!(history.known().len(), KNOWN_SENDERS_MAX);
     }
 
     #[test]

@@ -1,0 +1,149 @@
+//! A host that runs a session with small tables, and notes what its user reads.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, ViewId};
+use decury::endpoint::Endpoint;
+use decury::identity::UserSecret;
+use decury::machine::{Machine, Wakeup};
+use decury_node::model::{InputLine, Notice, SessionEvent, StoreReply, StoreTask};
+use decury_node::session::Session;
+use decury_node::store::memory::Memory;
+use decury_node::ui::input::parse;
+use decury_node::ui::line_reader::InputText;
+
+use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
+use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
+use crate::sim::{HostId, session};
+
+/// What a user has read, over all runs of the program. Each text is its serial number.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reader {
+    /// How often each text of the group was shown.
+    pub(super) texts: BTreeMap<usize, u32>,
+    /// How often each private text was shown.
+    pub(super) private: BTreeMap<usize, u32>,
+    pub(super) has_gap: bool,
+    /// The current view, and its size.
+    pub(super) view: Option<(ViewId, usize)>,
+}
+
+#[derive(Clone)]
+pub(super) struct AgeingHost {
+    session: Session,
+    disk: Memory,
+    reader: Rc<RefCell<Reader>>,
+    typed: VecDeque<Bytes>,
+    lines: u64,
+    reported: u64,
+    committed: u64,
+}
+
+impl AgeingHost {
+    pub(super) fn new(boot: &Boot, setup: Setup, reader: Rc<RefCell<Reader>>) -> AgeingHost {
+        let disk = match &boot.disk {
+            Some(Disk::Node(disk)) => Memory::clone(disk),
+            _ => Memory::new(boot.name, UserSecret::from_bytes(&[boot.host.0 as u8; 32])),
+        };
+        let peers: Vec<_> =
+            (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
+        let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
+        let mut session = Session::new(config, disk.restored(), boot.now);
+        session.limit_capabilities(boot.capabilities);
+        session.set_bounds(setup.bounds, PRIVATE_SENDERS);
+        reader.borrow_mut().view = None;
+        AgeingHost { session, disk, reader, typed: VecDeque::new(), lines: 0, reported: 0, committed: 0 }
+    }
+
+    fn read(&self, event: SessionEvent) {
+        let reader = &mut *self.reader.borrow_mut();
+        let (shown, text) = match event {
+            SessionEvent::Message { text, again: false, .. } => (&mut reader.texts, text),
+            SessionEvent::Private { text, again: false, .. } => (&mut reader.private, text),
+            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+                reader.view = Some((view.id, view.members.len()));
+                return;
+            }
+            SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => {
+                reader.has_gap = true;
+                return;
+            }
+            _ => return,
+        };
+        if let Ok(serial) = text.safe().trim_end_matches('.').parse() {
+            *shown.entry(serial).or_default() += 1;
+        }
+    }
+}
+
+impl HostProgram for AgeingHost {
+    fn machine(&mut self) -> Option<&mut dyn Machine> {
+        Some(&mut self.session)
+    }
+
+    fn endpoint(&self) -> Option<&Endpoint> {
+        Some(self.session.endpoint())
+    }
+
+    fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
+        match command {
+            UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
+            UserCommand::Quit => self.session.quit(context.now),
+            _ => {}
+        }
+    }
+
+    fn attend(&mut self, context: &mut HostContext<'_>) -> bool {
+        let before = (self.reported, self.lines, self.committed);
+        while let Some(event) = self.session.poll_event(context.now) {
+            if let Some(trace) = &mut context.history.trace {
+                trace.line(context.world_now, format_args!("{} REPORTS {event:?}", context.host));
+            }
+            self.reported += 1;
+            self.read(event);
+        }
+        self.session.handle_shown(self.reported);
+        while self.session.wants_input()
+            && let Some(line) = self.typed.pop_front()
+            && let Some(command) = parse(InputText::Whole(&line))
+        {
+            self.lines += 1;
+            self.session.submit(context.now, InputLine { re: Some(self.lines), command });
+        }
+        while let Some(task) = self.session.poll_task() {
+            if let StoreTask::Append(record) = task {
+                self.disk.append(context.now.as_micros(), record);
+                self.committed += 1;
+                self.session.handle_store_reply(context.now, StoreReply::Stored(self.committed));
+            }
+        }
+        before != (self.reported, self.lines, self.committed)
+    }
+
+    fn has_ended(&self) -> bool {
+        self.session.ended().is_some() && !self.session.has_events()
+    }
+
+    fn disk(&self) -> Option<Disk> {
+        Some(Disk::Node(Box::new(self.disk.clone())))
+    }
+
+    fn wakeup(&self) -> Option<Wakeup> {
+        None
+    }
+
+    fn wants(&self, _group: GroupName) -> bool {
+        true
+    }
+
+    fn status(&self) -> String {
+        format!("{:?}, typed {:?}", self.reader.borrow().view, self.typed)
+    }
+
+    fn boxed_clone(&self) -> Box<dyn HostProgram> {
+        Box::new(self.clone())
+    }
+}
