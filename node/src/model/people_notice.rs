@@ -51,6 +51,8 @@ pub enum PeopleNotice {
     RosterFull(GroupName, UserName),
     /// Removals that were made at the same time do not all fit a group's charter.
     CharterFull(GroupName),
+    /// This node knows too many users to remember the key of this one.
+    KeysFull(UserName),
 }
 
 impl PeopleNotice {
@@ -71,18 +73,19 @@ impl PeopleNotice {
             PeopleNotice::Visitor { .. } => "visitor",
             PeopleNotice::RosterFull(..) => "roster_full",
             PeopleNotice::CharterFull(_) => "charter_full",
+            PeopleNotice::KeysFull(_) => "keys_full",
         }
     }
 
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, Knock, KnockAgain, NewKey,
-            Nick, PageAddress, Removed, RosterFull, Secured, Visitor,
+            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, KeysFull, Knock,
+            KnockAgain, NewKey, Nick, PageAddress, Removed, RosterFull, Secured, Visitor,
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
-            Blocked(user, _) => (None, Some(user)),
+            Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) => (Some(group), None),
             Removed(group, user)
             | Expelled(group, user)
@@ -175,6 +178,11 @@ impl PeopleNotice {
                 "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}",
                 who = names.of(*user),
                 host = names.of(*host)
+            ),
+            PeopleNotice::KeysFull(user) => write!(
+                f,
+                "you know too many users for the key of {user} to be remembered, so another could take that name \
+                 unnoticed; !verify {user} keeps it"
             ),
             PeopleNotice::RosterFull(group, user) => write!(
                 f,

@@ -36,8 +36,8 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
-use decury::identity::UserKey;
 use decury::group::HistoryBounds;
+use decury::identity::UserKey;
 
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use files::{FileReply, FileTask, FoundFile};

@@ -35,7 +35,9 @@ fn talk_after(stays: usize) {
     for stay in 0..stays {
         for line in ["!e lobby", "!j lobby", &format!("stay {stay}")] {
             let line = ann.types(line);
-            ann.until("the answer", |said| said.lines.iter().rev().take(50).any(|it| it["re"] == line).then_some(()));
+            ann.until("the answer", |said| {
+                said.lines.iter().rev().take(50).any(|it| it["re"] == line).then_some(())
+            });
         }
     }
     quit(ann);

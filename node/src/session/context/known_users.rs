@@ -3,17 +3,20 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
+use decury::base::recent::Recent;
 use decury::endpoint::Endpoint;
 use decury::identity::UserKey;
 
 use crate::model::journal_record::{KNOWN_USERS_MAX, KnownUser};
 
 /// The known users, and the keys that others have shown under their names.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct KnownUsers {
     users: BTreeMap<UserName, KnownUser>,
     /// The keys of other users, by their marked names. Each was reported once.
-    others: BTreeMap<UserName, UserKey>,
+    others: Recent<UserName, UserKey>,
+    /// The users for whom there was no room. Known users are never displaced, or a flood of names could free theirs.
+    refused: Recent<UserName, ()>,
 }
 
 impl KnownUsers {
@@ -21,7 +24,7 @@ impl KnownUsers {
     pub(crate) fn new(endpoint: &mut Endpoint, users: Vec<KnownUser>) -> KnownUsers {
         users.iter().for_each(|known| endpoint.expect_user(known.user, known.key));
         let users = users.into_iter().map(|known| (known.user, known)).collect();
-        KnownUsers { users, others: BTreeMap::new() }
+        KnownUsers { users, others: Recent::new(KNOWN_USERS_MAX), refused: Recent::new(KNOWN_USERS_MAX) }
     }
 
     /// Whether both users have compared a code.
@@ -62,6 +65,15 @@ impl KnownUsers {
 
     /// Notes the key of a user with a marked name. Returns whether it is new.
     pub(super) fn insert_other(&mut self, other: UserName, key: UserKey) -> bool {
-        self.others.len() < KNOWN_USERS_MAX && self.others.insert(other, key).is_none()
+        let is_new = !self.others.contains(&other);
+        self.others.insert(other, key);
+        is_new
+    }
+
+    /// Notes that there is no room for a user. Returns whether that is news.
+    pub(super) fn note_refused(&mut self, user: UserName) -> bool {
+        let is_new = !self.refused.contains(&user);
+        self.refused.insert(user, ());
+        is_new
     }
 }

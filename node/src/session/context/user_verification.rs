@@ -9,7 +9,7 @@ use decury::identity::{Certificate, UserKey};
 
 use super::Core;
 use crate::model::journal_record::KnownUser;
-use crate::model::{ErrorCode, JournalRecord, Notice};
+use crate::model::{ErrorCode, JournalRecord, Notice, PeopleNotice};
 
 /// A user whose name has lost its mark, because the codes match.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +48,9 @@ impl Core {
                 self.know_user(KnownUser { user, key, is_verified: false });
             }
             None => {
-                log::warn!("not remembering the key of {user}: too many users are known; !verify still works")
+                if self.known_users.note_refused(user) {
+                    self.notice(None, Notice::People(PeopleNotice::KeysFull(user)));
+                }
             }
             Some(known) if known.key != key && self.known_users.insert_other(other, key) => {
                 self.people.is_stale = true;

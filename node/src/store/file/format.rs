@@ -94,6 +94,22 @@ mod tests {
         }
     }
 
+    #[test]
+    fn senders_that_format_12_has_forgotten_are_known_again_in_their_order() {
+        let scratch = StoreDir::new();
+        drop(scratch.open(PLENTY));
+        let aged = "DROP TABLE unsent; PRAGMA user_version = 12;
+            INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);
+            WITH RECURSIVE stays(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM stays WHERE n < 1100)
+            INSERT INTO messages (number, incarnation, joined, count, sender, at, caught_up, text)
+            SELECT (1 << 40) + n, 2000 - n, 0, iif(n = 1, 2, 1), 'bob', n, 0, x'0061' FROM stays;
+            INSERT INTO known SELECT 1, incarnation, joined, count, at FROM messages WHERE at > 76;";
+        Connection::open(scratch.file()).unwrap().execute_batch(aged).unwrap();
+        let restored = scratch.open(PLENTY).restored().unwrap();
+        let senders = restored.senders[&name::<GroupName>("old")].iter();
+        assert!(senders.map(|sender| 2_000 - sender.incarnation.0).eq(2..=1_100), "the first has a hole");
+    }
+
     /// Returns every table with its columns, and every index.
     fn shape(connection: &Connection) -> Vec<String> {
         let sql = "SELECT s.type, s.name, c.name, c.type, c.[notnull], c.dflt_value, c.pk

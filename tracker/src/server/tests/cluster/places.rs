@@ -161,6 +161,7 @@ impl Rush {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn trackers_never_admit_more_than_ten_and_lose_no_place() {
     with_seeds(1_000, |seed| {
         let mut rush = Rush::new(seed);
