@@ -162,29 +162,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(feature = "porcupine")]
-    fn porcupine_agrees_on_random_histories() {
-        let mut rng = decury::base::rng::Rng::from_seed(1);
-        let mut accepted = 0;
-        for _ in 0..20_000 {
-            let draw = |value| {
-                let called = rng.below(8) as i64;
-                let returned = called + 1 + rng.below(6) as i64;
-                Access {
-                    called,
-                    returned,
-                    seen: rng.below(value),
-                    written: rng.chance(1, 2).then_some(value),
-                }
-            };
-            let accesses: Vec<Access> = (1..=4).map(draw).collect();
-            assert_eq!(is_linearizable(&accesses), porcupine::accepts(&accesses), "{accesses:?}");
-            accepted += u32::from(is_linearizable(&accesses));
-        }
-        assert!(accepted > 500, "{accepted}");
-    }
-
-    #[test]
     fn stale_reads_lost_writes_and_effects_of_refused_ones_are_found() {
         let (first, writes) = (call(Some(7), 0, Seen::Value(10, 0)), [(0, 7)]);
         assert_eq!(judge(&[first, call(None, 5, Seen::Value(15, 0))], &writes), Ok(()));

@@ -13,6 +13,8 @@ mod merge;
 mod messages;
 mod notices;
 mod peers;
+#[cfg(feature = "porcupine")]
+mod porcupine;
 mod private;
 mod reachability;
 mod relays;
