@@ -1,10 +1,12 @@
 //! Tests of users who are recognised by their keys.
 
 use decury::endpoint::Message;
+use decury::identity::UserKey;
 
 use super::world::{SessionWorld, address};
 use super::{SECOND, code, is_notice};
-use crate::model::{ErrorCode, Notice, SessionEvent};
+use crate::model::journal_record::{KNOWN_USERS_MAX, KnownUser};
+use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent};
 
 /// Creates a node of a new user with this name, who knows the first node's address.
 fn start(world: &mut SessionWorld, name: &str) -> usize {
@@ -140,4 +142,27 @@ fn users_cannot_verify_themselves() {
     let answer = SessionWorld::with(&["ann"]).answer(0, "!verify ann");
     let SessionEvent::Error { code: ErrorCode::NoSuchUser, text, .. } = answer else { panic!("{answer:?}") };
     assert!(text.starts_with("you are ann;"), "{text}");
+}
+
+#[test]
+fn a_full_table_of_keys_is_reported_once_and_messages_still_arrive() {
+    let mut world = SessionWorld::deserted();
+    world.is_sealed = true;
+    world.peers = vec![address(0)];
+    world.trackers.clear();
+    let bob = start(&mut world, "bob");
+    let ann = start(&mut world, "ann");
+    world.kill(ann);
+    for number in 0..KNOWN_USERS_MAX {
+        let user = format!("user{number}").parse().unwrap();
+        let known = KnownUser { user, key: UserKey([1; 32]), is_verified: false };
+        world.nodes[ann].memory.append(0, JournalRecord::UserKeyKnown(known));
+    }
+    let ann = world.restart(ann);
+    world.pass(5 * SECOND);
+    world.type_line(bob, "!p ann one");
+    world.type_line(bob, "!p ann two");
+    world.pass(2 * SECOND);
+    assert_eq!(texts(&world, ann), ["one", "two"]);
+    assert_eq!(world.nodes[ann].events.iter().filter(|event| is_notice(event, "keys_full")).count(), 1);
 }
