@@ -53,6 +53,8 @@ pub enum PeopleNotice {
     CharterFull(GroupName),
     /// This node knows too many users to remember the key of this one.
     KeysFull(UserName),
+    /// An invitation has replaced a pending one, and the history does not follow.
+    NotCarriedOver(GroupName),
 }
 
 impl PeopleNotice {
@@ -74,6 +76,7 @@ impl PeopleNotice {
             PeopleNotice::RosterFull(..) => "roster_full",
             PeopleNotice::CharterFull(_) => "charter_full",
             PeopleNotice::KeysFull(_) => "keys_full",
+            PeopleNotice::NotCarriedOver(_) => "not_carried_over",
         }
     }
 
@@ -81,10 +84,11 @@ impl PeopleNotice {
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
             Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, KeysFull, Knock,
-            KnockAgain, NewKey, Nick, PageAddress, Removed, RosterFull, Secured, Visitor,
+            KnockAgain, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull, Secured, Visitor,
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
+            NotCarriedOver(group) => (Some(group), None),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) => (Some(group), None),
             Removed(group, user)
@@ -178,6 +182,11 @@ impl PeopleNotice {
                 "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}",
                 who = names.of(*user),
                 host = names.of(*host)
+            ),
+            PeopleNotice::NotCarriedOver(group) => write!(
+                f,
+                "this invitation may lead to other people, so they do not get what you wrote in #{group} while you \
+                 waited; send it again if it is for them"
             ),
             PeopleNotice::KeysFull(user) => write!(
                 f,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::UserName;
 use decury::identity::UserKey;
 
+use super::fold::fold;
 use super::short_text::{DisplayName, caseless};
 
 /// The number of login names that [`Names`] remembers: as many known users as a node stores, and as many again in one run.
@@ -69,8 +70,21 @@ impl Names {
         if let Some(user) = typed.parse().ok().filter(|user| self.logins.contains(user)) {
             return vec![user];
         }
-        let typed = caseless(typed);
-        let bearers = self.shown.iter().filter(|(_, name)| caseless(name.chosen().as_str()) == typed);
-        bearers.map(|(user, _)| *user).collect()
+        let wanted = caseless(typed);
+        let bearers = self.shown.iter().filter(|(_, name)| caseless(name.chosen().as_str()) == wanted);
+        let bearers: Vec<UserName> = bearers.map(|(user, _)| *user).collect();
+        if bearers.is_empty() { self.registered_as(typed).into_iter().collect() } else { bearers }
+    }
+
+    /// Returns the known user whose login name was made from this name, and whose display name is hidden or yet to come.
+    ///
+    /// One word in Latin letters does not count, because too many names share its login name.
+    fn registered_as(&self, typed: &str) -> Option<UserName> {
+        let has_only_words = typed.split(' ').all(|word| word.starts_with(char::is_alphanumeric));
+        let is_distinct =
+            typed.contains(' ') || fold(typed).chars().any(|c| c.is_alphabetic() && !c.is_ascii());
+        let user = typed.parse::<DisplayName>().ok()?.login()?;
+        let is_unnamed = self.logins.contains(&user) && !self.shown.contains_key(&user);
+        (has_only_words && is_distinct && is_unnamed).then_some(user)
     }
 }

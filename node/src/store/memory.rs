@@ -64,8 +64,7 @@ impl Memory {
     pub fn restored(&self) -> Restored {
         let mut restored = self.restored.clone();
         for (&group, known) in &self.known {
-            let new = || Former::nothing(GroupId::of(group, Order::default()));
-            restored.former.entry(group).or_insert_with(new).known = Known::clone(known);
+            restored.former.entry(group).and_modify(|former| former.known = Known::clone(known));
             restored.senders.insert(group, known.senders());
         }
         for place in &self.restored.groups {
@@ -260,6 +259,10 @@ impl Memory {
 
     /// Notes these messages of a group, and all earlier ones of their senders, as known.
     fn note_known(&mut self, group: GroupName, last: &[MessageId]) {
+        self.restored
+            .former
+            .entry(group)
+            .or_insert_with(|| Former::nothing(GroupId::of(group, Order::default())));
         let known = self.known.entry(group).or_default();
         known.note(last.iter().map(|id| (id.sender, id.count)));
         known.forget(KNOWN_SENDERS_MAX, |_| false);

@@ -77,6 +77,16 @@ impl Naming<'_> {
             // A quoted text alone is the message.
             "text" if serde_json::from_str::<String>(text).is_ok() => None,
             "secret" => return Ok(Some(Resolved { arguments: self.all(text)?, group: None })),
+            "p" => match self.leading(text)? {
+                // The first word alone could name another user.
+                None if word.trim_start_matches('@').starts_with(is_quote)
+                    && word.matches(is_quote).count() == 1 =>
+                {
+                    let text = "no known user has the name in quotation marks; !u lists the login names";
+                    return Err((ErrorCode::BadName, text.to_owned()));
+                }
+                found => found,
+            },
             _ => self.leading(text)?,
         };
         Ok(found.map(|(user, rest)| Resolved {
@@ -156,4 +166,28 @@ impl Naming<'_> {
 /// Removes what people put around a name.
 fn plain(typed: &str) -> &str {
     bare(bare(typed.trim_end_matches(':')).trim_start_matches('@'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_is_not_shown_finds_its_user_and_never_another() {
+        let mut names = Names::default();
+        names.meet(["mary", "mary-ann", "uaa2271"].map(|login| login.parse().unwrap()));
+        let naming = Naming { names: &names, is_script: false };
+        for (command, arguments, expected) in [
+            ("p", "\"Mary Ann\" hi", Some(" @mary-ann hi")),
+            ("p", "Mary - hi", Some(" @mary - hi")),
+            ("p", "Mary Ann hi", None),
+            ("p", "\"Mary Lou\" hi", None),
+            ("unblock", "Mary Ann", Some(" @mary-ann")),
+            ("unblock", "李明", Some(" @uaa2271")),
+        ] {
+            let resolved =
+                naming.resolve(command, arguments).ok().map(|resolved| resolved.unwrap().arguments);
+            assert_eq!(resolved.as_deref(), expected, "{arguments}");
+        }
+    }
 }

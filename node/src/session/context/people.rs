@@ -124,6 +124,10 @@ impl Core {
             && !self.people.nodes.iter().any(is_present)
         {
             self.update_person(user, key, |person| (person.display_name, person.named_at) = (name, micros));
+            // The message that has brought the name is shown next.
+            if self.people.is_stale {
+                self.show_names();
+            }
         }
     }
 
@@ -150,7 +154,9 @@ impl Core {
             .or_else(|| Some(others.find(|&(name, key)| self.name_of(name, key) == user)?.1));
         drop(others);
         match key {
-            _ if user == self.config.name => self.error(re, ErrorCode::BadCommand, format!("you are {user}")),
+            _ if user == self.config.name => {
+                self.error(re, ErrorCode::BadCommand, format!("you are {user}, and can only block others"))
+            }
             None => self.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
             Some(key) => {
                 self.update_person(user, key, |person| person.is_blocked = is_on);

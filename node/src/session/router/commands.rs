@@ -11,7 +11,7 @@ use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::{
     Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, JournalRecord, MessageRef,
-    Notice, Response, SessionEvent,
+    Notice, PeopleNotice, Response, SessionEvent,
 };
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
@@ -258,6 +258,7 @@ impl Session {
             self.groups.rejoin_invited(&mut self.core, now, re, invitation);
         } else {
             if self.groups.is_member(group) {
+                self.core.notice(None, Notice::People(PeopleNotice::NotCarriedOver(group)));
                 self.groups.leave_on_request(&mut self.core, now, None, group);
             }
             let command = Command::Accept { invitation: Box::new(invitation.clone()) };

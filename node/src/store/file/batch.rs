@@ -390,7 +390,7 @@ impl<'a> Batch<'a> {
         let mut update = self.transaction.prepare("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;
         let mut know = self.transaction.prepare(
             "INSERT INTO known VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE \
-             SET count = max(count, excluded.count), at = excluded.at",
+             SET count = excluded.count, at = excluded.at WHERE excluded.count > count",
         )?;
         let mut has_private = false;
         for (chat, stored) in self.cache.rows.iter_mut().filter(|(_, stored)| stored.is_changed) {

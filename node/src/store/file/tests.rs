@@ -220,6 +220,10 @@ fn all_that_was_kept_comes_back() {
             PeerAddress { user: name("cid"), address: name("[2001:db8::1]:7") },
         ],
         port: Some(65_535),
+        senders: BTreeMap::from([
+            (name("a"), vec![member(u64::MAX, 1), member(9, 0)]),
+            (name("gone"), vec![member(9, 1)]),
+        ]),
         former: BTreeMap::from([
             former("a", Order::Total, &[(member(u64::MAX, 1), 6), (member(9, 0), 1)], delivered),
             former("b", Order::Fifo, &[], Vec::new()),

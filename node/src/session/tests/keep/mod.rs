@@ -407,7 +407,15 @@ fn wander(seed: u64) {
 
 #[test]
 fn everything_comes_once_however_members_come_and_go() {
-    (0..10).for_each(wander);
+    wander(0);
+}
+
+#[test]
+#[ignore = "long: scripts/release-check"]
+fn everything_comes_once_with_further_seeds() {
+    for seed in 1..10 {
+        wander(seed);
+    }
 }
 
 #[test]

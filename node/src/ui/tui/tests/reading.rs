@@ -166,6 +166,7 @@ proptest! {
     #![proptest_config(sample::seeded(64))]
 
     #[test]
+    #[ignore = "long: scripts/release-check"]
     fn whatever_happens_the_screen_has_a_part_of_the_history_without_gaps(steps in steps()) {
         let mut stage = Stage::after(400);
         stage.is_slow = true;
