@@ -284,6 +284,7 @@ fn a_replaced_invitation_brings_no_messages_of_other_users() {
     world.answer(BOB, "hello");
     world.pass(5 * SECOND);
     assert_eq!(world.nodes[eve].texts(), ["hello"]);
+    assert!(world.nodes[BOB].events.iter().any(|event| is_notice(event, "not_carried_over")));
 }
 
 #[test]
