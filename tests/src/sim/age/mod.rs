@@ -88,7 +88,8 @@ impl AgeRun<'_> {
         };
         world.is_sealed = rng.chance(1, 2);
         let readers: Vec<Rc<RefCell<Reader>>> = (0..setup.users).map(|_| Rc::default()).collect();
-        for reader in readers.iter().cloned() {
+        for reader in &readers {
+            let reader = Rc::clone(reader);
             let starter = move |boot| Box::new(AgeingHost::new(&boot, setup, reader.clone())) as _;
             world.add_host(Habits::default(), Rc::new(starter));
         }
