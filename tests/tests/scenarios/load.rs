@@ -55,6 +55,7 @@ fn repeated(stage: &GroupStage, members: usize) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_burst_of_ten_members_does_not_collapse_into_repetitions() {
     const EACH: usize = 300;
     const SIZE: usize = 400;
@@ -71,6 +72,7 @@ fn a_burst_of_ten_members_does_not_collapse_into_repetitions() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn one_percent_of_loss_costs_less_than_half_of_the_throughput() {
     for (order, buffer) in orders_and_buffers() {
         let took = |loss: Option<Fault>| {
@@ -173,6 +175,7 @@ impl Times {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn tenfold_overload_costs_no_throughput_and_does_not_slow_a_paced_member() {
     for (order, buffer) in orders_and_buffers() {
         let loads = [5, 10, 20, 100].map(|load| overload((order, buffer), load));

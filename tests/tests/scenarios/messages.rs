@@ -130,6 +130,7 @@ fn halves() {
 
 /// A hundred views follow within a minute, with full windows: no sender starves afterwards.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn churn_credit() {
     let mut stage = GroupStage::with(3, Order::Causal);
     let guest = stage.add_host();

@@ -46,6 +46,7 @@ fn flapping() {
 ///
 /// No side is torn apart, there are few views, and soon afterwards there is only one.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn flap_bridge() {
     for (down, up) in [(700, 900), (647, 873)] {
         bridge_flaps(millis(down), millis(up));

@@ -68,6 +68,7 @@ fn one_way() {
 
 /// Ten members form a chain, so that each hears at most two others.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn chain_of_ten() {
     for order in ALL_ORDERS {
         let mut stage = GroupStage::with(10, order);
@@ -82,6 +83,7 @@ fn chain_of_ten() {
 
 /// Ten members form a ring, in which each hears only one member and is heard by another.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn ring_of_ten_that_goes_one_way() {
     for order in ALL_ORDERS {
         let mut stage = GroupStage::with(10, order);

@@ -1,6 +1,7 @@
 //! Runs a moderate number of simulations as an ordinary test. `--bin swarm` runs many more.
 
 use std::fs;
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use decury_tests::sim::plan::{PinnedPlan, Plan};
@@ -12,12 +13,25 @@ fn must_hold(plan: &Plan, options: &str) {
     assert!(outcome.violation.is_none(), "{}{}", report::report(plan, &outcome), report::replay(options));
 }
 
-#[test]
-fn the_first_seeds_break_no_promise() {
-    (1..=60).for_each(|seed| must_hold(&Plan::from_seed(seed), &format!("--seed {seed} --runs 1")));
+fn seeds_must_hold(seeds: RangeInclusive<u64>) {
+    for seed in seeds {
+        must_hold(&Plan::from_seed(seed), &format!("--seed {seed} --runs 1"));
+    }
 }
 
 #[test]
+fn the_first_seeds_break_no_promise() {
+    seeds_must_hold(1..=10);
+}
+
+#[test]
+#[ignore = "long: scripts/release-check"]
+fn the_next_seeds_break_no_promise() {
+    seeds_must_hold(11..=60);
+}
+
+#[test]
+#[ignore = "long: scripts/release-check"]
 fn plans_that_broke_a_promise_once_do_not_any_more() {
     let directory = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("regressions")).unwrap();
     let files: Vec<_> = directory.map(|file| file.unwrap().path()).collect();

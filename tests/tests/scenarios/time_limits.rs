@@ -67,6 +67,7 @@ fn at_most(round_trips: u32, pause: Duration, what: &str) {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn senders_pause_for_two_round_trips_when_a_member_leaves() {
     for (order, leaver) in ALL_ORDERS.into_iter().flat_map(|order| [(order, N[0]), (order, N[9])]) {
         let mut stage = company(10, order);
@@ -114,6 +115,7 @@ fn senders_pause_for_two_round_trips_after_a_crash_and_three_with_a_fetch() {
 
 /// The pause ends with the next delivery. Ordering it takes one more round trip in `total`, and two in `safe`.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn senders_pause_for_two_round_trips_when_sides_merge() {
     for (order, ordering) in ALL_ORDERS.into_iter().zip([0, 0, 1, 2]) {
         let mut stage = company(10, order);
@@ -129,6 +131,7 @@ fn senders_pause_for_two_round_trips_when_sides_merge() {
 
 /// Sides merge and catch up soon after healing, however many they are, and however long they were apart.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn sides_merge_and_catch_up_within_five_seconds_after_healing() {
     let sides: [&[&[HostId]]; 3] =
         [&[&N[..5], &N[5..10]], &[&N[..9], &N[9..10]], &[&N[..4], &N[4..7], &N[7..10]]];
