@@ -27,16 +27,20 @@ pub(super) fn one_view(journal: &Journal, members: &[HostId]) -> Result<(), Brok
 }
 
 /// Returns the users who must be in the group. A newcomer whom no remover knew may be left behind.
+///
+/// So may a user who was told of a removal that later became void: an honest node has left by then.
 pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
     let (gone, newcomer) = (journal.gone(setup), setup.newcomer());
     let [invited, present] = [&journal.users[&newcomer].invitation, &journal.users[&FOUNDER].offers];
     let has_key = invited.as_ref().zip(present.as_ref()).is_some_and(|(one, other)| one.key == other.key);
     let is_known = journal.removals.iter().any(|it| !gone.contains(&it.by) && it.known.contains(&newcomer));
-    let is_in = journal.users[&FOUNDER].view.as_ref().is_some_and(|(_, users)| users.contains(&newcomer));
-    setup
-        .users()
-        .filter(|host| !gone.contains(host) && (*host != newcomer || has_key || is_known || is_in))
-        .collect()
+    let is_in =
+        |host: &HostId| journal.users[&FOUNDER].view.as_ref().is_some_and(|(_, users)| users.contains(host));
+    let was_expelled = |host: &HostId| {
+        journal.users[host].has_dropped_charter && journal.removals.iter().any(|it| it.user == *host)
+    };
+    let must_follow = |host: &HostId| !was_expelled(host) && (*host != newcomer || has_key || is_known);
+    setup.users().filter(|host| !gone.contains(host) && (must_follow(host) || is_in(host))).collect()
 }
 
 /// Checks that every removal holds, and that the others are together.

@@ -90,6 +90,7 @@ impl PersonHost {
         };
         let (mut restored, mut journal) = (disk.restored(), shared.borrow_mut());
         if std::mem::take(&mut journal.user(host).has_resisted) {
+            journal.user(host).has_dropped_charter = true;
             // Without a charter, the node does not believe the letter about its removal.
             restored.facts.values_mut().for_each(|stored| stored.facts.charter = None);
         }

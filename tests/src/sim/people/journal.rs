@@ -107,6 +107,8 @@ pub(super) struct User {
     pub(super) has_gap: bool,
     /// Whether the last node was stopped because it wanted to obey its removal.
     pub(super) has_resisted: bool,
+    /// Whether the user has deleted the charter in order to resist. Such a node cannot follow a later key.
+    pub(super) has_dropped_charter: bool,
 }
 
 #[derive(Debug, Default)]
