@@ -158,7 +158,9 @@ fn at_a_terminal_the_tracker_shows_what_users_do() {
     command.args(["--listen", "127.0.0.1:0", "--heartbeat", "200ms", "--lease", "4s"]);
     let tracker = PseudoTerminal::spawn_as(command, &[]);
     tracker.shows("its key is");
-    let address = tracker.screen(|screen| screen.contents().split_whitespace().nth(2).unwrap().to_owned());
+    // A warning about the limit of descriptors may come first.
+    let shown = tracker.screen(|screen| screen.contents());
+    let address = shown.lines().find_map(|line| line.strip_prefix("listening on ")).unwrap().to_owned();
     let [mut ann, bob, mut cid] = ["ann", "bob", "cid"].map(|name| {
         let node = world.node(name, &["--tracker", &address]);
         tracker.shows(&format!("{name} has signed in from 127.0.0.1"));
