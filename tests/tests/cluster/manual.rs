@@ -58,6 +58,8 @@ impl ClusterManual {
         let mut shell = Command::new("bash");
         shell.env_clear().env("PATH", format!("{programs}:{}", env::var("PATH").unwrap()));
         shell.env("HOME", self.world.data(&format!("home-{machine}"))).current_dir(self.world.data("shell"));
+        // On a busy machine, checking a password takes longer than the default of two seconds.
+        shell.env("ETCDCTL_DIAL_TIMEOUT", "60s");
         shell.args(["-euo", "pipefail", "-c", &(script + further)]);
         shell
     }

@@ -34,6 +34,10 @@ pub(crate) fn program(name: &str) -> Command {
     command.env_remove("RUST_LOG");
     // Ignore the configuration of the user who runs the tests.
     command.env("XDG_CONFIG_HOME", "/dev/null");
+    // With the default, a tracker warns on a machine that allows only 1,024 descriptors.
+    if name == "tracker" {
+        command.env("DECURY_TRACKER_CONNECTIONS", "700");
+    }
     command
 }
 

@@ -42,6 +42,7 @@ fn a_crash_that_is_followed_by_one_lost_datagram_anywhere_leads_to_one_view() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_crash_during_a_join_leads_to_one_view_however_states_are_compared() {
     let budget = Budget { crashes: 1, ..Budget::default() };
     let report = every_schedule_is_good(Scenario::Join, budget);

@@ -130,6 +130,7 @@ fn dueling() {
 ///
 /// The merged view has ten members. A twelfth node is refused, and the eleventh gets in when there is room.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn eleven() {
     let mut stage = GroupStage::with(9, Order::Causal);
     let guests = [stage.add_host(), stage.add_host()];

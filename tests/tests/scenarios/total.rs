@@ -390,6 +390,7 @@ fn deliver_while_frozen() {
 
 /// One datagram in ten is lost while five members send. All messages arrive in one sequence, without a suspicion.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn ten_percent_loss() {
     const EACH: usize = 200;
     for kind in ONE_SEQUENCE {

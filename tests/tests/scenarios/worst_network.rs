@@ -12,6 +12,7 @@ use super::{ALL_ORDERS, N, millis, seconds};
 ///
 /// One in fifty arrives twice. Five members send. No message is missing or duplicated, and no member is suspected.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn twenty_percent_loss_a_tenth_of_a_second_away() {
     const EACH: usize = 100;
     for order in ALL_ORDERS {
