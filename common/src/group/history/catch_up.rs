@@ -214,6 +214,8 @@ impl CatchUp {
         let Some(known) = chunk.known else { return self.give_up_source(now) };
         self.source_knew.note(known.iter().copied());
         self.source_knew.forget(self.settings.bounds.senders, |member| self.members.contains_key(&member));
+        // A digest may not name all senders that are partly known, so a page without news can be progress too.
+        let mut has_advanced = false;
         if let Some(comparing) = &mut self.comparing {
             if comparing.is_listing() {
                 return match comparing.handle_senders(&self.digest, &known, chunk.more) {
@@ -223,7 +225,7 @@ impl CatchUp {
                 };
             }
             if let Some(last) = chunk.said.last() {
-                comparing.continue_after(last.id);
+                has_advanced = comparing.continue_after(last.id) && self.answers.has_room();
             }
         }
         let before = self.answers.len();
@@ -233,7 +235,7 @@ impl CatchUp {
         self.check.check(self.answers.current());
         if !chunk.more {
             self.finish_source(now, side);
-        } else if self.answers.len() == before {
+        } else if self.answers.len() == before && !has_advanced {
             self.give_up_source(now);
         } else {
             self.ask(now);

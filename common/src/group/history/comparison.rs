@@ -7,10 +7,13 @@
 use std::collections::BTreeSet;
 
 use crate::base::id::{MemberId, MessageId};
-use crate::base::limits::{KNOWN_SENDERS_MAX, SENDER_BUCKETS};
+use crate::base::limits::{KNOWN_SENDERS_MAX, PAST_BYTES, SENDER_BUCKETS, STORE_BYTES};
 use crate::base::rng::mix;
 use crate::membership::{KnownSenders, latest};
 use crate::wire::membership::{Comparison, Page};
+
+/// Pages of a store of twice its usual size, with as much again for names, clocks and signatures.
+const PAGES_MAX: usize = 4 * STORE_BYTES / PAST_BYTES;
 
 /// The requester's side of a comparison with one source.
 #[derive(Clone, Debug)]
@@ -20,6 +23,8 @@ pub(super) struct Comparing {
     lacking: Vec<bool>,
     /// Those of them of which it has the first ones.
     pub(super) partly_known: KnownSenders,
+    /// Number of pages of messages so far.
+    pages: usize,
 }
 
 /// The state of a comparison after a page of senders.
@@ -42,7 +47,7 @@ impl Comparing {
         let depth = if known.len() < senders_max { senders_max } else { senders_max / 2 };
         let hashes = hashes(latest(known.by_age(), depth)).into_iter().collect();
         let request = Comparison { depth: depth as u32, hashes, page: Page::Senders { skip: 0 } };
-        Comparing { request, lacking: Vec::new(), partly_known: KnownSenders::default() }
+        Comparing { request, lacking: Vec::new(), partly_known: KnownSenders::default(), pages: 0 }
     }
 
     pub(super) fn is_listing(&self) -> bool {
@@ -78,11 +83,13 @@ impl Comparing {
         Listed::Continues
     }
 
-    /// Makes the next page of messages begin after this one.
-    pub(super) fn continue_after(&mut self, last: MessageId) {
+    /// Makes the next page of messages begin after this one. Returns false if no store has so many pages.
+    pub(super) fn continue_after(&mut self, last: MessageId) -> bool {
         if let Page::Messages { after, .. } = &mut self.request.page {
             *after = Some(last);
         }
+        self.pages += 1;
+        self.pages <= PAGES_MAX
     }
 }
 
