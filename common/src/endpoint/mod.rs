@@ -259,6 +259,14 @@ impl Endpoint {
         }
     }
 
+    /// Keeps this node from founding a group that it still seeks before this time.
+    #[doc(hidden)]
+    pub fn delay_founding(&mut self, group: GroupName, until: Instant) {
+        if let Some(group) = self.group_mut(group).filter(|group| group.is_sought()) {
+            group.found_after(until);
+        }
+    }
+
     /// Adds nodes that are said to be in the group. Nodes that are already known do no harm.
     pub fn add_contacts(&mut self, now: Instant, group: GroupName, contacts: &[NodeContact]) {
         if let Some(group) = self.group_mut(group) {

@@ -12,7 +12,7 @@ use crate::wire::membership::{Digest, JoinRequest, Refusal};
 impl Membership {
     /// Makes this joining node wait for members until `at` before it founds the group.
     pub fn found_after(&mut self, at: Instant) {
-        self.found_at = Some(at);
+        self.found_at = self.found_at.max(Some(at));
     }
 
     /// Whether this node waits for members in that way, and none has begun to take it in.

@@ -108,6 +108,12 @@ impl Attendant {
         let (listings, addresses) =
             self.node.with_endpoint(|it, _| (it.listings(), it.addresses().to_vec()))?;
         self.list_groups(now, &listings);
+        for &(name, _, entry) in self.groups.values() {
+            // The question ends within seconds, with or without an answer.
+            if entry == Entry::Asked {
+                self.node.with_endpoint(|it, now| it.delay_founding(name, now + 4 * LOOK_EVERY))?;
+            }
+        }
         if self.addresses != addresses {
             self.client.set_addresses(now, addresses.iter().copied().collect());
             self.addresses = addresses;

@@ -1,5 +1,7 @@
 //! Nodes of the library that know nothing but a tracker.
 
+use std::io;
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -64,6 +66,36 @@ fn groups_that_were_founded_before_the_tracker_started_merge() {
     groups.iter().for_each(|group| sees(group, 1));
     let _tracker = Hosted::start(TrackerOptions::at(address)).unwrap();
     groups.iter().for_each(|group| sees(group, 2));
+}
+
+/// Returns the address of a link that takes longer to connect than a node waits for peers.
+fn slow_link(to: SocketAddr) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    thread::spawn(move || {
+        let (near, _) = listener.accept().unwrap();
+        thread::sleep(Duration::from_millis(1_400));
+        let far = TcpStream::connect(to).unwrap();
+        thread::scope(|scope| {
+            scope.spawn(|| io::copy(&mut &near, &mut &far));
+            _ = io::copy(&mut &far, &mut &near);
+        });
+    });
+    address
+}
+
+#[test]
+fn a_node_waits_for_a_slow_tracker_before_it_founds_a_group() {
+    let tracker = tracker();
+    let (ann, _anns) = attend("ann", &*tracker.address().to_string());
+    let founded = ann.open("a", Order::Total).unwrap();
+    sees(&founded, 1);
+    let (bob, _bobs) = attend("bob", &*slow_link(tracker.address()).to_string());
+    until(&bob.open("a", Order::Total).unwrap(), |event| {
+        let GroupEvent::View(view) = event else { return false };
+        assert_eq!(view.members.len(), 2);
+        true
+    });
 }
 
 #[test]
