@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::Command;
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 
 /// Explains an option whose value follows a space instead of an equals sign.
 ///
@@ -19,4 +19,12 @@ pub(crate) fn with_equals_sign(command: &Command, arguments: &[OsString]) -> Opt
         (takes_no_word(name) && !value.starts_with('-')).then_some((option, value))
     })?;
     Some(clap::Error::raw(ErrorKind::UnknownArgument, format!("use an equals sign: {option}={value}\n")))
+}
+
+/// Explains a switch whose value means neither on nor off.
+pub(crate) fn switch_value(error: &clap::Error) -> Option<clap::Error> {
+    let option = error.get(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::TooManyValues)?;
+    let value = error.get(ContextKind::InvalidValue)?;
+    let why = format!("unexpected value '{value}' for '{option}'; use true or false\n");
+    Some(clap::Error::raw(ErrorKind::InvalidValue, why))
 }

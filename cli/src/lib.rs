@@ -60,7 +60,9 @@ pub fn parse_from<P: Parser>(
     let lenient = with_each_option(P::command(), |option| own_sources(option).requires(Resettable::Reset));
     let typed =
         lenient.clone().try_get_matches_from(&arguments).map_err(|error| match error.use_stderr() {
-            true => hint::with_equals_sign(&defined, &arguments).unwrap_or(error),
+            true => hint::with_equals_sign(&defined, &arguments)
+                .or_else(|| hint::switch_value(&error))
+                .unwrap_or(error),
             // Only the definition has the variables, which the help lists.
             false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),
         })?;

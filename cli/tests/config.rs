@@ -239,7 +239,7 @@ fn a_switch_takes_a_word_on_the_command_line_but_only_once() {
     for (arguments, words) in [
         (&["--stay=off", "--stay"][..], "--stay cannot be used multiple times"),
         (&["--alone=on", "--host"], "--alone cannot be used with --host"),
-        (&["--stay=maybe"], "unexpected value 'maybe'"),
+        (&["--stay=maybe"], "unexpected value 'maybe' for '--stay'; use true or false"),
         (&["--", "--stay=off"], "unexpected argument"),
     ] {
         let error = parse(arguments, None).unwrap_err();

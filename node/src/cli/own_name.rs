@@ -36,6 +36,7 @@ impl OwnName {
             && text.split(' ').any(|word| word.len() > 1)
             && text.parse::<DisplayName>().is_ok();
         match UserName::unmarked_from(text) {
+            Err(_) if text.parse::<DisplayName>() == Err(BadShortText::Reserved) => OwnName::of_person(text),
             Err(bad) if text.is_ascii() && !is_name => Err(bad.explain(text)),
             _ => OwnName::of_person(text),
         }
@@ -112,6 +113,7 @@ mod tests {
                 Ok(OwnName { login: login.parse().unwrap(), display: display.parse().ok() })
             );
         }
+        assert_eq!(OwnName::of_option("a:b"), Err(BadShortText::Reserved.to_string()));
         for text in ["", "$USER", "ann --stay", "home/ann", "bob~7f3a91c2"] {
             assert!(OwnName::of_option(text).is_err(), "{text}");
         }
