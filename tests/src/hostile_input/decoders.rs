@@ -5,6 +5,7 @@
 use std::fmt::{Debug, Display};
 use std::io::Cursor;
 use std::str::FromStr;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -14,9 +15,12 @@ use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
 use decury_node::identity_file::IdentityFile;
+use decury_node::model::group_facts::StoredFacts;
 use decury_node::model::payload::private_codec;
+use decury_node::model::visit::HostTag;
 use decury_node::model::{Invitation, Text};
 use decury_node::ui::line_reader::LineReader;
+use decury_node::ui::tui::keyboard::Keyboard;
 use decury_node::ui::{input, markup};
 use decury_tracker::protocol::frame_stream::{StreamItem, StreamProtection};
 use decury_tracker::protocol::messages::{TrackerFrame, TrackerRequestFrame};
@@ -103,6 +107,7 @@ pub(super) fn stored_text(bytes: &[u8]) {
 
 /// Reads a script as a node reads its input, and looks for markup in each line.
 pub(super) fn typed_lines(bytes: &[u8]) {
+    keys(bytes);
     let Ok(mut reader) = LineReader::new(Cursor::new(bytes.to_vec())) else { return };
     while let Ok(Some((_, line))) = reader.next_line() {
         _ = input::parse(line);
@@ -111,6 +116,21 @@ pub(super) fn typed_lines(bytes: &[u8]) {
     let parts = markup::parts(&text);
     assert!(parts.iter().all(|part| text.get(part.range.clone()).is_some()), "a part splits a character");
     assert!(parts.iter().flat_map(|part| [part.range.start, part.range.end]).is_sorted(), "parts overlap");
+}
+
+/// Reads bytes as the full screen does. Whatever they were, a key works again after a pause.
+fn keys(bytes: &[u8]) {
+    let mut keyboard = Keyboard::default();
+    let mut now = Instant::now();
+    for read in bytes.chunks(bytes.first().map_or(1, |&first| usize::from(first) + 1)) {
+        now += Duration::from_millis(u64::from(read[0] % 32));
+        keyboard.handle_bytes(now, read);
+    }
+    now += Duration::from_secs(60);
+    keyboard.handle_timeout(now);
+    while keyboard.poll_event().is_some() {}
+    keyboard.handle_bytes(now, b"a");
+    assert!(keyboard.poll_event().is_some(), "the keyboard is dead");
 }
 
 fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
@@ -131,6 +151,12 @@ pub(super) fn people(bytes: &[u8]) {
         assert!(stamp.encode().len() <= decury::base::limits::LABEL_MAX);
         assert!(stamp.name.as_ref().is_none_or(|name| name.login().is_some()));
         assert_eq!(Stamp::decode(&stamp.encode()), Some(stamp));
+    }
+    if let Some(host) = HostTag::from_card(bytes) {
+        assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));
+    }
+    if let Ok(facts) = StoredFacts::decode(bytes) {
+        assert_eq!(StoredFacts::decode(&facts.encode()), Ok(facts));
     }
     if let Some(note) = Note::decode(bytes) {
         assert_eq!(Note::decode(&note.encode()).as_ref(), Some(&note));

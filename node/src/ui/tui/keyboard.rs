@@ -20,8 +20,9 @@ const PASTE_GAP: Duration = Duration::from_millis(100);
 /// The time for the rest of an escape sequence. Keys such as Alt-] look like the beginning of one.
 const SEQUENCE_WITHIN: Duration = Duration::from_millis(500);
 
+/// The input that has not become an event yet.
 #[derive(Debug, Default)]
-pub(super) struct Keyboard {
+pub struct Keyboard {
     parser: Parser,
     /// When the first byte came that has led to no event yet.
     sequence_since: Option<Instant>,
@@ -97,7 +98,7 @@ impl Burst {
 
 impl Keyboard {
     /// Handles the bytes that one read has returned at this time.
-    pub(super) fn handle_bytes(&mut self, now: Instant, bytes: &[u8]) {
+    pub fn handle_bytes(&mut self, now: Instant, bytes: &[u8]) {
         self.handle_timeout(now);
         let continues_character = matches!(bytes, [0x80..=0xbf, ..]);
         if !continues_character && self.sequence_since.is_some_and(|since| now >= since + SEQUENCE_WITHIN) {
@@ -115,17 +116,20 @@ impl Keyboard {
         }
     }
 
-    pub(super) fn handle_timeout(&mut self, now: Instant) {
+    /// Ends a burst whose time is over.
+    pub fn handle_timeout(&mut self, now: Instant) {
         if self.poll_timeout().is_some_and(|deadline| now >= deadline) {
             self.end_burst();
         }
     }
 
-    pub(super) fn poll_timeout(&self) -> Option<Instant> {
+    /// Returns when the present burst ends.
+    pub fn poll_timeout(&self) -> Option<Instant> {
         self.burst.as_ref().map(Burst::deadline)
     }
 
-    pub(super) fn poll_event(&mut self) -> Option<Event> {
+    /// Returns the next key, click or paste.
+    pub fn poll_event(&mut self) -> Option<Event> {
         self.events.pop_front()
     }
 

@@ -11,7 +11,7 @@ pub mod display;
 mod draft;
 mod events;
 mod frame;
-mod keyboard;
+pub mod keyboard;
 mod keys;
 mod log;
 mod menus;
