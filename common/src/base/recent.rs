@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// The entries that were inserted last.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recent<K, V> {
     limit: usize,
     entries: BTreeMap<K, (u64, V)>,
@@ -56,6 +56,11 @@ impl<K: Ord + Copy, V> Recent<K, V> {
     /// Returns an entry to change. Its age stays.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         self.entries.get_mut(key).map(|(_, value)| value)
+    }
+
+    /// Iterates over the keys in their order.
+    pub fn keys(&self) -> impl Iterator<Item = &K> {
+        self.entries.keys()
     }
 
     /// Iterates over the entries in the order of their keys.

@@ -1,8 +1,9 @@
 //! What a node remembers about a person, and what people are called.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
+use decury::base::recent::Recent;
 use decury::identity::UserKey;
 
 use super::fold::fold;
@@ -29,20 +30,24 @@ pub struct Person {
 }
 
 /// The names that people see, and the way from these back to login names.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
     shown: BTreeMap<UserName, DisplayName>,
     /// The known users. No display name can stand in for one of them.
-    logins: BTreeSet<UserName>,
+    logins: Recent<UserName, ()>,
+}
+
+impl Default for Names {
+    fn default() -> Names {
+        Names { shown: BTreeMap::new(), logins: Recent::new(LOGINS_MAX) }
+    }
 }
 
 impl Names {
     /// Notes that these users exist.
     pub fn meet(&mut self, users: impl IntoIterator<Item = UserName>) {
         for user in users {
-            if self.logins.len() < LOGINS_MAX {
-                self.logins.insert(user);
-            }
+            self.logins.insert(user, ());
         }
     }
 
@@ -86,5 +91,20 @@ impl Names {
         let user = typed.parse::<DisplayName>().ok()?.login()?;
         let is_unnamed = self.logins.contains(&user) && !self.shown.contains_key(&user);
         (has_only_words && is_distinct && is_unnamed).then_some(user)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_table_still_guards_the_login_name_of_a_new_user() {
+        let mut names = Names::default();
+        names.meet((0..LOGINS_MAX).map(|number| format!("user{number}").parse().unwrap()));
+        let bob = "bob".parse().unwrap();
+        names.meet([bob]);
+        names.set("eve".parse().unwrap(), "Bob".parse().ok());
+        assert_eq!(names.called("bob"), [bob]);
     }
 }

@@ -17,13 +17,14 @@ mod shared_errors;
 mod user_verification;
 mod visitors;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
+use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::endpoint::{self, Endpoint, FoundGroup, Protection, StoredMessage, ViewInfo};
 use decury::identity::{NodeKeys, UserKey};
@@ -83,7 +84,7 @@ pub(crate) struct Core {
     /// The user's last message to each group, until it is delivered here.
     undelivered: BTreeMap<GroupName, MessageId>,
     /// Users that were online at some time in this run.
-    seen: BTreeSet<UserName>,
+    seen: Recent<UserName, ()>,
 }
 
 impl Core {
@@ -150,7 +151,7 @@ impl Core {
             effects: VecDeque::new(),
             askers: BTreeMap::new(),
             undelivered: BTreeMap::new(),
-            seen: BTreeSet::new(),
+            seen: Recent::new(SEEN_MAX),
         }
     }
 
@@ -331,9 +332,7 @@ impl Core {
 
     /// Remembers that a user was online.
     pub(crate) fn note_seen(&mut self, name: UserName) {
-        if self.seen.len() < SEEN_MAX {
-            self.seen.insert(name);
-        }
+        self.seen.insert(name, ());
     }
 
     /// Remembers that the members of a view were online, and their keys.
@@ -347,7 +346,7 @@ impl Core {
     }
 
     /// Returns the users that were online at some time in this run.
-    pub(crate) fn seen(&self) -> &BTreeSet<UserName> {
+    pub(crate) fn seen(&self) -> &Recent<UserName, ()> {
         &self.seen
     }
 

@@ -25,7 +25,7 @@ impl Core {
         let text = match (leaves, exists) {
             (true, _) => format!("you are not in #{group}"),
             (false, true) => format!("you are not in #{group}; join it with !j {group}"),
-            (false, false) if self.seen().iter().any(|user| user.as_str() == group.as_str()) => {
+            (false, false) if self.seen().keys().any(|user| user.as_str() == group.as_str()) => {
                 format!(
                     "unknown group #{group}; create it with !j {group}, or talk to that user with !w @{group}"
                 )

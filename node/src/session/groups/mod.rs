@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NamedNode;
+use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, Message, SendError, ViewInfo};
 use decury::machine::Wakeup;
@@ -41,10 +42,7 @@ pub(crate) struct Groups {
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
     is_chosen: bool,
-    /// Users whose latest message was private.
-    private: BTreeSet<UserName>,
-    /// The latest message of each user in each group since the start, so that a name can stand for it.
-    latest: BTreeMap<(GroupName, UserName), MessageId>,
+    latest: LatestOfUsers,
     /// The latest message of anyone in each group.
     last: BTreeMap<GroupName, MessageId>,
     /// Whether the last message that the user has seen was private.
@@ -59,6 +57,20 @@ pub(crate) struct Groups {
     shared: BTreeSet<GroupName>,
     /// Groups that a former run has not left, or has lines for.
     stored: BTreeSet<GroupName>,
+}
+
+/// What each user has written last since the start, so that a name can stand for it.
+#[derive(Clone, Debug)]
+struct LatestOfUsers {
+    in_groups: Recent<(GroupName, UserName), MessageId>,
+    /// Users whose latest message was private.
+    private: Recent<UserName, ()>,
+}
+
+impl Default for LatestOfUsers {
+    fn default() -> LatestOfUsers {
+        LatestOfUsers { in_groups: Recent::new(LATEST_MAX), private: Recent::new(LATEST_MAX) }
+    }
 }
 
 /// Explains that a message is not known.
@@ -246,13 +258,11 @@ impl Groups {
         match event {
             SessionEvent::Private { from, .. } => {
                 self.is_last_private = true;
-                if self.private.len() < LATEST_MAX {
-                    self.private.insert(*from);
-                }
+                self.latest.private.insert(*from, ());
             }
             SessionEvent::Message { message: Message { from, .. }, .. } => {
                 self.is_last_private = false;
-                self.private.remove(from);
+                self.latest.private.remove(from);
             }
             _ => {}
         }
@@ -272,15 +282,16 @@ impl Groups {
             (MessageRef::Id(id), Some(group)) if !core.endpoint.has_delivered(group, id) => {
                 Err(format!("there is no message {id} in #{group}"))
             }
-            (MessageRef::LatestOf(user), _) if group.is_none() && self.private.contains(&user) => {
+            (MessageRef::LatestOf(user), _) if group.is_none() && self.latest.private.contains(&user) => {
                 Err(format!(
                     "the latest message of {user} is private; answer with !p {user}, or name the group, as in !re #lobby \
                      {user}"
                 ))
             }
-(MessageRef::Last, _) if group.is_none() && self.is_last_private => {
-Err("the latest message is private; answer with !p USER, or name the group, as in !re #lobby last".to_owned())
-}
+            (MessageRef::Last, _) if group.is_none() && self.is_last_private => {
+                let advice = "answer with !p USER, or name the group, as in !re #lobby last";
+                Err(format!("the latest message is private; {advice}"))
+            }
             _ => self.resolve(group, message).ok_or_else(|| unknown(core, message)),
         }
     }
@@ -290,7 +301,9 @@ Err("the latest message is private; answer with !p USER, or name the group, as i
         match message {
             MessageRef::Id(id) => Some(id),
             MessageRef::Last => self.last.get(&group.or(self.current)?).copied(),
-            MessageRef::LatestOf(user) => self.latest.get(&(group.or(self.current)?, user)).copied(),
+            MessageRef::LatestOf(user) => {
+                self.latest.in_groups.get(&(group.or(self.current)?, user)).copied()
+            }
         }
     }
 
@@ -317,9 +330,7 @@ Err("the latest message is private; answer with !p USER, or name the group, as i
     /// Notes a user's latest message in a group, so that the name can stand for it.
     pub(crate) fn note_latest(&mut self, group: GroupName, from: UserName, id: MessageId) {
         self.last.insert(group, id);
-        if self.latest.len() < LATEST_MAX || self.latest.contains_key(&(group, from)) {
-            self.latest.insert((group, from), id);
-        }
+        self.latest.in_groups.insert((group, from), id);
     }
 
     /// Returns a group's order.

@@ -175,7 +175,7 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
 /// Lists users. `found` are those that the tracker knows, and `more` says whether there are others after them.
 fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: bool) {
     let summary = |name, is_online, seen_us| UserSummary { name, is_online, seen_us };
-    let seen = core.seen().iter().map(|&name| summary(name, false, None));
+    let seen = core.seen().keys().map(|&name| summary(name, false, None));
     let found_users = found.iter().map(|user| summary(user.name, user.seen_us.is_none(), user.seen_us));
     let mut in_reach = core.endpoint.users_in_reach();
     in_reach.insert(core.config.name);
