@@ -17,6 +17,8 @@ pub mod group_facts;
 mod host_name;
 pub(crate) mod invitation;
 pub mod journal_record;
+pub mod markup;
+pub mod mentions;
 mod name_pattern;
 mod notice;
 pub(crate) mod obstacle;

@@ -8,9 +8,9 @@ use decury::identity::NodeKeys;
 use decury::io::{random_bytes, random_u64};
 
 use super::error::RunError;
+use super::network::MachineNetwork;
 use crate::cli::NodeArgs;
 use crate::model::{HostName, Program, Restored};
-use crate::network::MachineNetwork;
 use crate::session::SessionConfig;
 
 pub(super) fn session_config(

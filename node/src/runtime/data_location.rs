@@ -10,9 +10,9 @@ use decury_cli::data_dir::{DataDir, DataError};
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
-use crate::data_dir::default_path;
+use crate::cli::remembered;
 use crate::model::Restored;
-use crate::remembered;
+use crate::store::data_dir::default_path;
 use crate::store::{STORE_FILE, Store};
 
 /// The place where a node stores its data.

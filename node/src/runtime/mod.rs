@@ -4,8 +4,13 @@ mod config;
 mod data_location;
 mod error;
 mod exchange;
+mod front_end;
 mod guest;
 pub(crate) mod lesson;
+mod local_time;
+mod network;
+mod own_tracker;
+pub mod program;
 mod start;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -22,10 +27,7 @@ use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_tracker::tcp::Streams;
 
-use crate::front_end::{self, TakenTerminal};
 use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
-use crate::network::MachineNetwork;
-use crate::own_tracker::OwnTracker;
 use crate::session::{Ending, Session};
 use crate::status::print_status;
 use crate::store::Store;
@@ -33,6 +35,9 @@ use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
 use crate::user_files::UserFiles;
 use crate::web::Pages;
 use error::RunError;
+use front_end::TakenTerminal;
+use network::MachineNetwork;
+use own_tracker::OwnTracker;
 pub(crate) use start::run;
 
 /// Input lines to process in one turn of the loop, so that a flood of input cannot block the network.

@@ -8,17 +8,29 @@
 //! If the file cannot be written, the session gets one error and continues. Records that could not be written wait
 //! here, up to a limit, and are tried again.
 
-#[cfg(feature = "io")]
+mod amending;
+#[cfg(test)]
+mod amending_tests;
+mod batch;
+pub mod data_dir;
+mod database;
 mod export;
-#[cfg(feature = "io")]
-mod file;
+mod format;
+#[cfg(test)]
+mod history_tests;
+mod limit;
 pub mod memory;
-#[cfg(feature = "io")]
+mod offered_files;
+#[cfg(test)]
+mod opening_tests;
+mod reading;
+mod row;
 mod shiviz;
-#[cfg(feature = "io")]
+#[cfg(test)]
+mod tests;
+mod thread;
 mod transcript;
+mod worker;
 
-#[cfg(feature = "io")]
-pub(crate) use file::format::FORMAT;
-#[cfg(feature = "io")]
-pub use file::{STORE_FILE, Store, exchange_user};
+pub(crate) use format::FORMAT;
+pub use thread::{STORE_FILE, Store, exchange_user};

@@ -8,15 +8,15 @@ use decury::base::id::{MessageId, UserName};
 use decury::endpoint::Message;
 use unicode_bidi::Direction;
 
-use super::mentions::rings;
 use super::model::{Model, SharedModel};
 use super::print_notice::print_line;
 use super::quotes::Quotes;
 pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, marks, place};
-use super::{FrontEnd, colour, markup, people_lines};
+use super::{FrontEnd, colour, people_lines};
 use crate::model::journal_record::HistoryEntry;
-use crate::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
+use crate::model::mentions::rings;
+use crate::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text, markup};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]

@@ -16,8 +16,6 @@ mod line_kind;
 pub mod line_mode;
 pub mod line_reader;
 mod lists;
-pub mod markup;
-pub mod mentions;
 pub mod model;
 pub mod naming;
 mod nearby_lines;

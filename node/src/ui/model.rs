@@ -7,8 +7,8 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::order::Order;
 
-use super::mentions::Me;
 use super::naming;
+use crate::model::mentions::Me;
 use crate::model::{Chat, Names, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.

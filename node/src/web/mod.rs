@@ -25,7 +25,6 @@ mod request;
 mod routing;
 mod server;
 mod snapshot;
-mod standing_notices;
 mod thread;
 mod tls;
 mod visitor_rules;

@@ -8,10 +8,10 @@ use serde_json::{Map, Value, json};
 use super::page_lines::LineMeaning;
 use super::snapshot::Snapshot;
 use crate::model::journal_record::HistoryEntry;
+use crate::model::markup::{self, Style, StyledPart};
+use crate::model::mentions::Me;
 use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
 use crate::ui::json_mode::JsonMode;
-use crate::ui::markup::{self, Style, StyledPart};
-use crate::ui::mentions::Me;
 
 /// Fields that json mode does not have.
 type PageFields = Map<String, Value>;

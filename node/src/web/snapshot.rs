@@ -7,8 +7,8 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::ViewInfo;
 
 use super::recent::RecentMap;
-use super::standing_notices::StandingNotices;
 use crate::model::{Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title};
+use crate::timeline::standing::StandingNotices;
 use crate::ui::naming;
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.

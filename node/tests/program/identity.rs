@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::os::unix::ffi::OsStrExt as _;
 
 use decury::identity::UserSecret;
-use decury_node::identity_file::{IdentityFile, SealedIdentity};
+use decury_node::identity::file::{IdentityFile, SealedIdentity};
 
 use crate::settings::{UserHome, result};
 

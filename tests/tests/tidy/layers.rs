@@ -32,7 +32,11 @@ const LAYERS: [Layers; 3] = [
         ],
         complete: true,
     },
-    Layers { krate: "node", rows: &[&["model"], &["session", "store", "ui"], &["web"]], complete: false },
+    Layers {
+        krate: "node",
+        rows: &[&["model"], &["timeline"], &["session", "store", "ui"], &["web"]],
+        complete: false,
+    },
     Layers {
         krate: "tracker",
         rows: &[&["protocol", "store"], &["directory"], &["server"], &["client"], &["meeting"]],
@@ -41,7 +45,7 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 10] = [
+const SESSION: [(&str, &[&str]); 11] = [
     ("context", &[]),
     ("account", &["context"]),
     ("files", &["context"]),
@@ -51,6 +55,7 @@ const SESSION: [(&str, &[&str]); 10] = [
     ("private", &["context", "mail"]),
     ("facts", &["context", "mail", "groups"]),
     ("keeper", &["context", "mail", "groups"]),
+    ("receipts", &["context", "groups", "keeper"]),
     ("queries", &["context", "groups", "keeper"]),
 ];
 

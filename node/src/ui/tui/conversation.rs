@@ -6,8 +6,8 @@ use decury::base::id::{MessageId, UserName, ViewId};
 use decury::endpoint::{HeldMessage, Message};
 
 use crate::model::journal_record::HistoryEntry;
+use crate::model::mentions::Me;
 use crate::model::{Change, HistoryPart, MemberSummary, Text, Title};
-use crate::ui::mentions::Me;
 
 /// The number of messages to read from the history at once.
 pub(super) const PART: usize = 100;

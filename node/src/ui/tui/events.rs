@@ -8,8 +8,8 @@ use super::requests::Asked;
 use super::state::Knock;
 use super::{App, Output, menus};
 use crate::model::journal_record::HistoryEntry;
+use crate::model::mentions::rings;
 use crate::model::{Change, Chat, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
-use crate::ui::mentions::rings;
 use crate::ui::people_lines::entrance;
 
 impl App {

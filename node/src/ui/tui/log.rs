@@ -18,10 +18,10 @@ use super::picture::Link;
 use super::state::{FileStates, State};
 use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
 use crate::model::journal_record::HistoryEntry;
+use crate::model::markup;
 use crate::model::{Chat, FileReport, FileState, Text, size};
 use crate::ui::file_lines::progress;
 use crate::ui::lists::held_in_words;
-use crate::ui::markup;
 use crate::ui::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.

@@ -9,8 +9,8 @@ use jiff::{Timestamp, Zoned};
 
 use super::conversation::Conversation;
 use crate::model::journal_record::HistoryEntry;
+use crate::model::mentions::Me;
 use crate::model::{Chat, DisplayName, FileReport, GroupSummary, Restored};
-use crate::ui::mentions::Me;
 use crate::ui::model::Model;
 
 /// The number of files, and of messages whose way to the others is known.

@@ -6,7 +6,8 @@ use ratatui::style::{Color, Style, Stylize as _};
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use crate::ui::{colour, markup};
+use crate::model::markup;
+use crate::ui::colour;
 
 /// The longest character with its accents, in bytes. Terminals draw more of them over other rows.
 const GRAPHEME_MAX: usize = 64;

@@ -11,8 +11,8 @@ use decury_cli::platform::terminal::{self, Stdout};
 use decury_cli::typed_path;
 use jiff::tz::TimeZone;
 
+use super::local_time;
 use crate::cli::{NodeArgs, Ui};
-use crate::local_time;
 use crate::model::{Chat, Command, HistoryPart, HostName, Program, Restored};
 use crate::status::{self, print_status};
 use crate::ui::json_mode::JsonMode;

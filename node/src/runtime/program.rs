@@ -9,10 +9,12 @@ use decury_cli::data_dir::is_memory;
 use decury_cli::platform;
 use log::LevelFilter;
 
-use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name};
+use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name, remembered};
+use crate::identity::{self, pass_phrase};
 use crate::model::Program;
+use crate::runtime;
 use crate::status::{hide_secrets, print_status};
-use crate::{data_dir, identity, pass_phrase, remembered, runtime};
+use crate::store::data_dir;
 
 /// Exit code for a usage error.
 const USAGE: u8 = 2;

@@ -1,14 +1,14 @@
 //! The formats that `node --version` names.
 
 use crate::model::INVITATION_VERSION;
-use crate::{identity_file, store};
+use crate::{identity, store};
 
 pub(crate) fn describe() -> String {
     decury_cli::version::describe(&[
         ("datagrams", decury::wire::VERSION.into()),
         ("tracker protocol", decury_tracker::protocol::stream::VERSION.into()),
         ("invitation", INVITATION_VERSION.into()),
-        ("identity file", identity_file::VERSION.into()),
+        ("identity file", identity::file::VERSION.into()),
         ("node.db", store::FORMAT.number()),
         ("tracker.db", decury_tracker::store::sqlite::FORMAT.number()),
     ])

@@ -1,5 +1,8 @@
 //! `node identity`: shows the user's key, and takes it to another computer.
 
+pub mod file;
+pub mod pass_phrase;
+
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -13,10 +16,10 @@ use decury_cli::private_file;
 use decury_cli::small_text::{self, TextError};
 use thiserror::Error;
 
-use crate::data_dir::default_path;
-use crate::identity_file::{BadIdentityFile, IdentityFile, SealedIdentity};
-use crate::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError, PassPhrases};
+use crate::store::data_dir::default_path;
 use crate::store::{STORE_FILE, exchange_user};
+use file::{BadIdentityFile, IdentityFile, SealedIdentity};
+use pass_phrase::{Ask, PassPhraseArgs, PassPhraseError, PassPhrases};
 
 /// Largest identity file in bytes. It leaves room for a mail around the key.
 const FILE_MAX: u64 = 64 * 1024;

@@ -8,14 +8,14 @@ use crate::model::{Notice, PeopleNotice, SessionEvent};
 const STANDING_MAX: usize = 100;
 
 /// The notices that still hold, the oldest first.
-#[derive(Debug, Default)]
-pub(super) struct StandingNotices {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct StandingNotices {
     notices: Vec<StandingNotice>,
     /// The number of the last one.
     last: u64,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct StandingNotice {
     number: u64,
     at: u64,
@@ -26,7 +26,7 @@ struct StandingNotice {
 
 impl StandingNotices {
     /// Notes an event. Returns the numbers of the notices that it ends. `is_member` knows the names in all views.
-    pub(super) fn apply(
+    pub(crate) fn apply(
         &mut self,
         at: u64,
         event: &SessionEvent,
@@ -55,12 +55,12 @@ impl StandingNotices {
     }
 
     /// Returns the number of a notice, if it stands.
-    pub(super) fn number_of(&self, notice: &Notice) -> Option<u64> {
+    pub(crate) fn number_of(&self, notice: &Notice) -> Option<u64> {
         self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
     }
 
     /// Returns the events that have reported the notices.
-    pub(super) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
+    pub(crate) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
         self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
     }
 }

@@ -101,7 +101,7 @@ pub fn parts(text: &str) -> Vec<StyledPart> {
 }
 
 /// Formats a text for a terminal. No style reaches over a line break.
-pub(super) fn styled(text: &str) -> String {
+pub(crate) fn styled(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for StyledPart { range, styles } in parts(text) {
         let codes = styles.into_iter().filter_map(escape_code).collect::<Vec<_>>().join(";");

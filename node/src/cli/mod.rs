@@ -1,8 +1,11 @@
 //! The command line and the environment, parsed and checked.
 
 mod decury_args;
+pub mod limit_args;
 mod own_name;
+pub(crate) mod remembered;
 mod values;
+mod version;
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
@@ -18,11 +21,11 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
-use crate::limit_args::PeerLimitArgs;
 use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
+use limit_args::PeerLimitArgs;
 pub use own_name::{OwnName, ask_name};
 use values::{
     InvitationParser, NoInvitation, address, address_and_port, history, peer, suspect_after, tracker,
@@ -62,7 +65,7 @@ Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colour
 #[command(
     name = "node",
     version,
-    long_version = crate::version::describe(),
+    long_version = version::describe(),
     after_help = AFTER_HELP
 )]
 pub struct NodeArgs {

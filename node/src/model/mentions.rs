@@ -37,7 +37,7 @@ impl Me {
 }
 
 /// Whether a terminal's bell rings for an event.
-pub(super) fn rings(alerts: Alerts, me: &Me, event: &SessionEvent) -> bool {
+pub(crate) fn rings(alerts: Alerts, me: &Me, event: &SessionEvent) -> bool {
     match event {
         SessionEvent::Private { .. } => alerts != Alerts::Off,
         SessionEvent::Message { message: Message { from, caught_up: false, .. }, text, .. } => match alerts {

@@ -1,23 +1,5 @@
 //! The store as the main loop uses it: a thread that writes to a file, or memory.
 
-mod amending;
-#[cfg(test)]
-mod amending_tests;
-mod batch;
-mod database;
-pub(super) mod format;
-#[cfg(test)]
-mod history_tests;
-mod limit;
-mod offered_files;
-#[cfg(test)]
-mod opening_tests;
-mod reading;
-mod row;
-#[cfg(test)]
-mod tests;
-mod worker;
-
 use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
@@ -31,12 +13,12 @@ use decury::identity::UserSecret;
 use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
+use super::database::Database;
+use super::worker::{Worker, can_wait, size};
 use crate::model::{Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 use crate::store::memory::Memory;
 use crate::wake::LoopWaker;
-use database::Database;
-use worker::{Worker, can_wait, size};
 
 /// The store's file in the data directory.
 pub const STORE_FILE: &str = "node.db";

@@ -36,7 +36,7 @@ mod tests {
 
     use super::*;
     use crate::model::{Chat, Restored};
-    use crate::store::file::tests::{PLENTY, StoreDir, history, id, name, texts};
+    use crate::store::tests::{PLENTY, StoreDir, history, id, name, texts};
 
     const FORMAT_1: &str = include_str!("formats/format-1.sql");
     const FORMAT_2: &[u8] = include_bytes!("formats/format-2.db");

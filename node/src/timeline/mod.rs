@@ -1,0 +1,3 @@
+//! What people see.
+
+pub(crate) mod standing;
