@@ -1,12 +1,37 @@
 //! Conversations.
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{BadName, GroupName, UserName};
+use serde::{Deserialize, Serialize};
+use ts_rs::TS;
 
-/// A conversation with a history of its own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// A conversation with a history of its own. As text: `#lobby`, `@bob`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
+#[serde(into = "String", try_from = "String")]
+#[ts(type = "string")]
 pub enum Chat {
     /// The messages of a group.
     Group(GroupName),
     /// The private messages between this node's user and another user.
     User(UserName),
+}
+
+impl From<Chat> for String {
+    fn from(chat: Chat) -> String {
+        match chat {
+            Chat::Group(group) => format!("#{group}"),
+            Chat::User(user) => format!("@{user}"),
+        }
+    }
+}
+
+impl TryFrom<String> for Chat {
+    type Error = BadName;
+
+    fn try_from(text: String) -> Result<Chat, BadName> {
+        match text.split_at_checked(1) {
+            Some(("#", group)) => group.parse().map(Chat::Group),
+            Some(("@", user)) => user.parse().map(Chat::User),
+            _ => Err(BadName),
+        }
+    }
 }

@@ -1,0 +1,135 @@
+//! The items of a conversation, ready to draw. All their texts are safe to show.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::UserName;
+use serde::Serialize;
+use ts_rs::TS;
+
+use crate::model::markup::Style;
+use crate::model::rows::{Key, Quote, Receipt};
+use crate::model::{Emoji, FileState};
+
+/// One entry of a conversation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Item {
+    /// Unique in its conversation.
+    pub key: Key,
+    /// When it was written or happened, in microseconds since 1970. Only stored items have a time.
+    pub at: Option<u64>,
+    /// What it is.
+    pub content: Content,
+}
+
+/// The kinds of items.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[serde(tag = "kind", content = "value", rename_all = "snake_case")]
+pub enum Content {
+    /// What a user has written.
+    Message(Box<Message>),
+    /// What has happened, in words.
+    System(String),
+    /// Messages are missing here.
+    Gap(String),
+    /// The user had not read the next message.
+    UnreadMarker,
+}
+
+/// A message with all that has become of it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Message {
+    /// The author.
+    #[ts(type = "string")]
+    pub author: UserName,
+    /// The text as it was typed, or words for a file or a withdrawal.
+    pub text: String,
+    /// The pieces to show in its place, if it has markup.
+    #[ts(type = "[string, string[]][]")]
+    pub parts: Vec<(String, Vec<Style>)>,
+    /// The message that it answers.
+    pub quote: Option<Quote>,
+    /// Each reaction with its users, the first one first.
+    #[ts(type = "[string, string[]][]")]
+    pub reactions: Vec<(Emoji, Vec<UserName>)>,
+    /// What is unusual about it.
+    pub flags: Vec<Flag>,
+    /// The file that it offers.
+    pub file: Option<File>,
+    /// How many messages of each member its author had read in its view. Empty in `fifo` and in private.
+    #[ts(type = "Record<string, number>")]
+    pub clock: BTreeMap<UserName, u64>,
+    /// How far it has come, if it is the user's own.
+    pub delivery: Option<Delivery>,
+    /// The same for each receiver. The latest messages of other authors name only those who still lack them.
+    #[ts(as = "BTreeMap<String, Receipt>")]
+    pub receipts: BTreeMap<UserName, Receipt>,
+}
+
+/// A property of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[serde(rename_all = "snake_case")]
+pub enum Flag {
+    /// The author has changed it.
+    Edited,
+    /// The author has withdrawn it.
+    Withdrawn,
+    /// It names the user.
+    Mention,
+    /// It was written while this node was not there.
+    CaughtUp,
+    /// Another member could have changed or invented it.
+    Unproven,
+    /// In order `safe`: members that were lost may lack it.
+    NotUniform,
+    /// Clocks begin anew with it.
+    FirstOfView,
+}
+
+/// How far a message of the user has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[serde(rename_all = "snake_case")]
+pub enum Delivery {
+    /// It waits on this computer.
+    Pending,
+    /// It is in the group, but a member has not confirmed it, or no one else was there.
+    Sent,
+    /// All who lack it have it in their mailboxes.
+    Stored,
+    /// All its receivers have it.
+    Delivered,
+    /// It is given up.
+    Failed,
+    /// An earlier release has sent it, and kept no receipts.
+    Unknown,
+}
+
+/// An offered file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct File {
+    /// Its name.
+    pub name: String,
+    /// Its size.
+    pub bytes: u64,
+    /// Its number at this node, unless the offer is forgotten.
+    pub number: Option<u32>,
+    /// Its place on this node's disk. A visitor does not learn it.
+    pub path: Option<String>,
+    /// Its state here, and then at each user who gets it from here.
+    pub transfers: Vec<Transfer>,
+}
+
+/// The state of a file at one user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Transfer {
+    /// The user, if it is another one.
+    #[ts(type = "string | null")]
+    pub by: Option<UserName>,
+    /// The state.
+    pub state: FileState,
+    /// The bytes that have arrived.
+    pub done: u64,
+    /// The speed.
+    pub bytes_per_s: Option<u64>,
+    /// The reason for a failure.
+    pub why: Option<String>,
+}

@@ -1,0 +1,125 @@
+//! What a screen shows around the open conversation.
+
+use decury::base::id::UserName;
+use decury::order::Order;
+use serde::Serialize;
+use ts_rs::TS;
+
+use crate::model::rows::Unread;
+use crate::model::{Chat, Title, as_text};
+
+/// A conversation in the list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Conversation {
+    /// The group, or the other user.
+    pub chat: Chat,
+    /// What the user has not read.
+    pub unread: Unread,
+    /// The state of a group.
+    pub group: Option<Group>,
+}
+
+/// A group of the user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, TS)]
+pub struct Group {
+    /// The user's part in it.
+    pub membership: Membership,
+    /// Its title.
+    #[ts(type = "string | null")]
+    pub title: Option<Title>,
+    /// Its order, once the user is in it.
+    #[serde(serialize_with = "as_text::serialize")]
+    #[ts(type = "string")]
+    pub order: Order,
+    /// Whether it needs an invitation.
+    pub is_secret: bool,
+    /// Those who are here, by rank, the user included.
+    #[ts(type = "string[]")]
+    pub members: Vec<UserName>,
+    /// Those who are cut off.
+    #[ts(type = "string[]")]
+    pub absent: Vec<UserName>,
+    /// The first runs of messages that have waited for their turn for a while, each with its author and in words.
+    #[ts(type = "[string, string][]")]
+    pub held: Vec<(UserName, String)>,
+}
+
+/// The user's part in a group.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, TS)]
+#[serde(rename_all = "snake_case")]
+pub enum Membership {
+    /// The node is on its way in.
+    #[default]
+    Joining,
+    /// No member has answered the user's invitation yet.
+    Invited,
+    /// The user is in it.
+    Member,
+    /// The user has been removed since the start.
+    Removed,
+}
+
+/// A user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Person {
+    /// The login name.
+    #[ts(type = "string")]
+    pub user: UserName,
+    /// The name to show. No two users have the same one.
+    pub name: String,
+    /// Whether the user is in reach, if the node lists that.
+    pub is_nearby: bool,
+    /// Whether the user is blocked.
+    pub is_blocked: bool,
+    /// Whether codes were compared.
+    pub is_verified: bool,
+    /// The host of a visitor.
+    #[ts(type = "string | null")]
+    pub host: Option<UserName>,
+    /// How another member of a group is reached.
+    pub route: Option<Route>,
+    /// The round trip in microseconds, with two significant digits.
+    pub rtt_us: Option<u64>,
+}
+
+/// The way to a member.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[serde(tag = "kind", content = "value", rename_all = "snake_case")]
+pub enum Route {
+    /// Without a relay.
+    Direct,
+    /// Through this user.
+    Via(#[ts(type = "string")] UserName),
+    /// Through the tracker.
+    Tracker,
+    /// There is none, maybe for a known reason.
+    Lost(Option<String>),
+}
+
+/// An open group in reach that the user is not in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct NearbyGroup {
+    /// The group.
+    pub chat: Chat,
+    /// The number of its members.
+    pub members: usize,
+}
+
+/// A notice about a state that lasts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Standing {
+    /// Unique in this run.
+    pub number: u64,
+    /// The kind, as in json mode.
+    pub kind: &'static str,
+    /// The notice in words.
+    pub text: String,
+    /// The group concerned.
+    pub chat: Option<Chat>,
+    /// The user concerned.
+    #[ts(type = "string | null")]
+    pub user: Option<UserName>,
+    /// For a person who asks to join: the name that they have typed, and the visitor who has that name already.
+    #[ts(type = "[string, string | null] | null")]
+    pub knock: Option<(String, Option<UserName>)>,
+}

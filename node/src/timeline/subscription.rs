@@ -1,0 +1,90 @@
+//! What a screen and the timeline say to each other.
+
+use serde::{Deserialize, Serialize};
+use ts_rs::TS;
+
+use super::diff::{self, Diff};
+use super::item::Item;
+use super::overview::{Conversation, NearbyGroup, Person, Standing};
+use crate::model::rows::Position;
+
+/// The number of a screen: 0 for the terminal, or that of a page.
+pub type ScreenId = u64;
+
+/// A request of a screen. The first one subscribes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, TS)]
+#[serde(rename_all = "snake_case")]
+pub enum Request {
+    /// Shows another part of a conversation, or none.
+    Open(Option<Position>),
+    /// The screen has applied all updates, and wants one more. So a slow screen gets fewer.
+    Next,
+    /// The user sees the end of the open conversation, or no longer. What the screen shows meanwhile counts as read.
+    /// Opening another conversation ends this.
+    Watch(bool),
+    /// The screen is gone.
+    Close,
+}
+
+/// What the items are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Window {
+    /// The request that they answer.
+    pub position: Position,
+    /// Whether nothing is stored before them.
+    pub has_start: bool,
+    /// Whether nothing follows them.
+    pub has_end: bool,
+}
+
+/// All that a screen shows.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, TS)]
+pub struct Scene {
+    /// The user's groups, and then the private conversations that have begun, each by name.
+    pub conversations: Vec<Conversation>,
+    /// The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
+    pub people: Vec<Person>,
+    /// The open groups nearby.
+    pub nearby: Vec<NearbyGroup>,
+    /// The notices about states that last, the oldest first.
+    pub notices: Vec<Standing>,
+    /// The open window.
+    pub window: Option<Window>,
+    /// Its items, the oldest first.
+    pub items: Vec<Item>,
+}
+
+/// The changes of a [`Scene`]. The first update applies to an empty one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct Update {
+    conversations: Vec<Diff<Conversation>>,
+    people: Vec<Diff<Person>>,
+    nearby: Vec<Diff<NearbyGroup>>,
+    notices: Vec<Diff<Standing>>,
+    window: Option<Window>,
+    items: Vec<Diff<Item>>,
+}
+
+impl Scene {
+    /// Returns the update that leads to another scene.
+    pub fn diff(&self, new: &Scene) -> Update {
+        Update {
+            conversations: diff::between(&self.conversations, &new.conversations, |it| it.chat),
+            people: diff::between(&self.people, &new.people, |it| it.user),
+            nearby: diff::between(&self.nearby, &new.nearby, |it| it.chat),
+            notices: diff::between(&self.notices, &new.notices, |it| it.number),
+            window: new.window,
+            items: diff::between(&self.items, &new.items, |it| it.key),
+        }
+    }
+
+    /// Applies the next update.
+    pub fn apply(&mut self, update: Update) {
+        diff::apply(&mut self.conversations, update.conversations);
+        diff::apply(&mut self.people, update.people);
+        diff::apply(&mut self.nearby, update.nearby);
+        diff::apply(&mut self.notices, update.notices);
+        self.window = update.window;
+        diff::apply(&mut self.items, update.items);
+    }
+}
