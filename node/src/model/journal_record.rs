@@ -202,6 +202,18 @@ pub enum JournalRecord {
     },
 }
 
+impl JournalRecord {
+    /// Returns the message that this record adds to a conversation.
+    pub fn message(&self) -> Option<(Chat, MessageId)> {
+        match self {
+            JournalRecord::Delivered { group, message, .. } => Some((Chat::Group(*group), message.id)),
+            JournalRecord::PrivateSent { to, id, .. } => Some((Chat::User(*to), *id)),
+            JournalRecord::PrivateReceived { from, id, .. } => Some((Chat::User(*from), *id)),
+            _ => None,
+        }
+    }
+}
+
 /// A request for earlier messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistoryQuery {

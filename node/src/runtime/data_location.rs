@@ -59,10 +59,8 @@ impl DataLocation {
         waker: Waker,
     ) -> Result<(Store, Restored), RunError> {
         let fresh = UserSecret::from_bytes(&random_bytes()?);
-        match self.path() {
-            Some(path) => Ok(Store::open(&path.join(STORE_FILE), name, history, &fresh, waker)?),
-            None => Ok(Store::in_memory(name, fresh)),
-        }
+        let file = self.path().map(|path| path.join(STORE_FILE));
+        Ok(Store::open(file.as_deref(), name, history, &fresh, waker)?)
     }
 
     /// Returns the directory of the visitors.

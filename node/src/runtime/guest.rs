@@ -113,10 +113,9 @@ impl GuestLoop {
     ) -> Result<GuestLoop, RunError> {
         let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
         private_file::create_dir_all(&guest.home)?;
-        let (store, mut restored) = match is_kept {
-            true => Store::open(&guest.home.join(STORE_FILE), name, VISITOR_HISTORY, &fresh, driver.waker())?,
-            false => Store::in_memory(name, fresh),
-        };
+        let file = is_kept.then(|| guest.home.join(STORE_FILE));
+        let (store, mut restored) =
+            Store::open(file.as_deref(), name, VISITOR_HISTORY, &fresh, driver.waker())?;
         let args = options(host, &guest.invitations);
         let network = MachineNetwork::open(&mut driver, &args, restored.port)
             .map_err(|error| RunError::Bind(args.bind, error))?;

@@ -358,7 +358,7 @@ impl Runtime {
             Some(Ending::Refused(why)) => Some(why.clone()),
             Some(Ending::Asked) | None => None,
         };
-        let is_kept = matches!(self.store, Store::File(_));
+        let is_kept = self.recall.is_some();
         let has_more = self.session.has_events();
         let (output, shown) = self.output.close(show_until.since(self.driver.clock().now()));
         self.session.handle_shown(shown);

@@ -1,18 +1,17 @@
-//! Both stores end with the same lines in whatever order a message and its amendments arrive.
+//! The store ends with the same lines in whatever order a message and its amendments arrive.
 
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
 
-use super::tests::{PLENTY, StoreDir, history, id, name, secret};
+use super::tests::{PLENTY, StoreDir, history, id, name, write};
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
-use crate::model::{Amendment, Change, Chat, JournalRecord, StoreReply, StoreTask};
-use crate::store::memory::Memory;
+use crate::model::{Amendment, Change, Chat, JournalRecord};
 
 #[test]
-fn the_order_of_arrival_makes_no_difference_to_either_store() {
+fn the_order_of_arrival_makes_no_difference() {
     let (scratch, mut rng) = (StoreDir::new(), Rng::from_seed(1));
-    let (mut database, mut memory) = (scratch.open(PLENTY), Memory::new(name("ann"), secret(1)));
+    let mut database = scratch.open(PLENTY);
     let amend = |target, version, change| {
         group_codec::encode_extra(&Extra::Amendment(Amendment { target: id(1, 0, target), version, change }))
     };
@@ -33,12 +32,9 @@ fn the_order_of_arrival_makes_no_difference_to_either_store() {
             let message = Box::new(StoredMessage::direct(id(1, 0, count), name(from), payload));
             let record =
                 JournalRecord::Delivered { group, message, caught_up: false, written_at: Some(count) };
-            memory.append(1, record.clone());
-            let reviews: Vec<StoreReply> = memory.take_reviews().collect();
-            assert_eq!(database.write([(1, StoreTask::Append(record))].iter()).unwrap(), reviews);
+            write(&mut database, [record]);
         }
         let mut lines = history(&mut database, Chat::Group(group), 20);
-        assert_eq!(lines, memory.messages(Chat::Group(group), &[]).0);
         lines.sort_by_key(|line| line.text.written_at);
         let shown = Vec::from_iter(
             lines.iter().map(|line| (line.text.safe().into_owned(), line.text.reactions().len())),

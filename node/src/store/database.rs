@@ -1,4 +1,4 @@
-//! The store's file: an SQLite database in write-ahead mode, durable at each commit.
+//! The store's SQLite database: a file in write-ahead mode that is durable at each commit, or memory.
 //!
 //! A batch of tasks is one transaction.
 
@@ -16,7 +16,7 @@ use decury_cli::database::{DatabaseError, explain};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
-use rusqlite::{Connection, Error, Row, params};
+use rusqlite::{Connection, Error, MAIN_DB, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
@@ -33,14 +33,23 @@ use crate::model::journal_record::{
 use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
 use crate::store::export::export;
 
-/// The open file.
+/// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
+const MEMORY_HISTORY: u64 = 8 << 20;
+/// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
+const MEMORY_PAGES: u32 = 1 << 18;
+/// Room for all statements that are prepared once.
+const STATEMENTS: usize = 64;
+
+/// An open database. Each task comes with its time of day, in microseconds since 1970.
 #[derive(Debug)]
-pub(super) struct Database {
+pub struct Database {
     connection: Connection,
     me: UserName,
     /// The size limit in bytes of one conversation's messages.
     history: u64,
     cache: StoredChats,
+    /// The number of this session's records that are committed or given up.
+    pub(super) records: u64,
 }
 
 impl Database {
@@ -52,17 +61,54 @@ impl Database {
         history: u64,
         fresh: &UserSecret,
     ) -> Result<(Database, Restored), DatabaseError> {
-        let (connection, restored) = FORMAT.open(path, |start| {
-            start.execute("INSERT OR IGNORE INTO facts VALUES ('user', ?)", params![fresh.to_bytes()])?;
-            let restored = Restored { excess: limit::excess(start, history)?, ..restored(start, me)? };
-            check_user(start, &restored.user)?;
-            tidy(start)?;
-            Ok(restored)
-        })?;
+        let (connection, restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
+        let database = Database::new(connection, me, limit::in_force(history, restored.excess));
+        Ok((database.map_err(|error| explain(path, &error))?, restored))
+    }
+
+    /// Creates a database in memory, in which a conversation may take `history` bytes, but at most 8 MiB.
+    pub fn in_memory(me: UserName, history: u64, user: &UserSecret) -> Result<(Database, Restored), Error> {
+        let connection = Connection::open_in_memory()?;
+        connection.pragma_update(None, "temp_store", "MEMORY")?;
+        connection.pragma_update_and_check(None, "max_page_count", MEMORY_PAGES, |_| Ok(()))?;
+        connection.execute_batch(FORMAT.schema)?;
+        let restored = start(&connection, me, history, user)?;
+        Ok((Database::new(connection, me, history.min(MEMORY_HISTORY))?, restored))
+    }
+
+    fn new(connection: Connection, me: UserName, history: u64) -> Result<Database, Error> {
         // A withdrawn text must not stay in free space.
-        connection.pragma_update(None, "secure_delete", true).map_err(|error| explain(path, &error))?;
-        let history = limit::in_force(history, restored.excess);
-        Ok((Database { connection, me, history, cache: StoredChats::default() }, restored))
+        connection.pragma_update(None, "secure_delete", true)?;
+        connection.set_prepared_statement_cache_capacity(STATEMENTS);
+        Ok(Database { connection, me, history, cache: StoredChats::default(), records: 0 })
+    }
+
+    /// Begins another session, as if the database were closed and opened again.
+    pub fn restart(&mut self) -> Result<Restored, Error> {
+        self.cache = StoredChats::default();
+        self.records = 0;
+        let restored = self.restored()?;
+        tidy(&self.connection)?;
+        Ok(restored)
+    }
+
+    /// Returns the bytes that a file with this database would have.
+    pub fn image(&mut self) -> Result<Vec<u8>, Error> {
+        Ok(self.connection.serialize(MAIN_DB)?.to_vec())
+    }
+
+    /// Copies a database in memory.
+    pub fn try_clone(&mut self) -> Result<Database, Error> {
+        let image = self.image()?;
+        let mut connection = Connection::open_in_memory()?;
+        connection.deserialize_read_exact(MAIN_DB, &image[..], image.len(), false)?;
+        Ok(Database { records: self.records, ..Database::new(connection, self.me, self.history)? })
+    }
+
+    /// Whether a message is stored.
+    pub fn has(&self, chat: Chat, id: MessageId) -> Result<bool, Error> {
+        let Some(talk) = Talk::of(&self.connection, chat)? else { return Ok(false) };
+        Ok(talk.find(id)?.is_some())
     }
 
     /// Replaces the user's key.
@@ -82,15 +128,46 @@ impl Database {
     }
 
     /// Reads the state that a session would start with now.
-    #[cfg(test)]
-    pub(super) fn restored(&self) -> Result<Restored, Error> {
+    pub fn restored(&self) -> Result<Restored, Error> {
         restored(&self.connection, self.me)
+    }
+
+    /// Executes any tasks at once, and returns all replies for the session. Exports come last.
+    pub fn run(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
+        let mut replies = self.commit(tasks)?;
+        for (_, task) in tasks {
+            if let StoreTask::Export(request) = task {
+                replies.push(self.export(request, &AtomicBool::new(false))?);
+            }
+        }
+        Ok(replies)
+    }
+
+    /// Does what [`Database::run`] does, except for exports.
+    pub(super) fn commit(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
+        let mut answers = self.write(tasks.iter())?;
+        self.records += tasks.iter().filter(|(_, task)| matches!(task, StoreTask::Append(_))).count() as u64;
+        // A session may end once its records are stored, so it must know their effects by then.
+        let mut replies: Vec<_> =
+            answers.extract_if(.., |answer| matches!(answer, StoreReply::Reviewed(_))).collect();
+        replies.push(StoreReply::Stored(self.records));
+        replies.append(&mut answers);
+        Ok(replies)
+    }
+
+    /// Answers the requests among the tasks as if the records among them were stored, and changes nothing.
+    pub(crate) fn preview(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
+        let transaction = self.connection.transaction()?;
+        let mut cache = StoredChats::default();
+        let mut answers = Batch::new(&transaction, self.me, self.history, &mut cache)?.run(tasks.iter())?;
+        answers.retain(|answer| !matches!(answer, StoreReply::Reviewed(_)));
+        Ok(answers)
     }
 
     /// Executes the tasks in one transaction: all of them, durable on return, or none.
     ///
     /// Returns the answers to the requests among them, in order. Exports are left to [`Database::export`].
-    pub(super) fn write<'a>(
+    pub(crate) fn write<'a>(
         &mut self,
         tasks: impl Iterator<Item = &'a (u64, StoreTask)>,
     ) -> Result<Vec<StoreReply>, Error> {
@@ -140,6 +217,15 @@ impl Database {
                 .and(written)
         }))
     }
+}
+
+/// Reads the state that a session starts with. If there is no key of the user yet, `fresh` becomes that.
+fn start(db: &Connection, me: UserName, history: u64, fresh: &UserSecret) -> Result<Restored, Error> {
+    db.execute("INSERT OR IGNORE INTO facts VALUES ('user', ?)", params![fresh.to_bytes()])?;
+    let restored = Restored { excess: limit::excess(db, history)?, ..restored(db, me)? };
+    check_user(db, &restored.user)?;
+    tidy(db)?;
+    Ok(restored)
 }
 
 /// Compares the user's secret key with the public one. Otherwise a disk that changes a bit would give this user another

@@ -7,20 +7,19 @@ use super::database::Database;
 use super::tests::{PLENTY, StoreDir, answer, delivered, history, id, name, secret, write};
 use crate::model::journal_record::{ExportRequest, SearchQuery};
 use crate::model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
-use crate::store::memory::Memory;
 
-/// Returns the texts that a search finds, after checking that the file and the memory agree.
+/// Returns the texts that a search finds.
 fn found(messages: &[(u64, &str, &str)], word: &str, last: usize) -> Vec<String> {
-    let (scratch, mut memory) = (StoreDir::new(), Memory::new(name("ann"), secret(7)));
+    let scratch = StoreDir::new();
     let mut database = scratch.open(PLENTY);
     for (count, &(at, group, text)) in (1..).zip(messages) {
         let record = delivered(group, id(1, 0, count), text);
-        memory.append(at, record.clone());
         database.write([(at, StoreTask::Append(record))].iter()).unwrap();
     }
     let query = SearchQuery { hidden: Vec::new(), words: vec![fold(word)], last };
-    let found = memory.search(&query);
-    assert_eq!(answer(&mut database, &(0, StoreTask::Search(query))), StoreReply::Found(Ok(found.clone())));
+    let StoreReply::Found(Ok(found)) = answer(&mut database, &(0, StoreTask::Search(query))) else {
+        panic!()
+    };
     found.iter().map(|found| found.message.text.safe().into_owned()).collect()
 }
 

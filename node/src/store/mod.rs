@@ -1,7 +1,7 @@
 //! The data that survives the program: identity, current groups, messages, and unconfirmed private messages.
 //!
-//! A session issues tasks and reads answers. A [`Store`] performs the tasks, either on its own thread, in a file of
-//! the data directory, or at once in [`memory`], where nothing survives. The thread combines all waiting tasks into
+//! A session issues tasks and reads answers. A [`Store`] performs the tasks on its own thread, in a
+//! [`Database`]: a file of the data directory, or memory only. The thread combines all waiting tasks into
 //! one transaction, so a busy node pays for one disk write per batch. The main loop never waits for the disk. When
 //! too many tasks wait, it accepts nothing more from the session.
 //!
@@ -19,7 +19,6 @@ mod format;
 #[cfg(test)]
 mod history_tests;
 mod limit;
-pub mod memory;
 mod offered_files;
 #[cfg(test)]
 mod opening_tests;
@@ -32,5 +31,6 @@ mod thread;
 mod transcript;
 mod worker;
 
+pub use database::Database;
 pub(crate) use format::FORMAT;
 pub use thread::{STORE_FILE, Store, exchange_user};

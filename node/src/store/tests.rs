@@ -13,12 +13,12 @@ use decury::io::Driver;
 use decury::order::Order;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
+use super::Store;
 use super::database::Database;
-use super::{FileStore, Store};
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
-    FoundMessage, HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX,
-    SearchQuery, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
+    HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
+    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use crate::model::payload::group_codec;
 use crate::model::visit::{HostTag, Visit};
@@ -26,7 +26,6 @@ use crate::model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
     StoreTask, Subscription, Ticket,
 };
-use crate::store::memory::Memory;
 use crate::user_files::ScratchDir;
 
 pub(super) const PLENTY: u64 = 64 << 20;
@@ -409,61 +408,33 @@ fn a_changed_bit_in_the_key_is_noticed() {
 }
 
 #[test]
-fn it_keeps_what_a_store_in_memory_keeps() {
+fn batches_and_restarts_make_no_difference() {
     let scratch = StoreDir::new();
     let mut rng = Rng::from_seed(5);
-    let mut memory = Memory::new(name("ann"), secret(7));
+    let (mut memory, _) = Database::in_memory(name("ann"), PLENTY, &secret(7)).unwrap();
     for round in 0..40 {
-        let mut database = scratch.open(PLENTY);
-        let records: Vec<JournalRecord> = (0..rng.below(20)).map(|_| any_record(&mut rng)).collect();
-        let tasks: Vec<_> =
-            (1 + 100 * round..).zip(records).map(|(at, record)| (at, StoreTask::Append(record))).collect();
-        for (at, task) in &tasks {
-            if let StoreTask::Append(record) = task {
-                memory.append(*at, record.clone());
-            }
+        let mut file = scratch.open(PLENTY);
+        let tasks: Vec<_> = (0..rng.below(20))
+            .map(|at| (100 * round + at, StoreTask::Append(any_record(&mut rng))))
+            .collect();
+        file.run(&tasks).unwrap();
+        for task in tasks {
+            memory.run(&[task]).unwrap();
         }
-        database.write(tasks.iter()).unwrap();
-        assert_eq!(database.restored().unwrap(), memory.restored(), "round {round}");
+        assert_eq!(file.restored().unwrap(), memory.restored().unwrap(), "round {round}");
         for chat in [Chat::Group(name("a")), Chat::Group(name("b")), Chat::User(name("bob"))] {
-            let last = 1 + rng.below(50) as usize;
-            let kept = memory
-                .query(&HistoryQuery {
-                    hidden: Vec::new(),
-                    chats: vec![chat],
-                    last,
-                    part: HistoryPart::Latest,
-                })
-                .unwrap();
-            let kept = kept.map(|(_, messages)| messages).unwrap_or_default();
-            assert_eq!(history(&mut database, chat, last), kept, "round {round}");
-            let Some(id) = kept.get(kept.len() / 2).map(|message| message.id) else { continue };
-            for part in [HistoryPart::Before(id), HistoryPart::After(id)] {
-                let query = HistoryQuery {
-                    hidden: Vec::new(),
-                    chats: vec![chat],
-                    last: 1 + rng.below(9) as usize,
-                    part,
-                };
-                let kept = memory.query(&query).unwrap();
-                let task = (0, StoreTask::Query(query));
-                assert_eq!(answer(&mut database, &task), StoreReply::History(Ok(kept)), "round {round}");
+            let all = history(&mut memory, chat, 999);
+            assert_eq!(history(&mut file, chat, 999), all, "round {round}");
+            let (before, [middle, after @ ..]) = all.split_at(all.len() / 2) else { continue };
+            let last = 1 + rng.below(9) as usize;
+            for (part, expected) in [
+                (HistoryPart::Before(middle.id), &before[before.len().saturating_sub(last)..]),
+                (HistoryPart::After(middle.id), &after[..after.len().min(last)]),
+            ] {
+                let query = HistoryQuery { hidden: Vec::new(), chats: vec![chat], last, part };
+                let expected = StoreReply::History(Ok(Some((chat, expected.to_vec()))));
+                assert_eq!(answer(&mut file, &(0, StoreTask::Query(query))), expected, "round {round}");
             }
-        }
-        for word in ["e", "h", "text"] {
-            let query = SearchQuery {
-                hidden: Vec::new(),
-                words: vec![word.to_owned()],
-                last: 1 + rng.below(9) as usize,
-            };
-            let ids = |found: &[FoundMessage]| -> Vec<(Chat, MessageId)> {
-                found.iter().map(|found| (found.chat, found.message.id)).collect()
-            };
-            let kept = ids(&memory.search(&query));
-            let StoreReply::Found(found) = answer(&mut database, &(0, StoreTask::Search(query))) else {
-                panic!()
-            };
-            assert_eq!(ids(&found.unwrap()), kept, "round {round}");
         }
     }
 }
@@ -526,10 +497,10 @@ fn any_record(rng: &mut Rng) -> JournalRecord {
 #[test]
 fn a_thread_that_has_ended_is_noticed() {
     let (driver, scratch) = (Driver::new().unwrap(), StoreDir::new());
-    let opened = Store::open(&scratch.file(), name("ann"), PLENTY, &secret(7), driver.waker());
-    let Store::File(file) = opened.unwrap().0 else { panic!() };
+    let opened = Store::open(Some(&scratch.file()), name("ann"), PLENTY, &secret(7), driver.waker());
+    let (mut store, _) = opened.unwrap();
     let (alive, ended) = bounded(0);
-    let store = Store::File(FileStore { ended, ..file });
+    store.ended = ended;
     assert!(!store.has_failed());
     drop(alive);
     assert!(store.has_failed());

@@ -1,6 +1,5 @@
-//! The store as the main loop uses it: a thread that writes to a file, or memory.
+//! The store as the main loop uses it: a thread that works on the database.
 
-use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -14,10 +13,8 @@ use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
 use super::database::Database;
-use super::worker::{Worker, can_wait, size};
+use super::worker::{Worker, size};
 use crate::model::{Restored, StoreReply, StoreTask};
-use crate::store::export::export;
-use crate::store::memory::Memory;
 use crate::wake::LoopWaker;
 
 /// The store's file in the data directory.
@@ -30,23 +27,7 @@ const HURRY_BYTES: usize = 512 * 1024;
 
 /// Stores records and finds them again, for a session.
 #[derive(Debug)]
-pub enum Store {
-    /// A store in a file.
-    File(FileStore),
-    /// A store in memory, whose content ends with the program.
-    Memory {
-        /// The content.
-        memory: Box<Memory>,
-        /// Answers that the session has not taken yet.
-        replies: VecDeque<StoreReply>,
-        /// Number of records so far.
-        records: u64,
-    },
-}
-
-/// A store in a file, which a thread writes.
-#[derive(Debug)]
-pub struct FileStore {
+pub struct Store {
     tasks: Sender<(u64, StoreTask)>,
     queued: Arc<AtomicUsize>,
     replies: Receiver<StoreReply>,
@@ -54,7 +35,7 @@ pub struct FileStore {
     /// Tells the thread to give up an export.
     is_closing: Arc<AtomicBool>,
     /// Disconnected once the thread has ended.
-    ended: Receiver<()>,
+    pub(super) ended: Receiver<()>,
     /// Ends the thread's pause between two commits. It is disconnected at the end.
     hurry: Sender<()>,
 }
@@ -75,19 +56,24 @@ pub fn exchange_user(
 }
 
 impl Store {
-    /// Opens a file, or creates it with the key `fresh`. Also returns the state to start a session with.
+    /// Opens a file, or creates it with the key `fresh`. Without a path, the records stay in memory.
+    /// Also returns the state to start a session with.
     ///
     /// The messages of one group or user may take `history` bytes. `waker` wakes the main loop when there
     /// are answers.
     pub fn open(
-        path: &Path,
+        path: Option<&Path>,
         me: UserName,
         history: u64,
         fresh: &UserSecret,
         waker: Waker,
     ) -> Result<(Store, Restored), DatabaseError> {
-        let (database, restored) = Database::open(path, me, history, fresh)?;
-        let unusable = |error: String| DatabaseError::Unusable(path.to_owned(), error);
+        let unusable =
+            |why: String| DatabaseError::Unusable(path.unwrap_or(Path::new(":memory:")).to_owned(), why);
+        let (database, restored) = match path {
+            Some(path) => Database::open(path, me, history, fresh)?,
+            None => Database::in_memory(me, history, fresh).map_err(|error| unusable(error.to_string()))?,
+        };
         let (tasks, receiver) = bounded(TASKS_MAX);
         let (sender, replies) = unbounded();
         let ((alive, ended), (hurry, hurried)) = (bounded(0), bounded(1));
@@ -102,7 +88,6 @@ impl Store {
             replies: sender,
             loop_waker: loop_waker.clone(),
             waiting: Vec::new(),
-            records: 0,
             failed: None,
             is_drained: true,
         };
@@ -112,90 +97,50 @@ impl Store {
         };
         let spawned = thread::Builder::new().name("store".to_owned()).spawn(work);
         spawned.map_err(|error| unusable(error.to_string()))?;
-        Ok((
-            Store::File(FileStore { tasks, queued, replies, loop_waker, is_closing, ended, hurry }),
-            restored,
-        ))
-    }
-
-    /// Creates a store in memory.
-    pub fn in_memory(me: UserName, user: UserSecret) -> (Store, Restored) {
-        let memory = Box::new(Memory::new(me, user));
-        let restored = memory.restored();
-        (Store::Memory { memory, replies: VecDeque::new(), records: 0 }, restored)
+        Ok((Store { tasks, queued, replies, loop_waker, is_closing, ended, hurry }, restored))
     }
 
     /// Whether the store accepts a task now. If not, it wakes the main loop once it does.
     pub fn has_room(&self) -> bool {
-        let Store::File(file) = self else { return true };
-        let has_room = || !file.tasks.is_full() && file.queued.load(Ordering::Relaxed) < TASKS_BYTES;
+        let has_room = || !self.tasks.is_full() && self.queued.load(Ordering::Relaxed) < TASKS_BYTES;
         if has_room() {
             return true;
         }
-        file.loop_waker.arm();
+        self.loop_waker.arm();
         has_room()
     }
 
     /// Accepts a task that arrived at `at`, in microseconds since 1970.
     pub fn put(&mut self, at: u64, task: StoreTask) {
-        match self {
-            Store::File(file) => {
-                let queued = file.queued.fetch_add(size(&task), Ordering::Relaxed);
-                let is_urgent = !can_wait(&task) || queued >= HURRY_BYTES;
-                if file.tasks.send((at, task)).is_err() {
-                    log::error!("internal error: the storage thread has ended");
-                }
-                if is_urgent {
-                    _ = file.hurry.try_send(());
-                }
-            }
-            Store::Memory { memory, replies, records } => match task {
-                StoreTask::Append(record) => {
-                    memory.append(at, record);
-                    *records += 1;
-                    replies.extend(memory.take_reviews());
-                    replies.push_back(StoreReply::Stored(*records));
-                }
-                StoreTask::Query(query) => replies.push_back(StoreReply::History(memory.query(&query))),
-                StoreTask::Export(request) => {
-                    let (lines, missing) = memory.messages(request.chat, &request.hidden);
-                    replies.push_back(export(&request, missing, |add| lines.into_iter().try_for_each(add)));
-                }
-                StoreTask::Lookup(lookup) => {
-                    replies.push_back(StoreReply::LookedUp(Ok(memory.look_up(lookup))))
-                }
-                StoreTask::Search(query) => replies.push_back(StoreReply::Found(Ok(memory.search(&query)))),
-            },
+        let queued = self.queued.fetch_add(size(&task), Ordering::Relaxed);
+        let is_urgent = !task.can_wait() || queued >= HURRY_BYTES;
+        if self.tasks.send((at, task)).is_err() {
+            log::error!("internal error: the storage thread has ended");
+        }
+        if is_urgent {
+            _ = self.hurry.try_send(());
         }
     }
 
     /// Returns the next answer.
     pub fn poll(&mut self) -> Option<StoreReply> {
-        match self {
-            Store::File(file) => file.replies.try_recv().ok(),
-            Store::Memory { replies, .. } => replies.pop_front(),
-        }
+        self.replies.try_recv().ok()
     }
 
     /// Whether the main loop may sleep, as far as the store is concerned. New answers will wake it.
     pub fn may_sleep(&self) -> bool {
-        match self {
-            Store::File(file) => {
-                file.loop_waker.arm();
-                file.replies.is_empty()
-            }
-            Store::Memory { replies, .. } => replies.is_empty(),
-        }
+        self.loop_waker.arm();
+        self.replies.is_empty()
     }
 
     /// Whether the writing thread has ended, which it only does after a panic.
     pub fn has_failed(&self) -> bool {
-        matches!(self, Store::File(file) if file.ended.try_recv() == Err(TryRecvError::Disconnected))
+        self.ended.try_recv() == Err(TryRecvError::Disconnected)
     }
 
     /// Waits until all tasks are done, at most for `within`. Returns whether they are.
     pub fn close(self, within: Duration) -> bool {
-        let Store::File(FileStore { tasks, ended, is_closing, hurry, .. }) = self else { return true };
+        let Store { tasks, ended, is_closing, hurry, .. } = self;
         is_closing.store(true, Ordering::Relaxed);
         drop((tasks, hurry));
         ended.recv_timeout(within) == Err(RecvTimeoutError::Disconnected)

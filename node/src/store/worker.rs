@@ -11,7 +11,7 @@ use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
 use crate::model::journal_record::StoreTrouble;
-use crate::model::{Chat, JournalRecord, StoreReply, StoreTask};
+use crate::model::{JournalRecord, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
 
 /// Largest number of tasks in one transaction.
@@ -39,8 +39,6 @@ pub(super) struct Worker {
     pub(super) loop_waker: Arc<LoopWaker>,
     /// Tasks that are not written yet.
     pub(super) waiting: Vec<(u64, StoreTask)>,
-    /// Number of records accepted so far.
-    pub(super) records: u64,
     pub(super) failed: Option<Failed>,
     /// Whether the last batch took all tasks, so that a later urgent one comes with a new signal.
     pub(super) is_drained: bool,
@@ -102,19 +100,15 @@ impl Worker {
 
     fn take(&mut self, task: (u64, StoreTask)) {
         self.queued.fetch_sub(size(&task.1), Ordering::Relaxed);
-        self.records += u64::from(matches!(task.1, StoreTask::Append(_)));
         self.waiting.push(task);
     }
 
     /// Writes everything that waits. Queries are answered once all records before them are safe.
     fn write(&mut self) {
-        match self.database.write(self.waiting.iter()) {
+        match self.database.commit(&self.waiting) {
             Ok(answers) => {
                 let last = self.waiting.drain(..).next_back();
-                // A session may end once its records are stored, so it must know their effects by then.
-                let (reviews, others): (Vec<_>, Vec<_>) =
-                    answers.into_iter().partition(|answer| matches!(answer, StoreReply::Reviewed(_)));
-                for answer in reviews.into_iter().chain([StoreReply::Stored(self.records)]).chain(others) {
+                for answer in answers {
                     self.reply(answer);
                 }
                 if let Some(Failed { lost, .. }) = self.failed.take() {
@@ -151,19 +145,21 @@ impl Worker {
     /// Queries are answered from the existing content. If too many tasks wait, the oldest messages of groups are
     /// dropped. Private messages are not: their senders get no receipt before they are saved, and so stop in time.
     fn hold(&mut self) {
-        self.reply(StoreReply::Waiting(self.records));
         let asked: Vec<_> =
             self.waiting.extract_if(.., |task| !matches!(task.1, StoreTask::Append(_))).collect();
+        self.reply(StoreReply::Waiting(self.database.records + self.waiting.len() as u64));
         for task in asked {
-            match (self.database.write(std::iter::once(&task)), &task.1) {
+            match (self.database.preview(std::slice::from_ref(&task)), &task.1) {
                 (_, StoreTask::Export(_)) => {
                     let why = "the latest messages cannot be saved, and would be missing; try again later";
                     self.reply(StoreReply::Exported(Err(why.to_owned())));
                 }
                 (Ok(answers), _) => answers.into_iter().for_each(|answer| self.reply(answer)),
-                (Err(error), StoreTask::Search(_)) => self.reply(StoreReply::Found(Err(trouble(&error)))),
-                (Err(error), StoreTask::Lookup(_)) => self.reply(StoreReply::LookedUp(Err(trouble(&error)))),
-                (Err(error), _) => self.reply(StoreReply::History(Err(trouble(&error)))),
+                (Err(error), task) => {
+                    if let Some(failure) = task.failed(trouble(&error)) {
+                        self.reply(failure);
+                    }
+                }
             }
         }
         let bytes: usize = self.waiting.iter().map(|task| size(&task.1)).sum();
@@ -174,8 +170,10 @@ impl Worker {
                 place += 1;
                 place > half || !matches!(task.1, StoreTask::Append(JournalRecord::Delivered { .. }))
             });
+            let dropped = (before - self.waiting.len()) as u64;
+            self.database.records += dropped;
             if let Some(failed) = &mut self.failed {
-                failed.lost += (before - self.waiting.len()) as u64;
+                failed.lost += dropped;
             }
         }
     }
@@ -184,15 +182,6 @@ impl Worker {
     fn reply(&self, reply: StoreReply) {
         _ = self.replies.send(reply);
     }
-}
-
-/// Whether nothing that the user sees waits for a task.
-pub(super) fn can_wait(task: &StoreTask) -> bool {
-    use JournalRecord::{Delivered, Known, Read, Shown};
-    matches!(
-        task,
-        StoreTask::Append(Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
-    )
 }
 
 /// Estimates the memory that a task takes.
@@ -223,6 +212,7 @@ mod tests {
 
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
+    use crate::model::Chat;
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
@@ -236,7 +226,6 @@ mod tests {
             replies,
             loop_waker: LoopWaker::new(Driver::new().unwrap().waker()),
             waiting: Vec::new(),
-            records: 0,
             failed: None,
             hurried: unbounded().1,
             is_drained: true,

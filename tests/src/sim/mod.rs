@@ -38,6 +38,7 @@ mod inspection;
 pub mod limits;
 pub mod members;
 pub mod network;
+pub mod node_disk;
 pub mod panics;
 pub mod payload;
 pub mod people;

@@ -11,7 +11,6 @@ use decury::group::HistoryBounds;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury_node::store::memory::Memory;
 use decury_tracker::store::memory::MemoryStore;
 use decury_tracker::stream_machine::StreamMachine;
 
@@ -175,7 +174,7 @@ impl Clone for Box<dyn HostProgram> {
 #[derive(Clone, Debug)]
 pub enum Disk {
     /// A node's store.
-    Node(Box<Memory>),
+    Node(NodeDisk),
     /// A tracker's store.
     Tracker(MemoryStore),
 }

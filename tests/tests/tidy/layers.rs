@@ -145,7 +145,7 @@ fn upward(layers: &Layers, file: &SourceFile) -> Vec<String> {
         // Macros and items of the crate's root belong to no layer.
         let is_module = layers.row(name).is_some() || (layers.complete && is_lowercase(name));
         // A session's tests need a store to answer its tasks.
-        let is_tests_store = path.starts_with("session/tests/") && target.starts_with("store::memory");
+        let is_tests_store = path.starts_with("session/tests/") && target.starts_with("store::Database");
         if is_module && !is_below && !is_tests_store {
             found.push(format!("{}:{line}: `{module}` uses crate::{target}", file.path));
         }

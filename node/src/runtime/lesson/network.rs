@@ -3,10 +3,11 @@
 //! Datagrams pass in memory, and the clock runs only inside [`Network::run_until`]. So a link can be held for hours while
 //! the nodes see a few seconds, and nothing follows from a timeout unless a step wants it.
 
+use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use decury::base::id::{BadName, GroupName, UserName};
+use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{HeldMessage, Protection};
 use decury::identity::{NodeKeys, UserSecret};
@@ -15,9 +16,8 @@ use decury::order::Order;
 
 use super::trace::{Event, Message, Trace};
 use crate::model::{Command, InputLine, SessionEvent, sanitise};
-use crate::runtime::exchange::pass_records;
 use crate::session::{Session, SessionConfig, TrackerChoice};
-use crate::store::Store;
+use crate::store::Database;
 
 pub(super) const NAMES: [&str; 3] = ["ann", "bob", "cid"];
 /// After a quarter of this without an answer, nodes begin to look for a relay.
@@ -47,7 +47,7 @@ pub(super) struct Network {
 
 pub(super) struct Node {
     session: Session,
-    store: Store,
+    store: Database,
     shown: u64,
     pub(super) members: Vec<UserName>,
     pub(super) waiting: Vec<HeldMessage>,
@@ -60,8 +60,9 @@ fn address(node: usize) -> SocketAddr {
 
 impl Node {
     /// Keys and seeds are fixed, so that a replay is exact. Nothing that they protect leaves the process.
-    fn new(index: usize, name: UserName, now: Instant) -> Node {
-        let (store, restored) = Store::in_memory(name, UserSecret::from_bytes(&[index as u8 + 1; 32]));
+    fn new(index: usize, name: UserName, now: Instant) -> io::Result<Node> {
+        let user = UserSecret::from_bytes(&[index as u8 + 1; 32]);
+        let (store, restored) = Database::in_memory(name, u64::MAX, &user).map_err(io::Error::other)?;
         let keys = NodeKeys::new(&restored.user, name, [index as u8 + 101; 32]);
         let config = SessionConfig {
             name,
@@ -84,22 +85,21 @@ impl Node {
         };
         let mut session = Session::new(config, restored, now);
         session.set_epoch(now, EPOCH);
-        Node { session, store, shown: 0, members: Vec::new(), waiting: Vec::new() }
+        Ok(Node { session, store, shown: 0, members: Vec::new(), waiting: Vec::new() })
     }
 
     fn poll_event(&mut self, now: Instant) -> Option<SessionEvent> {
         self.session.handle_shown(self.shown);
         loop {
-            pass_records(&mut self.session, &mut self.store, EPOCH + now.as_micros());
-            if let Some(reply) = self.store.poll() {
-                self.session.handle_store_reply(now, reply);
-            } else if let Some(event) = self.session.poll_event(now) {
+            if let Some(event) = self.session.poll_event(now) {
                 self.shown += 1;
                 return Some(event);
-            } else {
-                // The search for an event may have made a record, which the event waits for.
-                pass_records(&mut self.session, &mut self.store, EPOCH + now.as_micros());
-                self.session.handle_store_reply(now, self.store.poll()?);
+            }
+            let task = (EPOCH + now.as_micros(), self.session.poll_task()?);
+            let replies =
+                self.store.run(&[task]).inspect_err(|error| log::error!("the lesson's store: {error}"));
+            for reply in replies.ok()? {
+                self.session.handle_store_reply(now, reply);
             }
         }
     }
@@ -107,11 +107,12 @@ impl Node {
 
 impl Network {
     /// Starts the nodes, and lets them form a group with this order.
-    pub(super) fn new(order: Order) -> Result<Network, BadName> {
-        let (now, group, (nodes, flying, trace)) = (Instant::ZERO, "lesson".parse()?, Default::default());
-        let mut network = Network { now, group, nodes, held: &[], cut: &[], flying, trace };
+    pub(super) fn new(order: Order) -> io::Result<Network> {
+        let group = "lesson".parse().map_err(io::Error::other)?;
+        let (nodes, flying, trace) = Default::default();
+        let mut network = Network { now: Instant::ZERO, group, nodes, held: &[], cut: &[], flying, trace };
         for (index, name) in NAMES.into_iter().enumerate() {
-            network.nodes.push(Node::new(index, name.parse()?, network.now));
+            network.nodes.push(Node::new(index, name.parse().map_err(io::Error::other)?, network.now)?);
             network.run_for(Duration::from_secs(1));
             network.submit(index, None, Command::Join { group, order: Some(order) });
             network.run_until(|network| network.nodes.iter().all(|node| node.members.len() > index));

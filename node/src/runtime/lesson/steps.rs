@@ -102,7 +102,7 @@ impl Lesson {
     pub(super) fn begin(index: usize) -> io::Result<Lesson> {
         let index = index.min(STEPS.len() - 1);
         let step = &STEPS[index];
-        let mut network = Network::new(step.order).map_err(io::Error::other)?;
+        let mut network = Network::new(step.order)?;
         (network.held, network.cut) = (step.held, step.cut);
         if !step.cut.is_empty() {
             network.run_until(|network| network.nodes.iter().all(|node| node.members.len() < NAMES.len()));

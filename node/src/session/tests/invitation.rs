@@ -101,9 +101,9 @@ fn a_user_without_a_chosen_tracker_or_another_group_adopts_that_of_the_invitatio
         accept(&mut world, bob, &invitation);
         world.pass(SECOND);
         assert_eq!(world.nodes[bob].session.core.is_signed_in(), adopts);
-        assert_eq!(world.nodes[bob].memory.restored().adopted_tracker(), adopts.then(tracker_address));
+        assert_eq!(world.nodes[bob].restored().adopted_tracker(), adopts.then(tracker_address));
         world.answer(bob, "!e");
-        assert_eq!(world.nodes[bob].memory.restored().adopted_tracker(), None);
+        assert_eq!(world.nodes[bob].restored().adopted_tracker(), None);
     }
 }
 
@@ -127,7 +127,7 @@ fn an_invitation_is_pending_through_a_restart_until_a_member_answers() {
     world.blocked.clear();
     world.pass(60 * SECOND);
     assert_eq!(world.nodes[0].texts(), ["anyone?"]);
-    assert!(world.nodes[1].memory.restored().pending.is_empty());
+    assert!(world.nodes[1].restored().pending.is_empty());
 }
 
 #[test]
@@ -137,9 +137,9 @@ fn leaving_ends_a_pending_invitation() {
     let invitation = invite(&mut world, 0);
     world.kill(0);
     accept(&mut world, 1, &invitation);
-    assert!(world.nodes[1].memory.restored().pending.contains_key(&group("lobby")));
+    assert!(world.nodes[1].restored().pending.contains_key(&group("lobby")));
     world.answer(1, "!e");
-    assert!(world.nodes[1].memory.restored().pending.is_empty());
+    assert!(world.nodes[1].restored().pending.is_empty());
 }
 
 #[test]

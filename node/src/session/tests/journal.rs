@@ -363,7 +363,7 @@ fn messages_of_a_killed_node_arrive_once_after_its_restart() {
         let receipts =
             world.nodes[ann].events.iter().filter(|event| matches!(event, SessionEvent::Receipt { .. }));
         assert_eq!(receipts.count(), 3);
-        assert_eq!(world.nodes[ann].memory.restored().outbox, []);
+        assert_eq!(world.nodes[ann].restored().outbox, []);
     }
 }
 
@@ -434,7 +434,7 @@ fn undelivered_messages_are_sent_again_in_order() {
     world.nodes[1].asleep = false;
     world.pass(60 * SECOND);
     assert_eq!(received(&world, 1), ["one", "two", "three"]);
-    assert_eq!(world.nodes[ann].memory.restored().outbox, []);
+    assert_eq!(world.nodes[ann].restored().outbox, []);
 }
 
 /// The sender crashes with more messages than one conversation takes, and its next run sends them again. The receiver
@@ -458,7 +458,7 @@ fn any_number_of_messages_survives_a_crash_of_both_nodes() {
         let received: Vec<String> = received(&world, bob).iter().map(|text| text[..1].to_owned()).collect();
         assert_eq!(received, (0..count).map(|n| n.to_string()).collect::<Vec<_>>());
         assert_eq!(receipts(&world, ann), count);
-        assert_eq!(world.nodes[ann].memory.restored().outbox, []);
+        assert_eq!(world.nodes[ann].restored().outbox, []);
     }
 }
 

@@ -259,7 +259,7 @@ fn a_letter_that_does_not_open_makes_no_user_known() {
     let mut world = with_accounts(&["eve", "bob"]);
     post_junk(&mut world, 0, 1, 2);
     world.wait(1, |event| is_notice(event, "letter_missing"));
-    assert!(world.nodes[1].memory.restored().known_users.is_empty());
+    assert!(world.nodes[1].restored().known_users.is_empty());
 }
 
 #[test]

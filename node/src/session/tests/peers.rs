@@ -248,12 +248,12 @@ fn nodes_that_all_crashed_find_each_other_where_they_met_and_their_group() {
     together(&mut world, 0, 3);
     world.pass(2 * SECOND);
     let met = |world: &SessionWorld, node: usize| {
-        let met = world.nodes[node].memory.restored().known_peers;
+        let met = world.nodes[node].restored().known_peers;
         met.iter().map(|met| (met.user.to_string(), met.address)).collect::<BTreeMap<_, _>>()
     };
     let is_at = |name: &str, node| (name.to_owned(), address(node));
     assert_eq!(met(&world, 0), BTreeMap::from([is_at("bob", 1), is_at("cid", 2)]));
-    assert_eq!(world.nodes[0].memory.restored().port, Some(address(0).port()));
+    assert_eq!(world.nodes[0].restored().port, Some(address(0).port()));
     (0..3).for_each(|node| world.kill(node));
     world.pass(60 * SECOND);
     world.peers.clear();

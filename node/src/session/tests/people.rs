@@ -79,7 +79,7 @@ fn remove(world: &mut SessionWorld, node: usize, user: &str) {
 }
 
 fn key(world: &SessionWorld, node: usize) -> GroupKey {
-    world.nodes[node].memory.restored().groups[0].key.unwrap()
+    world.nodes[node].restored().groups[0].key.unwrap()
 }
 
 /// Returns the users of a node's notices of this kind.
@@ -220,7 +220,7 @@ fn the_founder_renews_a_full_charter_and_removes_again() {
     assert_eq!(world.nodes[dan].texts(), written);
     remove(&mut world, ANN, "dan");
     assert!(key(&world, bob) == key(&world, ANN));
-    assert_eq!(world.nodes[dan].memory.restored().groups, []);
+    assert_eq!(world.nodes[dan].restored().groups, []);
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn a_new_invitation_replaces_one_that_a_removal_has_ended_and_brings_what_was_wr
     assert_eq!(first_view(&accept(&mut world, dan, &new)).1, 3);
     world.pass(5 * SECOND);
     assert_eq!(world.nodes[ANN].texts(), ["anyone?"]);
-    assert!(world.nodes[dan].memory.restored().pending.is_empty());
+    assert!(world.nodes[dan].restored().pending.is_empty());
     assert_eq!(code(&accept(&mut world, dan, &old)), Some(ErrorCode::AlreadyJoined));
 }
 

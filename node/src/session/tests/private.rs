@@ -199,7 +199,7 @@ fn a_late_receipt_follows_when_a_user_is_back() {
             (count(&world, 0, late), count(&world, ann, is_receipt)),
             (1, if restarts { 1 } else { 2 })
         );
-        assert_eq!(world.nodes[ann].memory.restored().outbox, []);
+        assert_eq!(world.nodes[ann].restored().outbox, []);
     }
 }
 

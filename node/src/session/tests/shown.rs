@@ -95,7 +95,7 @@ fn a_clean_end_leaves_nothing_unshown_however_short_before_it_came() {
     world.nodes[1].session.quit(world.now);
     world.wait(1, |event| matches!(event, SessionEvent::Bye { .. }));
     world.pass(SECOND / 1000);
-    assert_eq!(world.nodes[1].memory.restored().unshown, []);
+    assert_eq!(world.nodes[1].restored().unshown, []);
 }
 
 /// The reader stalls, so deliveries wait in the endpoint until the end.
@@ -122,9 +122,7 @@ fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
     };
     for count in 2..=2 + UNSHOWN_MAX as u64 {
         let message = Box::new(StoredMessage::direct(MessageId { count, ..id }, from, Default::default()));
-        world.nodes[1]
-            .memory
-            .append(0, JournalRecord::Delivered { written_at: None, group, message, caught_up: false });
+        world.nodes[1].plant(JournalRecord::Delivered { written_at: None, group, message, caught_up: false });
     }
     let bob = start_again(&mut world, 1);
     world.wait(bob, |event| is_notice(event, "history_gap"));

@@ -77,7 +77,7 @@ fn what_a_person_types_while_no_tracker_answers_survives_the_end_and_is_sent_onc
         assert_eq!(world.nodes[0].texts(), ["one", "two"]);
         let private = world.nodes[0].events.iter().filter(|it| matches!(it, SessionEvent::Private { .. }));
         assert_eq!(private.count(), 1);
-        assert_eq!(world.nodes[bob].memory.restored().unsent, []);
+        assert_eq!(world.nodes[bob].restored().unsent, []);
     }
 }
 
@@ -105,7 +105,7 @@ fn a_kept_message_to_a_mistyped_name_is_given_up_when_the_tracker_is_back() {
     world.pass(20 * SECOND);
     world.barred.clear();
     world.wait(0, |event| code(event) == Some(ErrorCode::NoSuchUser));
-    assert_eq!(world.nodes[0].memory.restored().outbox, []);
+    assert_eq!(world.nodes[0].restored().outbox, []);
 }
 
 #[test]

@@ -18,11 +18,11 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _}
 
 use super::answered;
 use crate::model::{
-    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, SessionEvent,
-    StoreReply, StoreTask,
+    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, Restored,
+    SessionEvent, StoreReply, StoreTask,
 };
 use crate::session::{Session, SessionConfig, TrackerChoice};
-use crate::store::memory::Memory;
+use crate::store::Database;
 use crate::user_files::UserFileDisk;
 
 pub(super) struct SessionWorld {
@@ -59,12 +59,12 @@ pub(super) struct SessionNode {
     pub(super) session: Session,
     name: String,
     /// The node's store, and the number of its records.
-    pub(super) memory: Memory,
+    pub(super) store: Database,
     records: u64,
     pub(super) disk: TestDisk,
     user_files: UserFileDisk,
     /// Records that wait for room on the disk.
-    waiting: Vec<JournalRecord>,
+    waiting: Vec<(u64, StoreTask)>,
     /// All events that the node has reported.
     pub(super) events: Vec<SessionEvent>,
     /// Whether the reported events reach the node's user.
@@ -190,25 +190,24 @@ impl SessionWorld {
 
     /// Adds a node with injected faults from the start.
     pub(super) fn add_in_lab(&mut self, name: &str, input_can_wait: bool, faults: &[&str]) -> usize {
-        let memory = Memory::new(
-            name.parse().unwrap(),
-            UserSecret::from_bytes(&[(self.nodes.len() as u8).wrapping_add(100); 32]),
-        );
-        self.add_with(name, input_can_wait, faults, memory)
+        let user = UserSecret::from_bytes(&[(self.nodes.len() as u8).wrapping_add(100); 32]);
+        let (store, _) = Database::in_memory(name.parse().unwrap(), u64::MAX, &user).unwrap();
+        self.add_with(name, input_can_wait, faults, store)
     }
 
-    fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], memory: Memory) -> usize {
+    fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], mut store: Database) -> usize {
         let node = self.nodes.len();
         let mut config = self.config(node, name, input_can_wait, faults);
+        let restored = store.restart().unwrap();
         if self.is_sealed {
-            let keys = NodeKeys::new(&memory.restored().user, config.name, [node as u8; 32]);
+            let keys = NodeKeys::new(&restored.user, config.name, [node as u8; 32]);
             config.protection = Protection::Sealed(Box::new(keys));
         }
-        let session = Session::new(config, memory.restored(), self.now);
+        let session = Session::new(config, restored, self.now);
         self.nodes.push(SessionNode {
             session,
             name: name.to_owned(),
-            memory,
+            store,
             records: 0,
             disk: TestDisk::Working,
             user_files: UserFileDisk::default(),
@@ -246,8 +245,8 @@ impl SessionWorld {
 
     /// Starts a new node for the same user, with the records of the former one. It has not signed in yet.
     pub(super) fn restart(&mut self, former: usize) -> usize {
-        let (name, memory) = (self.nodes[former].name.clone(), self.nodes[former].memory.clone());
-        self.add_with(&name, true, &[], memory)
+        let (name, store) = (self.nodes[former].name.clone(), self.nodes[former].store.try_clone().unwrap());
+        self.add_with(&name, true, &[], store)
     }
 
     /// Starts a new node for the same user, at the address of the former one.
@@ -256,7 +255,7 @@ impl SessionWorld {
         let again = 1_000 * (1 + self.nodes[node].events.len() as u64);
         config.protection = Protection::Plain(Incarnation(node as u64 + 1 + again));
         let it = &mut self.nodes[node];
-        it.session = Session::new(config, it.memory.restored(), self.now);
+        it.session = Session::new(config, it.store.restart().unwrap(), self.now);
         it.events.clear();
         it.waiting.clear();
         (it.records, it.asleep, it.lines) = (0, false, 0);
@@ -513,33 +512,22 @@ impl SessionNode {
             && let Some(task) = self.session.poll_task()
         {
             busy = true;
-            match task {
-                StoreTask::Append(record) => {
-                    self.records += 1;
-                    self.waiting.push(record);
-                    if self.disk == TestDisk::Full {
-                        self.session.handle_store_reply(now, StoreReply::Waiting(self.records));
-                    }
+            if matches!(task, StoreTask::Export(_)) {
+                self.session.handle_store_reply(now, StoreReply::Exported(Ok(0)));
+                continue;
+            }
+            let is_record = matches!(task, StoreTask::Append(_));
+            self.records += u64::from(is_record);
+            self.waiting.push((now.as_micros(), task));
+            if self.disk == TestDisk::Full && is_record {
+                self.session.handle_store_reply(now, StoreReply::Waiting(self.records));
+            } else if self.disk == TestDisk::Full {
+                for answer in self.store.preview(&self.waiting).unwrap() {
+                    self.session.handle_store_reply(now, answer);
                 }
-                StoreTask::Query(query) => {
-                    if self.disk == TestDisk::Working {
-                        self.write(now);
-                    }
-                    self.session.handle_store_reply(now, StoreReply::History(self.memory.query(&query)));
-                }
-                StoreTask::Lookup(lookup) => {
-                    self.write(now);
-                    self.session
-                        .handle_store_reply(now, StoreReply::LookedUp(Ok(self.memory.look_up(lookup))));
-                }
-                StoreTask::Export(_) => self.session.handle_store_reply(now, StoreReply::Exported(Ok(0))),
-                StoreTask::Search(query) => {
-                    if self.disk == TestDisk::Working {
-                        self.write(now);
-                    }
-                    let found = Ok(self.memory.search(&query));
-                    self.session.handle_store_reply(now, StoreReply::Found(found));
-                }
+                self.waiting.pop();
+            } else if !is_record {
+                self.write(now);
             }
         }
         if self.disk == TestDisk::Working && !self.waiting.is_empty() {
@@ -551,13 +539,26 @@ impl SessionNode {
 
     /// Writes the waiting records.
     fn write(&mut self, now: Instant) {
-        for record in self.waiting.drain(..) {
-            assert!(self.memory.append(now.as_micros(), record.clone()), "kept twice: {record:?}");
+        for task in self.waiting.drain(..) {
+            if let StoreTask::Append(record) = &task.1
+                && let Some((chat, id)) = record.message()
+            {
+                assert!(!self.store.has(chat, id).unwrap(), "kept twice: {record:?}");
+            }
+            for reply in self.store.run(&[task]).unwrap() {
+                self.session.handle_store_reply(now, reply);
+            }
         }
-        for review in self.memory.take_reviews() {
-            self.session.handle_store_reply(now, review);
-        }
-        self.session.handle_store_reply(now, StoreReply::Stored(self.records));
+    }
+
+    /// Stores a record for the next session to find.
+    pub(super) fn plant(&mut self, record: JournalRecord) {
+        self.store.write([(0, StoreTask::Append(record))].iter()).unwrap();
+    }
+
+    /// Returns the state that the next session would start with.
+    pub(super) fn restored(&self) -> Restored {
+        self.store.restored().unwrap()
     }
 
     /// Returns the number of stored records.

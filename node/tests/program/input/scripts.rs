@@ -123,10 +123,11 @@ fn an_export_has_the_lines_before_it_and_is_private() {
 fn an_export_from_memory_says_how_many_messages_it_lacks() {
     let directory = ProgramDir::new();
     fs::create_dir(directory.path()).unwrap();
-    let script = format!("{}!export shiviz {}/log\n", "hi\n".repeat(1_003), directory.path());
+    let lines = format!("{}\n", "x".repeat(60_000)).repeat(142);
+    let script = format!("{lines}!export shiviz {}/log\n", directory.path());
     let events = run(script.as_bytes(), &["--data", ":memory:"]);
     let text = notice(&events, "exported").unwrap()["text"].as_str().unwrap();
-    assert!(text.starts_with("wrote 1000 messages, without 3 earlier ones"), "{text}");
+    assert!(text.starts_with("wrote 139 messages, without 3 earlier ones"), "{text}");
 }
 
 #[test]

@@ -7,15 +7,14 @@ use std::rc::Rc;
 use bytes::Bytes;
 use decury::base::id::{GroupName, ViewId};
 use decury::endpoint::Endpoint;
-use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
-use decury_node::model::{InputLine, Notice, SessionEvent, StoreReply, StoreTask};
+use decury_node::model::{InputLine, Notice, SessionEvent};
 use decury_node::session::Session;
-use decury_node::store::memory::Memory;
 use decury_node::ui::input::parse;
 use decury_node::ui::line_reader::InputText;
 
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
+use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
 use crate::sim::{HostId, session};
 
@@ -34,7 +33,7 @@ pub(super) struct Reader {
 #[derive(Clone)]
 pub(super) struct AgeingHost {
     session: Session,
-    disk: Memory,
+    disk: NodeDisk,
     reader: Rc<RefCell<Reader>>,
     typed: VecDeque<Bytes>,
     lines: u64,
@@ -44,14 +43,11 @@ pub(super) struct AgeingHost {
 
 impl AgeingHost {
     pub(super) fn new(boot: &Boot, setup: Setup, reader: Rc<RefCell<Reader>>) -> AgeingHost {
-        let disk = match &boot.disk {
-            Some(Disk::Node(disk)) => Memory::clone(disk),
-            _ => Memory::new(boot.name, UserSecret::from_bytes(&[boot.host.0 as u8; 32])),
-        };
+        let mut disk = NodeDisk::of(boot);
         let peers: Vec<_> =
             (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
         let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
-        let mut session = Session::new(config, disk.restored(), boot.now);
+        let mut session = Session::new(config, disk.restart(), boot.now);
         session.limit_capabilities(boot.capabilities);
         session.set_bounds(setup.bounds, PRIVATE_SENDERS);
         reader.borrow_mut().view = None;
@@ -113,11 +109,11 @@ impl HostProgram for AgeingHost {
             self.lines += 1;
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
         }
-        while let Some(task) = self.session.poll_task() {
-            if let StoreTask::Append(record) = task {
-                self.disk.append(context.now.as_micros(), record);
-                self.committed += 1;
-                self.session.handle_store_reply(context.now, StoreReply::Stored(self.committed));
+        let tasks: Vec<_> = std::iter::from_fn(|| self.session.poll_task()).collect();
+        if !tasks.is_empty() {
+            self.committed += 1;
+            for reply in self.disk.run(context.now, tasks) {
+                self.session.handle_store_reply(context.now, reply);
             }
         }
         before != (self.reported, self.lines, self.committed)
@@ -128,7 +124,7 @@ impl HostProgram for AgeingHost {
     }
 
     fn disk(&self) -> Option<Disk> {
-        Some(Disk::Node(Box::new(self.disk.clone())))
+        Some(Disk::Node(self.disk.clone()))
     }
 
     fn wakeup(&self) -> Option<Wakeup> {

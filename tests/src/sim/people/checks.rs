@@ -266,7 +266,7 @@ impl<'a> End<'a> {
 
     fn amendments(&mut self, host: HostId, chat: Chat) -> Result<(), Broken> {
         let user = &self.journal.users[&host];
-        for line in user.disk.iter().flat_map(|disk| disk.messages(chat, &[]).0) {
+        for line in user.disk.iter().flat_map(|disk| disk.messages(chat)) {
             let (id, stored) = (line.id, Revision::of(&line.text));
             let shown = user.shown.get(&(chat, id)).cloned().unwrap_or_default();
             require(shown == stored, "events match the store", || {
@@ -299,7 +299,8 @@ impl<'a> End<'a> {
     }
 
     fn erasure(&mut self, host: HostId) -> Result<(), Broken> {
-        let disk = format!("{:?}", self.journal.users[&host].disk);
+        let image = self.journal.users[&host].disk.as_ref().map(|disk| disk.image()).unwrap_or_default();
+        let disk = String::from_utf8_lossy(&image);
         for serial in self.withdrawn(host) {
             let text = marker(serial);
             require(!disk.contains(&text), "withdrawal", || format!("{host} still stores {text}"))?;

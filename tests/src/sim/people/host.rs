@@ -14,11 +14,9 @@ use decury::endpoint::{Endpoint, StoredMessage};
 use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury_node::model::{
-    Chat, HostName, InputLine, JournalRecord, Notice, Original, PeopleNotice, SessionEvent, StoreReply,
-    StoreTask,
+    Chat, HostName, InputLine, JournalRecord, Notice, PeopleNotice, SessionEvent, StoreReply, StoreTask,
 };
 use decury_node::session::{Session, SessionConfig};
-use decury_node::store::memory::Memory;
 use decury_node::ui::input::parse;
 use decury_node::ui::line_reader::InputText;
 use decury_tracker::stream_machine::StreamMachine;
@@ -28,6 +26,7 @@ use super::{FOUNDER, Setup, host_of, name};
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::limits::COMMIT_WITHIN;
+use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
 
 #[derive(Clone)]
@@ -37,12 +36,11 @@ pub(super) struct PersonHost {
     host: HostId,
     rng: Rng,
     session: Session,
-    disk: Memory,
-    /// The records that are not committed yet, and when they will be.
-    writing: Vec<JournalRecord>,
+    disk: NodeDisk,
+    /// The tasks that are not committed yet, and when they will be.
+    writing: Vec<StoreTask>,
     commit_at: Option<Instant>,
     stalls_until: Instant,
-    committed: u64,
     /// The tasks that the store has not looked at.
     tasks: VecDeque<StoreTask>,
     typed: VecDeque<Bytes>,
@@ -84,11 +82,8 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
 impl PersonHost {
     pub(super) fn new(boot: Boot, setup: Rc<Setup>, shared: Rc<RefCell<Journal>>) -> PersonHost {
         let (host, mut rng) = (boot.host, Rng::from_seed(boot.seed));
-        let disk = match &boot.disk {
-            Some(Disk::Node(disk)) => Memory::clone(disk),
-            _ => Memory::new(boot.name, secret(host)),
-        };
-        let (mut restored, mut journal) = (disk.restored(), shared.borrow_mut());
+        let mut disk = NodeDisk::of(&boot);
+        let (mut restored, mut journal) = (disk.restart(), shared.borrow_mut());
         if std::mem::take(&mut journal.user(host).has_resisted) {
             journal.user(host).has_dropped_charter = true;
             // Without a charter, the node does not believe the letter about its removal.
@@ -105,7 +100,7 @@ impl PersonHost {
         let typed = invitation.map(|invitation| format!("!j {invitation}").into()).into_iter().collect();
         user.shown.clear();
         for chat in setup.users().map(|other| Chat::User(name(other))).chain([Chat::Group(setup.group)]) {
-            let lines = disk.messages(chat, &[]).0.into_iter();
+            let lines = disk.messages(chat).into_iter();
             user.shown.extend(lines.map(|line| ((chat, line.id), Revision::of(&line.text))));
         }
         (user.view, user.offers, user.title, user.disk) = (None, None, None, Some(disk.clone()));
@@ -132,7 +127,6 @@ impl PersonHost {
             writing: Vec::new(),
             commit_at: None,
             stalls_until: Instant::ZERO,
-            committed: 0,
             tasks: VecDeque::new(),
             typed,
             lines: 0,
@@ -166,17 +160,10 @@ impl PersonHost {
         while self.running().is_some()
             && let Some(task) = self.tasks.pop_front()
         {
-            match task {
-                StoreTask::Append(record) => self.writing.push(record),
-                StoreTask::Lookup(lookup) => {
-                    self.commit(context);
-                    let from = (self.host == self.setup.forger).then(|| name(self.host));
-                    let claim = |it: Original| Original { from: from.unwrap_or(it.from), ..it };
-                    let found = self.disk.look_up(lookup).map(|(it, version)| (claim(it), version));
-                    self.session.handle_store_reply(context.now, StoreReply::LookedUp(Ok(found)));
-                    has_answered = true;
-                }
-                StoreTask::Query(_) | StoreTask::Search(_) | StoreTask::Export(_) => {}
+            let is_lookup = matches!(task, StoreTask::Lookup(_));
+            self.writing.push(task);
+            if is_lookup {
+                has_answered |= self.commit(context);
             }
         }
         if self.writing.is_empty() || self.is_stopped {
@@ -192,15 +179,26 @@ impl PersonHost {
         if self.writing.is_empty() {
             return false;
         }
-        for record in std::mem::take(&mut self.writing) {
-            self.committed += 1;
-            if self.disk.append(context.now.as_micros(), record.clone()) {
-                self.note_record(record, context);
+        let tasks = std::mem::take(&mut self.writing);
+        for task in &tasks {
+            if let StoreTask::Append(record) = task
+                && let Some(key) = record.message()
+                && !self.journal.borrow().users[&self.host].copies.contains_key(&key)
+            {
+                self.note_record(record.clone(), context);
             }
         }
+        // A disk that is shared would be copied.
+        self.journal.borrow_mut().user(self.host).disk = None;
+        for mut reply in self.disk.run(context.now, tasks) {
+            if let StoreReply::LookedUp(Ok(Some((original, _)))) = &mut reply
+                && self.host == self.setup.forger
+            {
+                original.from = name(self.host);
+            }
+            self.session.handle_store_reply(context.now, reply);
+        }
         self.journal.borrow_mut().user(self.host).disk = Some(self.disk.clone());
-        self.disk.take_reviews().for_each(|review| self.session.handle_store_reply(context.now, review));
-        self.session.handle_store_reply(context.now, StoreReply::Stored(self.committed));
         true
     }
 
@@ -208,7 +206,7 @@ impl PersonHost {
         let private =
             |user, id, from, text| (Chat::User(user), StoredMessage::direct(id, from, text), None, false);
         let (chat, message, written_at, is_caught_up) = match record {
-            JournalRecord::Delivered { group, message, written_at, caught_up } => {
+            JournalRecord::Delivered { group, message, written_at, caught_up, .. } => {
                 (Chat::Group(group), *message, written_at, caught_up)
             }
             JournalRecord::PrivateSent { to, id, text } => private(to, id, name(self.host), text),
@@ -341,7 +339,7 @@ impl HostProgram for PersonHost {
         let mut journal = self.journal.borrow_mut();
         journal.crashed.extend(self.session.ended().is_none().then(|| self.session.endpoint().incarnation()));
         (journal.user(self.host).view, journal.user(self.host).offers) = (None, None);
-        Some(Disk::Node(Box::new(self.disk.clone())))
+        Some(Disk::Node(self.disk.clone()))
     }
 
     fn wakeup(&self) -> Option<Wakeup> {

@@ -9,10 +9,10 @@ use decury::endpoint::StoredMessage;
 use decury_node::model::charter::Charter;
 use decury_node::model::payload::extra::Extra;
 use decury_node::model::{Change, Chat, Invitation, Text};
-use decury_node::store::memory::Memory;
 
 use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name};
 use crate::sim::HostId;
+use crate::sim::node_disk::NodeDisk;
 
 /// The microseconds for which a burst of messages shares the sending time of its first one.
 const BURST: u64 = 1_000;
@@ -93,7 +93,7 @@ pub(super) struct User {
     pub(super) invitation: Option<Invitation>,
     pub(super) offers: Option<Invitation>,
     pub(super) view: Option<(ViewId, BTreeSet<HostId>)>,
-    pub(super) disk: Option<Memory>,
+    pub(super) disk: Option<NodeDisk>,
     pub(super) copies: BTreeMap<(Chat, MessageId), StoredCopy>,
     /// The stored messages that can be amended, with their authors, oldest first.
     pub(super) lines: Vec<(Chat, MessageId, UserName)>,

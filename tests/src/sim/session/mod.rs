@@ -4,7 +4,7 @@
 
 mod events;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,20 +15,19 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
-use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
 use decury_node::model;
 use decury_node::model::journal_record::{SENDERS_MAX, StoredGroup};
-use decury_node::model::{HostName, InputLine, JournalRecord, StoreReply, StoreTask};
+use decury_node::model::{HostName, InputLine, JournalRecord, StoreTask};
 use decury_node::session::{Ending, Session, SessionConfig};
-use decury_node::store::memory::Memory;
 use decury_tracker::stream_machine::StreamMachine;
 
 use crate::sim::checks::Violation;
 use crate::sim::host_event::HostEvent;
 use crate::sim::host_id::HostId;
 use crate::sim::limits::COMMIT_WITHIN;
+use crate::sim::node_disk::NodeDisk;
 use crate::sim::plan::Meeting;
 use crate::sim::program::{Boot, Disk, Gauge, HostContext, HostProgram, Starter, UserCommand};
 
@@ -68,10 +67,9 @@ struct SessionHost {
     rng: Rng,
     session: Session,
     /// The committed data, and the number of this session's records in it.
-    disk: Memory,
-    committed: u64,
+    disk: NodeDisk,
     /// Records that are not committed yet, and when the first `batch` of them will be.
-    writing: VecDeque<JournalRecord>,
+    writing: VecDeque<StoreTask>,
     batch: usize,
     commit_at: Option<Instant>,
     /// The disk commits nothing before this time.
@@ -124,15 +122,11 @@ enum TypedLine {
 impl SessionHost {
     fn new(boot: Boot, known: StartKnowledge) -> SessionHost {
         let rng = Rng::from_seed(boot.seed);
-        let disk = match &boot.disk {
-            Some(Disk::Node(disk)) => Memory::clone(disk),
-            _ => Memory::new(boot.name, UserSecret::from_bytes(&[boot.host.0 as u8; 32])),
-        };
+        let mut disk = NodeDisk::of(&boot);
         SessionHost {
-            session: start(&boot, &disk, &known),
+            session: start(&boot, &mut disk, &known),
             intents: intents(&disk),
             disk,
-            committed: 0,
             writing: VecDeque::new(),
             batch: 0,
             commit_at: None,
@@ -158,11 +152,10 @@ impl SessionHost {
     /// Records that come meanwhile are in the next batch. Returns whether anything was committed.
     fn write_records(&mut self, context: &mut HostContext<'_>) -> bool {
         while let Some(task) = self.session.poll_task() {
-            let StoreTask::Append(record) = task else { continue };
-            if let JournalRecord::PrivateSent { to, id, text } = &record {
+            if let StoreTask::Append(JournalRecord::PrivateSent { to, id, text }) = &task {
                 context.record(HostEvent::PrivateSent { to: *to, id: *id, payload: text.clone() });
             }
-            self.writing.push_back(record);
+            self.writing.push_back(task);
         }
         // A program that ends does not wait for its disk forever.
         let is_stalled = self.disk_stalls_until.is_some_and(|until| context.now < until) && !self.quitting;
@@ -178,21 +171,25 @@ impl SessionHost {
         if self.commit_at.is_some() {
             return false;
         }
-        for record in self.writing.drain(..self.batch) {
-            self.committed += 1;
-            match record {
+        let mut in_batch = BTreeSet::new();
+        for task in self.writing.range(..self.batch) {
+            let StoreTask::Append(record) = task else { continue };
+            match *record {
                 JournalRecord::PrivateReceived { id, .. } => context.record(HostEvent::Stored { id }),
                 JournalRecord::Settled { id } => context.record(HostEvent::Settled { id }),
                 _ => {}
             }
+            let Some((chat, id)) = record.message() else { continue };
             // A forger can give two messages one number.
             let is_excused = context.history.is_excused();
-            if !self.disk.append(context.now.as_micros(), record.clone()) && !is_excused {
+            if (!in_batch.insert((chat, id)) || self.disk.has(chat, id)) && !is_excused {
                 let what = format!("{} keeps it a second time: {record:?}", context.host);
                 context.history.violate(Violation { at: context.world_now, promise: "kept once", what });
             }
         }
-        self.session.handle_store_reply(context.now, StoreReply::Stored(self.committed));
+        for reply in self.disk.run(context.now, self.writing.drain(..self.batch)) {
+            self.session.handle_store_reply(context.now, reply);
+        }
         true
     }
 
@@ -290,8 +287,8 @@ impl SessionHost {
         self.start_at = None;
         context.record(HostEvent::Killed);
         self.boot.renew(context.now, [self.rng.bits(), self.rng.bits()]);
-        self.session = start(&self.boot, &self.disk, &self.known);
-        (self.committed, self.commit_at) = (0, None);
+        self.session = start(&self.boot, &mut self.disk, &self.known);
+        self.commit_at = None;
         self.writing.clear();
         (self.reported, self.show_at) = (0, None);
         self.unshown.clear();
@@ -310,7 +307,7 @@ impl SessionHost {
 }
 
 /// Returns the intents of a user whose program returns to its groups.
-fn intents(disk: &Memory) -> BTreeMap<GroupName, GroupIntent> {
+fn intents(disk: &NodeDisk) -> BTreeMap<GroupName, GroupIntent> {
     let intent = |place: StoredGroup| {
         let StoredGroup { group, order, .. } = place;
         (group, GroupIntent { order, wanted: true, member: None, again_at: None, in_haste: false })
@@ -346,9 +343,9 @@ pub(super) fn config(
     }
 }
 
-fn start(boot: &Boot, disk: &Memory, known: &StartKnowledge) -> Session {
+fn start(boot: &Boot, disk: &mut NodeDisk, known: &StartKnowledge) -> Session {
     let config = config(boot, &known.trackers, &known.peers, known.suspect_after);
-    let mut session = Session::new(config, disk.restored(), boot.now);
+    let mut session = Session::new(config, disk.restart(), boot.now);
     session.limit_capabilities(boot.capabilities);
     session.set_bounds(boot.bounds, SENDERS_MAX);
     session
@@ -431,7 +428,7 @@ impl HostProgram for SessionHost {
     }
 
     fn disk(&self) -> Option<Disk> {
-        Some(Disk::Node(Box::new(self.disk.clone())))
+        Some(Disk::Node(self.disk.clone()))
     }
 
     fn wakeup(&self) -> Option<Wakeup> {

@@ -18,7 +18,7 @@ fn with_backlog(names: &[&str], texts: &[&str]) -> SessionWorld {
 
 /// Returns the id of the last message that ann has written.
 fn last_id(world: &SessionWorld) -> MessageId {
-    world.nodes[0].memory.restored().former[&group("lobby")].messages.last().unwrap().id
+    world.nodes[0].restored().former[&group("lobby")].messages.last().unwrap().id
 }
 
 /// Gives ann her tracker back, and returns a node of bob that starts when she is gone.
@@ -79,9 +79,9 @@ fn backlog_without_first(was_saved: bool) -> Vec<String> {
     let (group, user, mut first) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
     // Its sender has written nothing since.
     first.sender.join += 1;
-    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first: Some(first) });
+    world.nodes[0].plant(JournalRecord::Backlog { group, user, first: Some(first) });
     if was_saved {
-        world.nodes[0].memory.append(0, JournalRecord::Known { group, last: vec![first] });
+        world.nodes[0].plant(JournalRecord::Known { group, last: vec![first] });
     }
     returns(&mut world, 0);
     let bob = store_and_return(&mut world, 1);

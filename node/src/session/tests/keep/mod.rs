@@ -18,7 +18,7 @@ use crate::model::payload::{group_codec, private_codec};
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::SUBSCRIPTIONS_MAX;
 use crate::session::keeper::report::KeeperReport;
-use crate::store::memory::Memory;
+use crate::store::Database;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
 fn with_subscription(names: &[&str], order: &str) -> SessionWorld {
@@ -176,7 +176,7 @@ fn messages_that_letters_lack_come_when_a_member_who_has_them_is_back() {
     say(&mut world, 0, &["one", "two", "three", "four"]);
     let eve = world.add("eve", true);
     world.wait(eve, |event| matches!(event, SessionEvent::Ready { .. }));
-    let said = world.nodes[0].memory.restored().former[&group("lobby")].messages.clone();
+    let said = world.nodes[0].restored().former[&group("lobby")].messages.clone();
     let ticket = ticket_of_bob(&world);
     write_letter(&mut world, eve, ticket, &said[said.len() - 2..]);
     quit(&mut world, 0);
@@ -203,7 +203,7 @@ fn a_restarted_member_stores_what_it_could_not_without_a_tracker() {
         let ann = returns(&mut world, 0);
         say(&mut world, ann, &["four"]);
         quit(&mut world, ann);
-        assert_eq!(world.nodes[ann].memory.restored().backlogs, [].into());
+        assert_eq!(world.nodes[ann].restored().backlogs, [].into());
         let bob = returns(&mut world, 1);
         check(&world, bob, &["one", "two", "three", "four"]);
     }
@@ -219,7 +219,7 @@ fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
     quit(&mut world, 0);
     // Her disk does not say that the question waits, as if a letter with it had been stored and then lost.
     let (group, user) = (group("lobby"), "bob".parse().unwrap());
-    world.nodes[0].memory.append(0, JournalRecord::Backlog { group, user, first: None });
+    world.nodes[0].plant(JournalRecord::Backlog { group, user, first: None });
     let ann = returns(&mut world, 0);
     say(&mut world, ann, &["answer"]);
     world.pass(SECOND);
@@ -324,8 +324,8 @@ fn letters_wait_until_a_new_computer_joins_their_group() {
     quit(&mut world, 1);
     say(&mut world, 0, &["one", "two"]);
     quit(&mut world, 0);
-    let restored = world.nodes[1].memory.restored();
-    world.nodes[1].memory = Memory::new("bob".parse().unwrap(), restored.user);
+    let restored = world.nodes[1].restored();
+    world.nodes[1].store = Database::in_memory("bob".parse().unwrap(), u64::MAX, &restored.user).unwrap().0;
     let bob = returns(&mut world, 1);
     world.wait(bob, |event| is_notice(event, "group_letters_wait"));
     world.join(bob, "!j lobby");
@@ -337,7 +337,7 @@ fn letters_wait_until_a_new_computer_joins_their_group() {
 fn letters_of_a_group_that_the_user_has_left_do_not_fill_the_mailbox() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     world.answer(1, "!e lobby");
-    let said = world.nodes[0].memory.restored().former[&group("lobby")].messages.clone();
+    let said = world.nodes[0].restored().former[&group("lobby")].messages.clone();
     let ticket = ticket_of_bob(&world);
     write_letter(&mut world, 0, ticket, &said);
     assert_eq!(world.tracker.unwrap().directory().waiting_mail("bob".parse().unwrap()), None);
@@ -468,7 +468,7 @@ fn only_a_member_can_report_a_subscription() {
             &ReceivedDatagram { from, payload: payload.clone() },
         );
         world.pass(SECOND);
-        assert_eq!(world.nodes[0].memory.restored().subscriptions.len(), subscriptions);
+        assert_eq!(world.nodes[0].restored().subscriptions.len(), subscriptions);
     }
 }
 
@@ -509,7 +509,7 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
 #[test]
 fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_until_that_one_is_back() {
     let subscribers = |world: &SessionWorld| -> Vec<String> {
-        world.nodes[0].memory.restored().subscriptions.keys().map(|(_, user)| user.to_string()).collect()
+        world.nodes[0].restored().subscriptions.keys().map(|(_, user)| user.to_string()).collect()
     };
     let mut world = with_subscription(&["ann", "zoe"], "fifo");
     let mut last = 1;

@@ -1,0 +1,89 @@
+//! A node's disk: the program's own database, in memory.
+//!
+//! It holds only what is committed. A host keeps the other tasks, and so loses them in a crash.
+
+#![allow(
+    clippy::expect_used,
+    reason = "a database in memory fails only through a bug, which must end the run"
+)]
+
+use std::cell::{RefCell, RefMut};
+use std::rc::Rc;
+
+use decury::base::id::MessageId;
+use decury::base::time::Instant;
+use decury::identity::UserSecret;
+use decury_node::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
+use decury_node::model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
+use decury_node::store::Database;
+
+use crate::sim::program::{Boot, Disk};
+
+/// A node's committed records. Clones share one database until one of them writes.
+#[derive(Clone, Debug)]
+pub struct NodeDisk(Rc<RefCell<Database>>);
+
+impl NodeDisk {
+    /// Returns the disk that the former program has left, or an empty one.
+    pub(super) fn of(boot: &Boot) -> NodeDisk {
+        if let Some(Disk::Node(disk)) = &boot.disk {
+            return disk.clone();
+        }
+        let user = UserSecret::from_bytes(&[boot.host.0 as u8; 32]);
+        let (database, _) = Database::in_memory(boot.name, u64::MAX, &user).expect("a new database");
+        NodeDisk(Rc::new(RefCell::new(database)))
+    }
+
+    fn unshared(&mut self) -> RefMut<'_, Database> {
+        if Rc::strong_count(&self.0) > 1 {
+            let copy = self.0.borrow_mut().try_clone().expect("a copy of the database");
+            self.0 = Rc::new(RefCell::new(copy));
+        }
+        self.0.borrow_mut()
+    }
+
+    /// Opens the database for a new session.
+    pub(super) fn restart(&mut self) -> Restored {
+        self.unshared().restart().expect("a readable database")
+    }
+
+    /// Returns the state that a session would start with.
+    pub fn restored(&self) -> Restored {
+        self.0.borrow().restored().expect("a readable database")
+    }
+
+    /// Commits tasks, and returns the store's replies.
+    pub(super) fn run(
+        &mut self,
+        now: Instant,
+        tasks: impl IntoIterator<Item = StoreTask>,
+    ) -> Vec<StoreReply> {
+        let tasks: Vec<_> = tasks.into_iter().map(|task| (now.as_micros(), task)).collect();
+        self.unshared().run(&tasks).expect("a writable database")
+    }
+
+    /// Returns the latest messages of a conversation, oldest first.
+    pub(super) fn messages(&self, chat: Chat) -> Vec<HistoryEntry> {
+        let query = HistoryQuery {
+            chats: vec![chat],
+            last: HISTORY_QUERY_MAX,
+            part: HistoryPart::Latest,
+            hidden: Vec::new(),
+        };
+        let replies = self.0.borrow_mut().run(&[(0, StoreTask::Query(query))]);
+        match replies.expect("a readable database").pop() {
+            Some(StoreReply::History(Ok(Some((_, messages))))) => messages,
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether a message is stored.
+    pub(super) fn has(&self, chat: Chat, id: MessageId) -> bool {
+        self.0.borrow().has(chat, id).expect("a readable database")
+    }
+
+    /// Returns all bytes of the database, free space included.
+    pub(super) fn image(&self) -> Vec<u8> {
+        self.0.borrow_mut().image().expect("a readable database")
+    }
+}
