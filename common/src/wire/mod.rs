@@ -32,7 +32,8 @@ pub const VERSION: u8 = 3;
 /// The additions to this format that a node understands.
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY);
+pub const CAPABILITIES: Capabilities =
+    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -40,6 +41,8 @@ pub const BATCHES: Capabilities = Capabilities::numbered(1);
 pub const CARDS: Capabilities = Capabilities::numbered(2);
 /// The capability to read a [`membership::Comparison`], and to take more than a hundred messages as a newcomer.
 pub const LONG_HISTORY: Capabilities = Capabilities::numbered(3);
+/// The capability of a program to read which of its user's messages another member has stored.
+pub const RECEIPTS: Capabilities = Capabilities::numbered(4);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

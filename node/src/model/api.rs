@@ -17,6 +17,7 @@ use super::file_report::FileReport;
 use super::journal_record::{FoundMessage, HistoryEntry};
 use super::notice::Notice;
 use super::obstacle::Obstacle;
+use super::rows::Quote;
 use super::short_text::{DisplayName, Title};
 use super::text::Text;
 
@@ -109,6 +110,8 @@ pub enum SessionEvent {
         from: UserName,
         /// The change.
         change: Change,
+        /// The message before the change, unless it is withdrawn.
+        quote: Quote,
     },
     /// A user is shown under another display name from now on, or under the login name.
     Named {

@@ -10,6 +10,8 @@ pub(crate) fn serialize<S: Serializer>(value: &impl Display, serializer: S) -> R
     serializer.collect_str(value)
 }
 
-pub(crate) fn deserialize<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(from: D) -> Result<T, D::Error> {
+pub(crate) fn deserialize<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    from: D,
+) -> Result<T, D::Error> {
     String::deserialize(from)?.parse().map_err(D::Error::custom)
 }

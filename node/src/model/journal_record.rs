@@ -24,6 +24,7 @@ use super::fold::fold;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
 use super::person::Person;
+use super::rows::{MessageRange, Placement, Receipt, SystemLine};
 use super::short_text::DisplayName;
 use super::subscription::Subscription;
 use super::text::Text;
@@ -117,6 +118,26 @@ pub enum JournalRecord {
         caught_up: bool,
         /// The time of writing in microseconds since 1970, if it is known.
         written_at: Option<u64>,
+        /// Its place in its view.
+        placement: Placement,
+    },
+    /// Something has happened in a group, after its latest message.
+    Line {
+        /// The group.
+        group: GroupName,
+        /// What has happened.
+        line: SystemLine,
+    },
+    /// Messages of this node's user have come further.
+    Receipt {
+        /// The conversation.
+        chat: Chat,
+        /// The receiver.
+        user: UserName,
+        /// The messages.
+        range: MessageRange,
+        /// Their state there.
+        receipt: Receipt,
     },
     /// Messages of a group that count as known although they were not delivered here, and all earlier ones of their
     /// senders. Other members need not send them.
@@ -209,6 +230,18 @@ impl JournalRecord {
             JournalRecord::Delivered { group, message, .. } => Some((Chat::Group(*group), message.id)),
             JournalRecord::PrivateSent { to, id, .. } => Some((Chat::User(*to), *id)),
             JournalRecord::PrivateReceived { from, id, .. } => Some((Chat::User(*from), *id)),
+            _ => None,
+        }
+    }
+
+    /// Returns the conversation that looks different after this record.
+    pub(crate) fn changed_chat(&self) -> Option<Chat> {
+        match *self {
+            Self::Delivered { group, .. } | Self::Line { group, .. } => Some(Chat::Group(group)),
+            Self::PrivateSent { to: user, .. } | Self::PrivateReceived { from: user, .. } => {
+                Some(Chat::User(user))
+            }
+            Self::Receipt { chat, .. } | Self::Read { chat, .. } => Some(chat),
             _ => None,
         }
     }

@@ -12,6 +12,8 @@ pub(super) mod words;
 use std::fmt::{self, Write as _};
 use std::ops::Range;
 
+use serde::{Serialize, Serializer};
+
 use crate::model::Text;
 
 /// How to show a part of a text.
@@ -48,6 +50,12 @@ impl fmt::Display for Style {
             Style::Colour([red, green, blue]) => write!(f, "color={red:02x}{green:02x}{blue:02x}"),
             Style::Size(pixels) => write!(f, "size={pixels}"),
         }
+    }
+}
+
+impl Serialize for Style {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
     }
 }
 

@@ -11,7 +11,7 @@ use super::markup::{self, Style};
 use crate::model::{Alerts, DisplayName, Names, SessionEvent, Text};
 
 /// This node's user, under the names by which others address them.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Me {
     login: Option<UserName>,
     display: Option<DisplayName>,

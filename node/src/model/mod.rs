@@ -5,6 +5,7 @@ mod alerts;
 mod amendment;
 mod answer;
 mod api;
+pub(crate) mod as_text;
 pub mod charter;
 mod chat;
 mod command;
@@ -27,6 +28,7 @@ mod people_notice;
 mod person;
 mod program;
 mod review;
+pub mod rows;
 #[cfg(test)]
 pub(crate) mod sample;
 mod sanitise;

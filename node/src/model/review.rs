@@ -1,4 +1,4 @@
-//! What follows for a stored message from its amendments. Both stores decide it here.
+//! What follows for a stored message from its amendments.
 
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
@@ -9,12 +9,15 @@ use super::file_offer::FileHash;
 use super::journal_record::HistoryEntry;
 use super::payload::extra::Extra;
 use super::payload::group_codec;
+use super::rows::Quote;
 
 /// The consequences of a new amendment, or of a message that arrives after its amendments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Review {
     /// The message concerned.
     pub original: Original,
+    /// The message before these changes, unless it is withdrawn.
+    pub quote: Quote,
     /// The changes that have taken effect.
     pub changes: Vec<(UserName, Change)>,
     /// The messages whose texts must be gone, each with the content that takes its place.
@@ -42,6 +45,8 @@ impl HistoryEntry {
     /// Decides what follows now that the message `new` is stored, which is this one or one of its amendments.
     pub(crate) fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
         let original = self.original(chat);
+        let earlier = all.iter().filter(|one| new != self.id && new != one.id).cloned().collect();
+        let before = self.clone().revised(chat, earlier, &[]);
         let (standing, void) = original.sort(all);
         let content = |extra: Extra| match chat {
             Chat::Group(_) => group_codec::encode_extra(&extra),
@@ -56,6 +61,7 @@ impl HistoryEntry {
         let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
         Review {
             original,
+            quote: if is_unsent { Quote::missing(self.id) } else { Quote::of(&before) },
             changes: news.map(|one| (one.from, one.amendment.change)).collect(),
             erased,
             void: void.iter().map(|one| one.id).collect(),

@@ -3,15 +3,19 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{BadMessageId, MemberId, MessageId, UserName};
+use decury::endpoint::Spread;
 use serde::{Deserialize, Serialize};
 use ts_rs::TS;
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::journal_record::HistoryEntry;
 use super::mentions::Me;
-use super::{Chat, Title, as_text};
+use super::{Chat, Title, as_text, markup};
 
 /// The highest count of unread messages. It stands for all higher ones.
 pub const UNREAD_MAX: usize = 1_000;
+/// The number of bytes after which a quote ends.
+const QUOTE_BYTES: usize = 240;
 
 /// The identity of an item in its conversation. As text: a message's id, `line-7`, `typed-3`, `unsent-0` or `unread`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
@@ -88,6 +92,20 @@ pub enum Receipt {
     Delivered = 4,
 }
 
+impl From<Spread> for Receipt {
+    fn from(spread: Spread) -> Receipt {
+        match spread {
+            Spread::Sent => Receipt::Sent,
+            Spread::Held => Receipt::Held,
+            Spread::Stored => Receipt::Stored,
+            Spread::Delivered => Receipt::Delivered,
+        }
+    }
+}
+
+/// The stored messages of each author, the oldest first.
+pub type ByAuthor = BTreeMap<UserName, Vec<MessageRange>>;
+
 /// Successive messages of one sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageRange {
@@ -121,6 +139,24 @@ pub struct Quote {
     pub said: Option<(UserName, String)>,
 }
 
+impl Quote {
+    pub(crate) fn of(entry: &HistoryEntry) -> Quote {
+        let text = entry.text.safe();
+        let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
+        let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
+        let plain: String = match markup::applies_to(&entry.text) {
+            true => markup::parts(start).into_iter().map(|part| &start[part.range]).collect(),
+            false => start.to_owned(),
+        };
+        let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
+        Quote { key: Key::Message(entry.id), said: Some((entry.from, said)) }
+    }
+
+    pub(crate) fn missing(id: MessageId) -> Quote {
+        Quote { key: Key::Message(id), said: None }
+    }
+}
+
 /// The messages of others that have arrived after the last one that the user has read. Withdrawn ones do not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, TS)]
 pub struct Unread {
@@ -136,7 +172,7 @@ pub struct Unread {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Row {
     Message(Box<MessageRow>),
-    Line { number: i64, at: u64, line: SystemLine },
+    Line { number: i64, at: Option<u64>, line: SystemLine },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,6 +209,16 @@ pub(crate) struct Rows {
     pub(crate) rows: Vec<Row>,
     pub(crate) has_start: bool,
     pub(crate) has_end: bool,
+    /// The conversation's message that has arrived last.
+    pub(crate) latest: Option<MessageId>,
+}
+
+impl Rows {
+    pub(crate) const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
+
+    pub(crate) fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {
+        self.rows.iter().filter_map(|row| if let Row::Message(row) = row { Some(row.entry.id) } else { None })
+    }
 }
 
 /// A request for all that has changed on the screens.
@@ -189,6 +235,6 @@ pub struct RowQuery {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowAnswer {
     pub(crate) windows: BTreeMap<Position, Rows>,
-    /// Conversations without messages are left out.
     pub(crate) unread: BTreeMap<Chat, Unread>,
+    pub(crate) latest: BTreeMap<Chat, Quote>,
 }

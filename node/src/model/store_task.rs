@@ -1,11 +1,15 @@
 //! The tasks that a session gives its store, and the answers.
 
+use decury::base::id::{GroupName, MessageId, UserName};
+
 use super::amendment::Original;
+use super::chat::Chat;
 use super::journal_record::{
     ExportRequest, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery,
     StoreTrouble,
 };
 use super::review::Review;
+use super::rows::{ByAuthor, Quote, RowAnswer, RowQuery};
 
 /// A task for the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +24,36 @@ pub enum StoreTask {
     Lookup(Lookup),
     /// Write a conversation's messages to a file, including all records before this task. [`StoreReply::Exported`] answers it.
     Export(ExportRequest),
+    /// Read what the screens show. [`StoreReply::Rows`] answers it.
+    Rows(Box<RowQuery>),
+    /// Quote a message, unless one of these users has written it. [`StoreReply::Quote`] answers it.
+    Quote(Chat, MessageId, Vec<UserName>),
+    /// List a group's latest messages. [`StoreReply::Holdings`] answers it.
+    Holdings(GroupName),
+}
+
+impl StoreTask {
+    /// Whether nothing that the user sees waits for this task.
+    pub fn can_wait(&self) -> bool {
+        use JournalRecord::{Delivered, Known, Line, Read, Receipt, Shown};
+        let StoreTask::Append(record) = self else { return false };
+        matches!(record, Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
+            || matches!(record, Line { .. } | Receipt { .. })
+    }
+
+    /// Returns the answer to a request that has failed.
+    pub fn failed(&self, trouble: StoreTrouble) -> Option<StoreReply> {
+        Some(match *self {
+            StoreTask::Append(_) => return None,
+            StoreTask::Query(_) => StoreReply::History(Err(trouble)),
+            StoreTask::Search(_) => StoreReply::Found(Err(trouble)),
+            StoreTask::Lookup(_) => StoreReply::LookedUp(Err(trouble)),
+            StoreTask::Export(_) => StoreReply::Exported(Err(trouble.to_string())),
+            StoreTask::Rows(_) => StoreReply::Rows(Err(trouble)),
+            StoreTask::Quote(chat, id, _) => StoreReply::Quote(chat, Quote::missing(id)),
+            StoreTask::Holdings(group) => StoreReply::Holdings(group, ByAuthor::new()),
+        })
+    }
 }
 
 /// An answer of the store.
@@ -45,6 +79,12 @@ pub enum StoreReply {
     },
     /// The answer to the oldest lookup: the message, and the highest version among the user's own amendments of it.
     LookedUp(Result<Option<(Original, u64)>, StoreTrouble>),
+    /// What the screens show.
+    Rows(Result<RowAnswer, StoreTrouble>),
+    /// A message of this conversation.
+    Quote(Chat, Quote),
+    /// A group's latest messages.
+    Holdings(GroupName, ByAuthor),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
     /// The store cannot save records at the moment. It tries again.

@@ -12,6 +12,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::amendment::Change;
 use super::file_offer::{FileHash, FileOffer};
+use super::rows::Quote;
 use super::sanitise::is_unsafe;
 use super::short_text::{DisplayName, Emoji};
 
@@ -34,6 +35,10 @@ pub struct Text {
     pub written_at: Option<u64>,
     /// The author's display name, if there is one to show.
     pub display_name: Option<DisplayName>,
+    /// The message that this one answers, once the store has looked for it.
+    pub quote: Option<Box<Quote>>,
+    /// What the author's program announces, if the author has not written the text.
+    pub(crate) announcement: Option<&'static str>,
 }
 
 /// What has happened to a message since it was written.
@@ -58,7 +63,20 @@ impl Text {
 
     /// Creates a text that offers no file, whatever it looks like.
     pub fn plain(bytes: Bytes) -> Text {
-        Text { bytes, reply_to: None, offer: None, revision: None, written_at: None, display_name: None }
+        Text {
+            bytes,
+            reply_to: None,
+            offer: None,
+            revision: None,
+            written_at: None,
+            display_name: None,
+            quote: None,
+            announcement: None,
+        }
+    }
+
+    pub(crate) fn announcing(words: &'static str) -> Text {
+        Text { announcement: Some(words), ..Text::plain(format!("({words})").into()) }
     }
 
     /// Creates what is left of a withdrawn message.

@@ -27,6 +27,7 @@ mod mail;
 mod network;
 mod private;
 mod queries;
+mod receipts;
 mod router;
 
 use std::net::SocketAddr;
@@ -70,6 +71,8 @@ use queries::list_requests::ListRequests;
 use queries::progress::Progress;
 use queries::responses::Responses;
 use queries::shown_events::ShownEvents;
+use receipts::Receipts;
+use receipts::holdings::Holdings;
 use router::WaitingLines;
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
@@ -107,6 +110,8 @@ pub struct Session {
     sleep: SleepDetector,
     shown: ShownEvents,
     progress: Progress,
+    receipts: Receipts,
+    holdings: Holdings,
 }
 
 /// Lists the fields that implement [`Part`], for shared and for exclusive access.
@@ -144,6 +149,8 @@ impl Session {
         lookups,
         sleep,
         progress,
+        receipts,
+        holdings,
         inbox,
         keeper
     ];
@@ -191,6 +198,8 @@ impl Session {
                 std::mem::take(&mut restored.written),
             ),
             progress: Progress::default(),
+            receipts: Receipts::default(),
+            holdings: Holdings::default(),
         };
         session.lookups.start(&session.core.config, now);
         session.set_trackers(now);
@@ -335,6 +344,7 @@ impl Session {
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);
+        self.refresh_screens(now);
         Some(event)
     }
 

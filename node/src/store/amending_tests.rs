@@ -30,8 +30,13 @@ fn the_order_of_arrival_makes_no_difference() {
         while !left.is_empty() {
             let (count, (from, payload)) = left.swap_remove(rng.below(left.len() as u64) as usize);
             let message = Box::new(StoredMessage::direct(id(1, 0, count), name(from), payload));
-            let record =
-                JournalRecord::Delivered { group, message, caught_up: false, written_at: Some(count) };
+            let record = JournalRecord::Delivered {
+                placement: Default::default(),
+                group,
+                message,
+                caught_up: false,
+                written_at: Some(count),
+            };
             write(&mut database, [record]);
         }
         let mut lines = history(&mut database, Chat::Group(group), 20);

@@ -10,13 +10,14 @@ use decury::identity::GroupKey;
 use decury::membership::KnownSenders;
 use decury::order::Order;
 use decury_tracker::protocol::token::TrackerToken;
-use rusqlite::{Error, Statement, ToSql, Transaction, params};
+use rusqlite::{CachedStatement, Error, ToSql, Transaction, params};
 
-use super::offered_files;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, id_columns, number, parsed, proof_column};
+use super::{offered_files, rows};
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
 use crate::model::payload::{self, extra::Extra};
+use crate::model::rows::{Placement, Quote};
 use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
 /// The fixed part of a message's size in bytes. Its text and its clock add to this.
@@ -61,7 +62,7 @@ impl StoredChat {
 /// An open transaction.
 pub(super) struct Batch<'a> {
     transaction: &'a Transaction<'a>,
-    insert: Statement<'a>,
+    insert: CachedStatement<'a>,
     me: UserName,
     history: u64,
     cache: &'a mut StoredChats,
@@ -77,8 +78,9 @@ impl<'a> Batch<'a> {
         history: u64,
         cache: &'a mut StoredChats,
     ) -> Result<Batch<'a>, Error> {
-        let insert = transaction
-            .prepare("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)")?;
+        let insert = transaction.prepare_cached(
+            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?)",
+        )?;
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
         }
@@ -102,6 +104,18 @@ impl<'a> Batch<'a> {
                     self.me,
                     lookup,
                 )?))),
+                StoreTask::Rows(query) => {
+                    self.settle()?;
+                    self.answers.push(StoreReply::Rows(Ok(rows::read(self.transaction, query)?)));
+                }
+                StoreTask::Quote(chat, id, hidden) => {
+                    let quote = self.talk(*chat)?.map(|talk| talk.quote(*id, hidden)).transpose()?;
+                    self.answers.push(StoreReply::Quote(*chat, quote.unwrap_or(Quote::missing(*id))));
+                }
+                &StoreTask::Holdings(group) => {
+                    let holdings = self.talk(Chat::Group(group))?.map(Talk::holdings).transpose()?;
+                    self.answers.push(StoreReply::Holdings(group, holdings.unwrap_or_default()));
+                }
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => {}
                 StoreTask::Search(query) => {
@@ -111,6 +125,10 @@ impl<'a> Batch<'a> {
         }
         self.settle()?;
         Ok(self.answers)
+    }
+
+    fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
+        Talk::of(self.transaction, chat)
     }
 
     fn append(&mut self, record: &JournalRecord) -> Result<(), Error> {
@@ -143,8 +161,16 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
-            JournalRecord::Delivered { group, message, caught_up, written_at } => {
-                self.add_message(Chat::Group(*group), message, *caught_up, *written_at)
+            JournalRecord::Delivered { group, message, caught_up, written_at, placement } => {
+                self.add_message(Chat::Group(*group), message, *caught_up, *written_at, *placement)
+            }
+            JournalRecord::Line { group, line } => {
+                let Some(talk) = self.talk(Chat::Group(*group))? else { return Ok(()) };
+                let stored = self.stored(talk.chat)?;
+                talk.add_line(stored.message(stored.last), self.at, line)
+            }
+            &JournalRecord::Receipt { chat, user, range, receipt } => {
+                self.talk(chat)?.map_or(Ok(()), |talk| talk.add_receipt(self.me, user, range, receipt))
             }
             JournalRecord::Known { group, last } => {
                 let stored = self.stored(Chat::Group(*group))?;
@@ -201,7 +227,8 @@ impl<'a> Batch<'a> {
                            VALUES (?, ?, ?, ?, ?)";
         let row = params![incarnation, joined, count, to.as_str(), &text[..]];
         self.transaction.execute(sql, row)?;
-        self.add_message(Chat::User(to), &StoredMessage::direct(id, self.me, text.clone()), false, None)
+        let message = StoredMessage::direct(id, self.me, text.clone());
+        self.add_message(Chat::User(to), &message, false, None, Placement::default())
     }
 
     fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
@@ -209,7 +236,8 @@ impl<'a> Batch<'a> {
         let at = self.next_recency()?;
         let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
         self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
-        self.add_message(Chat::User(from), &StoredMessage::direct(id, from, text.clone()), false, None)
+        let message = StoredMessage::direct(id, from, text.clone());
+        self.add_message(Chat::User(from), &message, false, None, Placement::default())
     }
 
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
@@ -295,6 +323,7 @@ impl<'a> Batch<'a> {
         message: &StoredMessage,
         caught_up: bool,
         written_at: Option<u64>,
+        placement: Placement,
     ) -> Result<(), Error> {
         let (at, id, clock) = (self.at, message.id, message.clock.to_string());
         let stored = self.stored(chat)?;
@@ -324,6 +353,7 @@ impl<'a> Batch<'a> {
             proof_column(message.proof.as_deref()),
             written_at.map(u64::cast_signed),
             target.map(|target| target.map(|id| id.to_string()).unwrap_or_default()),
+            u8::from(placement.is_first_of_view) + 2 * u8::from(placement.is_doubtful),
         ];
         if self.insert.execute(row)? > 0 {
             let stored = self.stored(chat)?;
@@ -387,8 +417,9 @@ impl<'a> Batch<'a> {
     /// Writes the changed rows of the conversations, and deletes the oldest messages of those that are too large.
     fn settle(&mut self) -> Result<(), Error> {
         let mut at = self.next_recency()?;
-        let mut update = self.transaction.prepare("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;
-        let mut know = self.transaction.prepare(
+        let mut update =
+            self.transaction.prepare_cached("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;
+        let mut know = self.transaction.prepare_cached(
             "INSERT INTO known VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE \
              SET count = excluded.count, at = excluded.at WHERE excluded.count > count",
         )?;
@@ -432,7 +463,7 @@ impl<'a> Batch<'a> {
 fn trim(transaction: &Transaction<'_>, stored: &mut StoredChat, history: u64) -> Result<(), Error> {
     let first = stored.message(0);
     let sql = "SELECT number, length(text) + length(clock) FROM messages WHERE number BETWEEN ? AND ? ORDER BY number";
-    let mut oldest = transaction.prepare(sql)?;
+    let mut oldest = transaction.prepare_cached(sql)?;
     let mut rows = oldest.query(params![first, stored.message(stored.last)])?;
     let mut upto = first;
     while stored.bytes > history {
@@ -444,5 +475,9 @@ fn trim(transaction: &Transaction<'_>, stored: &mut StoredChat, history: u64) ->
         stored.bytes = stored.bytes.saturating_sub(MESSAGE_COST + number(row, 1)?);
     }
     drop(rows);
+    transaction.execute("DELETE FROM lines WHERE message >= ? AND message < ?", [first, upto])?;
+    let sql = "DELETE FROM receipts WHERE talk = ? AND (incarnation, joined, last) IN
+               (SELECT incarnation, joined, count FROM messages WHERE number BETWEEN ? AND ?)";
+    transaction.execute(sql, [stored.number, first, upto])?;
     transaction.execute("DELETE FROM messages WHERE number BETWEEN ? AND ?", params![first, upto]).map(drop)
 }

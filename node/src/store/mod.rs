@@ -23,7 +23,9 @@ mod offered_files;
 #[cfg(test)]
 mod opening_tests;
 mod reading;
+mod receipts;
 mod row;
+mod rows;
 mod shiviz;
 #[cfg(test)]
 mod tests;

@@ -10,6 +10,7 @@ use crate::model::journal_record::{
     FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery,
 };
 use crate::model::payload::{self, extra::Extra};
+use crate::model::rows::{Placement, Quote};
 use crate::model::{Amending, Chat, HistoryPart, Original};
 
 /// The most bytes of text in one answer.
@@ -26,12 +27,14 @@ pub(super) struct Talk<'a> {
 impl<'a> Talk<'a> {
     pub(super) fn of(db: &'a Connection, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
         let sql = "SELECT number FROM talks WHERE kind = ? AND name = ?";
-        db.query_row(sql, chat_key(&chat), |row| Ok(Talk { db, chat, number: row.get(0)? })).optional()
+        db.prepare_cached(sql)?
+            .query_row(chat_key(&chat), |row| Ok(Talk { db, chat, number: row.get(0)? }))
+            .optional()
     }
 
     /// Returns all conversations, groups first.
-    fn all(db: &'a Connection) -> Result<Vec<Talk<'a>>, Error> {
-        let mut select = db.prepare("SELECT kind, name, number FROM talks ORDER BY kind, name")?;
+    pub(super) fn all(db: &'a Connection) -> Result<Vec<Talk<'a>>, Error> {
+        let mut select = db.prepare_cached("SELECT kind, name, number FROM talks ORDER BY kind, name")?;
         select.query_map([], |row| Ok(Talk { db, chat: chat(row, 0)?, number: row.get(2)? }))?.collect()
     }
 
@@ -48,8 +51,20 @@ impl<'a> Talk<'a> {
         hidden: &[UserName],
         mut more: impl FnMut(HistoryEntry) -> bool,
     ) -> Result<(), Error> {
-        let mut select = self.db.prepare(&format!(
-            "SELECT {ENTRY}, amended FROM messages WHERE number >= ? AND number < ? AND amends IS NULL ORDER BY number {}",
+        self.scan_rows(rows, is_forward, hidden, |_, _, line| more(line))
+    }
+
+    /// The same, with each line's row number and placement.
+    pub(super) fn scan_rows(
+        self,
+        rows: Range<i64>,
+        is_forward: bool,
+        hidden: &[UserName],
+        mut more: impl FnMut(i64, Placement, HistoryEntry) -> bool,
+    ) -> Result<(), Error> {
+        let mut select = self.db.prepare_cached(&format!(
+            "SELECT {ENTRY}, amended, number, placement & 1, placement & 2 FROM messages
+             WHERE number >= ? AND number < ? AND amends IS NULL ORDER BY number {}",
             if is_forward { "ASC" } else { "DESC" }
         ))?;
         let mut rows = select.query([rows.start, rows.end])?;
@@ -59,7 +74,8 @@ impl<'a> Talk<'a> {
                 let amendments = self.amendments(line.id)?;
                 line = line.revised(self.chat, amendments, hidden);
             }
-            if !hidden.contains(&line.from) && !more(line) {
+            let placement = Placement { is_first_of_view: row.get(12)?, is_doubtful: row.get(13)? };
+            if !hidden.contains(&line.from) && !more(row.get(11)?, placement, line) {
                 break;
             }
         }
@@ -73,15 +89,33 @@ impl<'a> Talk<'a> {
             "SELECT {ENTRY}, number, amends IS NULL FROM messages
              WHERE number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?"
         );
-        let found = self.db.query_row(&sql, params![self.number, incarnation, joined, count], |row| {
-            Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
-        });
+        let found = self
+            .db
+            .prepare_cached(&sql)?
+            .query_row(params![self.number, incarnation, joined, count], |row| {
+                Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
+            });
         found.optional()
+    }
+
+    /// Quotes a message as it is shown now.
+    pub(super) fn quote(self, id: MessageId, hidden: &[UserName]) -> Result<Quote, Error> {
+        match self.find(id)? {
+            Some((_, Some(line))) if !hidden.contains(&line.from) => {
+                Ok(Quote::of(&line.revised(self.chat, self.amendments(id)?, hidden)))
+            }
+            _ => Ok(Quote::missing(id)),
+        }
+    }
+
+    pub(super) fn add_quote(self, line: &mut HistoryEntry, hidden: &[UserName]) -> Result<(), Error> {
+        line.text.quote = line.text.reply_to().map(|id| self.quote(id, hidden).map(Box::new)).transpose()?;
+        Ok(())
     }
 
     /// Returns the amendments of a message that may still matter.
     pub(super) fn amendments(self, id: MessageId) -> Result<Vec<Amending>, Error> {
-        let mut select = self.db.prepare(
+        let mut select = self.db.prepare_cached(
             "SELECT incarnation, joined, count, sender, proven, text FROM messages
              WHERE number >> 40 = ? AND amends = ? AND amends > ''",
         )?;
@@ -112,11 +146,14 @@ impl<'a> Talk<'a> {
         if !is_forward {
             lines.reverse();
         }
+        for line in &mut lines {
+            self.add_quote(line, &query.hidden)?;
+        }
         Ok((query.part != HistoryPart::Latest || !lines.is_empty()).then_some(lines))
     }
 
     /// Returns the latest lines that match, the latest first.
-    fn latest(
+    pub(super) fn latest(
         self,
         count: usize,
         hidden: &[UserName],
@@ -151,7 +188,10 @@ pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMe
     let mut found = Vec::new();
     for talk in Talk::all(db)? {
         let lines = talk.latest(query.last, &query.hidden, |line| query.matches(&line.text))?;
-        found.extend(lines.into_iter().rev().map(|message| FoundMessage { chat: talk.chat, message }));
+        for mut message in lines.into_iter().rev() {
+            talk.add_quote(&mut message, &query.hidden)?;
+            found.push(FoundMessage { chat: talk.chat, message });
+        }
     }
     Ok(query.latest(found))
 }

@@ -65,6 +65,7 @@ pub(super) fn id(node: u64, join: u32, count: u64) -> MessageId {
 
 pub(super) fn delivered(group: &str, id: MessageId, text: &str) -> JournalRecord {
     JournalRecord::Delivered {
+        placement: Default::default(),
         written_at: None,
         group: name(group),
         message: Box::new(entry(id, text)),

@@ -21,6 +21,13 @@ pub struct Item {
     pub content: Content,
 }
 
+impl Item {
+    /// Returns the message, if this is one.
+    pub fn message(&self) -> Option<&Message> {
+        if let Content::Message(message) = &self.content { Some(message) } else { None }
+    }
+}
+
 /// The kinds of items.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
 #[serde(tag = "kind", content = "value", rename_all = "snake_case")]

@@ -1,3 +1,244 @@
-//! What people see.
+//! What people see: conversations, their items, unread counts and marks of delivery.
+//!
+//! A screen's [`Scene`] is a function of the store and of the session's present state. When either changes, the timeline
+//! reads the open windows again, draws the scene anew, and sends the difference. So a screen that has followed along
+//! shows the same as one that opens now.
 
+mod diff;
+mod drawing;
+mod item;
+pub(crate) mod lines;
+mod overview;
+mod reported;
 pub(crate) mod standing;
+mod subscription;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use decury::base::id::{MessageId, UserName};
+use decury::base::time::Instant;
+
+pub(crate) use drawing::{Pending, Present};
+pub use item::{Content, Delivery, File, Flag, Item, Message, Transfer};
+pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};
+pub use subscription::{Request, Scene, ScreenId, Update, Window};
+
+use crate::model::journal_record::StoreTrouble;
+use crate::model::mentions::Me;
+use crate::model::rows::{Key, Position, Row, RowAnswer, RowQuery, Rows, SystemLine, Unread};
+use crate::model::{Chat, FileReport, JournalRecord, Notice, SessionEvent};
+use drawing::Drawing;
+use reported::Reported;
+
+/// The shortest pause between two refreshes. It is longer if the store has taken longer.
+const PAUSE: Duration = Duration::from_millis(50);
+/// The longest one. Routes, round trips and held messages change without an event.
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+/// The number of a window's last messages that show which members still lack them.
+const FOLLOWED: usize = 16;
+
+/// The screens of one session, and what they show.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Timeline {
+    screens: BTreeMap<ScreenId, Screen>,
+    updates: VecDeque<(ScreenId, Update)>,
+    reported: Reported,
+    /// What the store has answered, and for which user and blocks.
+    stored: RowAnswer,
+    reader: Option<(Me, Vec<UserName>)>,
+    /// The conversations with records that `stored` lacks.
+    changed: BTreeSet<Chat>,
+    /// The messages that were not in the store at the last query. So each one is either here or there.
+    pending: Vec<Pending>,
+    /// When the unanswered query was made.
+    asked_at: Option<Instant>,
+    /// When the last refresh has ended, and the pause after it.
+    rest: Option<(Instant, Duration)>,
+    /// Whether anything has happened since the last refresh began.
+    is_stale: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Screen {
+    position: Option<Position>,
+    /// What the screen shows after its last update.
+    scene: Scene,
+    wants_update: bool,
+    is_watching: bool,
+    /// The message below the unread marker, which stays until the user misses newer ones.
+    marker: Option<Key>,
+    /// The last message of the scene, if it is unread.
+    unread: Option<(Chat, MessageId)>,
+}
+
+impl Timeline {
+    pub(crate) fn new(files: &[FileReport]) -> Timeline {
+        Timeline { reported: Reported::new(files), ..Timeline::default() }
+    }
+
+    pub(crate) fn handle_request(&mut self, id: ScreenId, request: Request) {
+        self.is_stale = true;
+        let screen = self.screens.entry(id).or_default();
+        match request {
+            Request::Open(position) => {
+                if position.map(|new| new.chat) != screen.position.map(|old| old.chat) {
+                    screen.is_watching = false;
+                    screen.marker = None;
+                    screen.unread = None;
+                }
+                screen.position = position;
+            }
+            Request::Next => screen.wants_update = true,
+            Request::Watch(is_on) => screen.is_watching = is_on,
+            Request::Close => _ = self.screens.remove(&id),
+        }
+        if self.screens.is_empty() {
+            self.reader = None;
+        }
+    }
+
+    pub(crate) fn handle_event(&mut self, event: &SessionEvent) {
+        self.is_stale = true;
+        self.reported.apply(event);
+        if let SessionEvent::Notice {
+            notice: Notice::StoreTrouble { .. } | Notice::StoreBack { .. }, ..
+        } = event
+        {
+            self.reader = None;
+        }
+    }
+
+    pub(crate) fn handle_record(&mut self, record: &JournalRecord) {
+        if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
+            self.is_stale = true;
+            self.changed.insert(chat);
+        }
+    }
+
+    /// Notes a command, which may change the present without an event.
+    pub(crate) fn handle_command(&mut self) {
+        self.is_stale = true;
+    }
+
+    /// Returns a message that the user has read.
+    pub(crate) fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
+        let mut watching = self.screens.values().filter(|screen| screen.is_watching && screen.wants_update);
+        let (chat, id) = watching.find_map(|screen| screen.unread)?;
+        // A slower screen must not move the mark back.
+        for screen in self.screens.values_mut() {
+            screen.unread.take_if(|(its, _)| *its == chat);
+        }
+        Some((chat, id))
+    }
+
+    pub(crate) fn poll_update(&mut self) -> Option<(ScreenId, Update)> {
+        self.updates.pop_front()
+    }
+
+    /// Returns when the next refresh is due.
+    pub(crate) fn due(&self) -> Option<Instant> {
+        let is_wanted = self.asked_at.is_none() && self.screens.values().any(|screen| screen.wants_update);
+        let end = |(since, pause)| since + if self.is_stale { pause } else { PAUSE_MAX };
+        is_wanted.then(|| self.rest.map_or(Instant::ZERO, end))
+    }
+
+    /// Begins a refresh. Returns what the store must answer before [`Timeline::draw`] ends it.
+    pub(crate) fn refresh(
+        &mut self,
+        now: Instant,
+        me: Me,
+        hidden: Vec<UserName>,
+        pending: Vec<Pending>,
+    ) -> Option<RowQuery> {
+        self.is_stale = false;
+        self.pending = pending;
+        let changed = std::mem::take(&mut self.changed);
+        let is_new_reader = self.reader.replace((me.clone(), hidden.clone())) != self.reader;
+        if is_new_reader {
+            self.stored = RowAnswer::default();
+        }
+        let open: BTreeSet<Position> = self.screens.values().filter_map(|screen| screen.position).collect();
+        self.stored
+            .windows
+            .retain(|position, _| open.contains(position) && !changed.contains(&position.chat));
+        let positions: Vec<_> = open.into_iter().filter(|it| !self.stored.windows.contains_key(it)).collect();
+        if !is_new_reader && changed.is_empty() && positions.is_empty() {
+            return None;
+        }
+        self.asked_at = Some(now);
+        let counted = (!is_new_reader).then(|| Vec::from_iter(changed));
+        Some(RowQuery { positions, counted, me, hidden })
+    }
+
+    pub(crate) fn handle_rows(&mut self, answer: Result<RowAnswer, StoreTrouble>) {
+        match answer {
+            Ok(RowAnswer { windows, unread, latest }) => {
+                self.stored.windows.extend(windows);
+                self.stored.unread.extend(unread);
+                self.stored.latest.extend(latest);
+            }
+            Err(trouble) => {
+                // The next refresh reads all again.
+                self.reader = None;
+                let line = SystemLine::Notice(format!("cannot read the messages: {trouble}"));
+                let rows = Rows { rows: vec![Row::Line { number: 0, at: None, line }], ..Rows::EMPTY };
+                for position in self.screens.values().filter_map(|screen| screen.position) {
+                    self.stored.windows.insert(position, rows.clone());
+                }
+            }
+        }
+    }
+
+    /// Returns the shown messages that may still be on their way to others.
+    pub(crate) fn followed(&self) -> Vec<(Chat, MessageId)> {
+        let mut followed = Vec::new();
+        for (position, window) in self.stored.windows.iter().filter(|(_, window)| window.has_end) {
+            followed.extend(window.ids().rev().take(FOLLOWED).map(|id| (position.chat, id)));
+        }
+        followed
+    }
+
+    /// Ends a refresh with an update for each screen that wants one and differs.
+    pub(crate) fn draw(&mut self, now: Instant, present: &Present) {
+        let taken = self.asked_at.take().map_or(PAUSE, |at| now.since(at));
+        self.rest = Some((now, taken.clamp(PAUSE, PAUSE_MAX)));
+        self.reported.note_time(now, &present.held);
+        let drawing =
+            Drawing { now, present, reported: &self.reported, stored: &self.stored, pending: &self.pending };
+        for (&id, screen) in self.screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
+            if let Some(scene) = screen.draw(&drawing).filter(|scene| *scene != screen.scene) {
+                self.updates.push_back((id, screen.scene.diff(&scene)));
+                screen.scene = scene;
+                screen.wants_update = false;
+            }
+        }
+    }
+}
+
+impl Screen {
+    /// Returns the next scene, unless the screen has moved since the query.
+    fn draw(&mut self, drawing: &Drawing<'_>) -> Option<Scene> {
+        let Some(position) = self.position else { return Some(drawing.scene(None, Vec::new())) };
+        let chat = position.chat;
+        let rows = drawing.stored.windows.get(&position)?;
+        let first_unread = drawing.stored.unread.get(&chat).and_then(|unread| unread.first);
+        let is_seen = self.is_watching && rows.has_end;
+        if !is_seen || self.scene.window.is_none_or(|shown| shown.position.chat != chat) {
+            self.marker = first_unread.or(self.marker);
+        }
+        self.unread = rows.latest.filter(|_| rows.has_end && first_unread.is_some()).map(|id| (chat, id));
+        let mut items = drawing.items(chat, rows, &self.scene.items);
+        if let Some(index) = items.iter().position(|item| Some(item.key) == self.marker) {
+            items.insert(index, Item { key: Key::Unread, at: None, content: Content::UnreadMarker });
+        }
+        let window = Window { position, has_start: rows.has_start, has_end: rows.has_end };
+        let mut scene = drawing.scene(Some(window), items);
+        if let Some(open) = scene.conversations.iter_mut().find(|it| it.chat == chat && is_seen) {
+            open.unread = Unread::default();
+        }
+        Some(scene)
+    }
+}

@@ -5,7 +5,7 @@ use decury::order::Order;
 use serde::Serialize;
 use ts_rs::TS;
 
-use crate::model::rows::Unread;
+use crate::model::rows::{Quote, Unread};
 use crate::model::{Chat, Title, as_text};
 
 /// A conversation in the list.
@@ -15,6 +15,8 @@ pub struct Conversation {
     pub chat: Chat,
     /// What the user has not read.
     pub unread: Unread,
+    /// Its last message.
+    pub latest: Option<Quote>,
     /// The state of a group.
     pub group: Option<Group>,
 }

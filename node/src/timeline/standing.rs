@@ -1,8 +1,9 @@
-//! Notices about a state that lasts. Pages show them until it is over, also pages that open later.
+//! Notices about a state that lasts. Screens show them until it is over, also those that open later.
 
 use decury::base::id::UserName;
 
-use crate::model::{Notice, PeopleNotice, SessionEvent};
+use super::overview::Standing;
+use crate::model::{Chat, Names, Notice, PeopleNotice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -59,6 +60,27 @@ impl StandingNotices {
         self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
     }
 
+    /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
+    pub(super) fn shown(&self, names: &Names, is_visitor: bool) -> Vec<Standing> {
+        let is_for_all =
+            |it: &Notice| matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. });
+        let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
+            number: *number,
+            kind: notice.kind(),
+            text: notice.worded(names),
+            chat: notice.group().map(Chat::Group),
+            user: notice.user(),
+            knock: match notice {
+                Notice::People(PeopleNotice::Knock(.., name)) => Some((name.to_string(), None)),
+                Notice::People(PeopleNotice::KnockAgain(.., name, seat)) => {
+                    Some((name.to_string(), Some(*seat)))
+                }
+                _ => None,
+            },
+        };
+        self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
+    }
+
     /// Returns the events that have reported the notices.
     pub(crate) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
         self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
@@ -66,7 +88,7 @@ impl StandingNotices {
 }
 
 /// Whether a notice reports a state whose end an event shows.
-fn lasts(notice: &Notice) -> bool {
+pub(crate) fn lasts(notice: &Notice) -> bool {
     matches!(
         notice,
         Notice::KeyChanged { .. }

@@ -119,7 +119,9 @@ impl<M: Write, T: Write> LineMode<M, T> {
                     (self.time(at, *again || *stored, text), if *again { " (earlier)" } else { "" });
                 Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
             }
-            SessionEvent::Amended { chat, id, from, change } => Some(self.amended(*chat, *id, *from, change)),
+            SessionEvent::Amended { chat, id, from, change, .. } => {
+                Some(self.amended(*chat, *id, *from, change))
+            }
             SessionEvent::History { chat, messages, .. } => {
                 self.history(messages.iter().map(|past| (*chat, past)))
             }

@@ -143,7 +143,7 @@ fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
 
 /// Decodes what nodes tell each other about people: amendments, cards, labels and notes.
 pub(super) fn people(bytes: &[u8]) {
-    use decury_node::model::payload::{extra::Extra, note::Note, stamp::Stamp};
+    use decury_node::model::payload::{extra::Extra, holding::Holding, note::Note, stamp::Stamp};
     if let Some(extra) = Extra::decode(&Bytes::copy_from_slice(bytes)) {
         assert_eq!(Extra::decode(&extra.encode()), Some(extra));
     }
@@ -151,6 +151,10 @@ pub(super) fn people(bytes: &[u8]) {
         assert!(stamp.encode().len() <= decury::base::limits::LABEL_MAX);
         assert!(stamp.name.as_ref().is_none_or(|name| name.login().is_some()));
         assert_eq!(Stamp::decode(&stamp.encode()), Some(stamp));
+    }
+    if let Some(holding) = Holding::decode(bytes) {
+        assert!(holding.encode().len() <= decury::base::limits::APP_DATAGRAM_MAX);
+        assert_eq!(Holding::decode(&holding.encode()), Some(holding));
     }
     if let Some(host) = HostTag::from_card(bytes) {
         assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));

@@ -55,7 +55,7 @@ const SESSION: [(&str, &[&str]); 11] = [
     ("private", &["context", "mail"]),
     ("facts", &["context", "mail", "groups"]),
     ("keeper", &["context", "mail", "groups"]),
-    ("receipts", &["context", "groups", "keeper"]),
+    ("receipts", &["context", "keeper"]),
     ("queries", &["context", "groups", "keeper"]),
 ];
 

@@ -87,9 +87,9 @@ pub(crate) fn decode(payload: &Bytes) -> Text {
     match payload.first() {
         Some(&FILE) => Text::new(payload.slice(1..)),
         Some(&SUBSCRIPTION) if payload.len() == 1 => {
-            Text::new(Bytes::from_static(b"(no longer gets these messages while away)"))
+            Text::announcing("no longer gets these messages while away")
         }
-        Some(&SUBSCRIPTION) => Text::new(Bytes::from_static(b"(also gets these messages while away)")),
+        Some(&SUBSCRIPTION) => Text::announcing("also gets these messages while away"),
         _ => Text::new(Bytes::from_static(b"(a message that needs a newer version of this program)")),
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod extra;
 pub(crate) mod group_codec;
+pub mod holding;
 pub mod note;
 pub mod private_codec;
 pub mod stamp;

@@ -50,8 +50,12 @@ pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
 
 /// Returns a private message as it is shown.
 pub fn text(id: MessageId, bytes: Bytes) -> Text {
-    let text = Extra::decode(&bytes).map_or_else(|| Text::new(bytes), Extra::into_text);
-    text.written(Some(id.count).filter(|count| *count >= TIMES_FROM))
+    content(bytes).written(Some(id.count).filter(|count| *count >= TIMES_FROM))
+}
+
+/// Returns the text of a private message that has no id yet.
+pub(crate) fn content(bytes: Bytes) -> Text {
+    Extra::decode(&bytes).map_or_else(|| Text::new(bytes), Extra::into_text)
 }
 
 /// Returns the message that invites a user to a group's new key.

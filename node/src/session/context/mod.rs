@@ -12,6 +12,7 @@ mod letter_keys;
 mod part;
 mod people;
 mod phase;
+mod quotes;
 mod secret_groups;
 mod shared_errors;
 mod user_verification;
@@ -35,7 +36,9 @@ use decury_tracker::protocol::frame_stream::StreamProtection;
 use crate::model::invitation::most_useful;
 use crate::model::payload::group_codec;
 use crate::model::payload::{self, private_codec};
+use crate::model::rows::{MessageRange, Placement, Receipt};
 use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
+use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use figures::RunStatistics;
@@ -60,6 +63,7 @@ pub(crate) struct Core {
     pub(crate) tracker: TrackerClient,
     pub(crate) phase: SessionPhase,
     pub(crate) journal: Journal,
+    pub(crate) timeline: Timeline,
     pub(crate) known_users: KnownUsers,
     /// The key of this node's user.
     pub(crate) me: UserKey,
@@ -78,11 +82,12 @@ pub(crate) struct Core {
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
+    resolves_quotes: bool,
     effects: VecDeque<Effect>,
     /// The asker of each pending question to the tracker, by its number.
     askers: BTreeMap<u32, Asker>,
-    /// The user's last message to each group, until it is delivered here.
-    undelivered: BTreeMap<GroupName, MessageId>,
+    /// The user's messages to each group, until they are delivered here.
+    undelivered: BTreeMap<GroupName, VecDeque<(MessageId, Bytes)>>,
     /// Users that were online at some time in this run.
     seen: Recent<UserName, ()>,
 }
@@ -144,6 +149,8 @@ impl Core {
             tracker,
             phase: SessionPhase::Starting { until: now + SIGN_IN_WITHIN },
             journal: Journal::new(restored),
+            timeline: Timeline::new(&restored.files),
+            resolves_quotes: false,
             me: restored.user.key(),
             letters: LetterKeys::new(restored.user.clone()),
             figures: RunStatistics::new(now),
@@ -188,6 +195,11 @@ impl Core {
 
     fn queue(&mut self, records: u64, event: SessionEvent) {
         if !self.phase.has_ended() {
+            for (group, line) in lines::of(&event, self.names()) {
+                self.append(JournalRecord::Line { group, line });
+            }
+            self.timeline.handle_event(&event);
+            self.ask_for_quote(&event);
             self.events.push_back((records, event));
         }
     }
@@ -209,8 +221,9 @@ impl Core {
 
     /// Returns the next event, if its records are durable.
     pub(crate) fn poll_event(&mut self) -> Option<SessionEvent> {
-        let is_released = self.events.front().is_some_and(|next| self.journal.is_released(next.0));
-        let next = if is_released { self.events.pop_front() } else { None };
+        let (records, event) = self.events.front()?;
+        let is_ready = self.journal.is_released(*records) && self.lacking_quote(event).is_none();
+        let next = if is_ready { self.events.pop_front() } else { None };
         next.map(|(_, event)| event)
     }
 
@@ -251,13 +264,35 @@ impl Core {
 
     /// Passes a record to the store.
     pub(crate) fn append(&mut self, record: JournalRecord) {
+        self.timeline.handle_record(&record);
         self.journal.append(record);
     }
 
+    /// Records how far messages of the user have come at a receiver.
+    pub(crate) fn record_receipt(
+        &mut self,
+        chat: Chat,
+        user: UserName,
+        range: MessageRange,
+        receipt: Receipt,
+    ) {
+        self.append(JournalRecord::Receipt { chat, user, range, receipt });
+    }
+
+    /// The same for a private message.
+    pub(crate) fn record_fate(&mut self, to: UserName, id: MessageId, receipt: Receipt) {
+        self.record_receipt(Chat::User(to), to, MessageRange::of(id), receipt);
+    }
+
+    pub(crate) fn mark_read(&mut self, re: Option<u64>, chat: Chat, id: MessageId) {
+        self.append(JournalRecord::Read { chat, id });
+        self.emit(SessionEvent::Read { re, chat, id });
+    }
+
     /// Reports that a group has accepted a message of the user.
-    pub(crate) fn note_sent(&mut self, re: Option<u64>, group: GroupName, id: MessageId) {
+    pub(crate) fn note_sent(&mut self, re: Option<u64>, group: GroupName, id: MessageId, payload: Bytes) {
         self.figures.sent(Some(group));
-        self.undelivered.insert(group, id);
+        self.undelivered.entry(group).or_default().push_back((id, payload));
         self.emit_at_once(SessionEvent::Sent { re, group, id });
     }
 
@@ -268,11 +303,25 @@ impl Core {
         message: StoredMessage,
         caught_up: bool,
         written_at: Option<u64>,
+        placement: Placement,
     ) {
-        if self.undelivered.get(&group) == Some(&message.id) {
-            self.stop_awaiting(group);
+        if let Some(own) = self.undelivered.get_mut(&group)
+            && message.id.sender.incarnation == self.endpoint.incarnation()
+            && let Some(index) = own.iter().position(|(id, _)| *id == message.id)
+        {
+            own.drain(..=index);
+            if own.is_empty() {
+                self.stop_awaiting(group);
+            }
         }
-        self.append(JournalRecord::Delivered { group, message: Box::new(message), caught_up, written_at });
+        let message = Box::new(message);
+        self.append(JournalRecord::Delivered { group, message, caught_up, written_at, placement });
+    }
+
+    /// Returns the user's messages that their groups have accepted and not delivered here yet.
+    pub(crate) fn undelivered(&self) -> impl Iterator<Item = (Chat, MessageId, &Bytes)> {
+        let groups = self.undelivered.iter();
+        groups.flat_map(|(group, own)| own.iter().map(|(id, payload)| (Chat::Group(*group), *id, payload)))
     }
 
     /// Whether a message of the user to this group has not been delivered here yet.

@@ -62,6 +62,8 @@ pub(crate) enum Effect {
     },
     /// It is time to report how far the latest messages have come.
     ProgressDue,
+    /// It is time to record who has the user's messages.
+    ReceiptsDue,
     /// The store has found the message that a line responds to, so the response can be sent.
     Respond {
         re: Option<u64>,

@@ -23,8 +23,10 @@ use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal}
 
 use super::state::{GroupState, JoinIntent, Leave};
 use super::{Groups, select};
+use crate::model::rows::SystemLine;
 use crate::model::{ErrorCode, JournalRecord, SessionEvent};
 use crate::session::context::{Core, Effect};
+use crate::timeline::lines;
 use decury_tracker::client::QuestionFailure;
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
@@ -275,6 +277,7 @@ impl Groups {
     pub(crate) fn handle_joined(&mut self, core: &mut Core, now: Instant, group: GroupName, view: ViewInfo) {
         let Some(&GroupState::Joining { intent, id, .. }) = self.get(group) else { return };
         let order = view.order;
+        let is_first = !core.journal.returns_to(group);
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
         self.states.insert(group, GroupState::Member { id, order, since: core.journal.records() });
         self.report(core, now, group, &view);
@@ -282,6 +285,12 @@ impl Groups {
         self.report_pending(core, group);
         let is_open = !core.secrets.contains(group);
         core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current, is_open });
+        if is_first {
+            core.append(JournalRecord::Line {
+                group,
+                line: SystemLine::Notice(lines::access(group, is_open)),
+            });
+        }
         core.compare_orders(intent.re, group, order, intent.order);
     }
 

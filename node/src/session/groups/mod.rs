@@ -19,6 +19,7 @@ use decury_tracker::protocol::messages::GroupReport;
 
 use crate::model::{Chat, ErrorCode, JournalRecord, MessageRef, Notice, Restored, SessionEvent};
 use crate::session::context::{Core, Effect, Part};
+use crate::timeline::Membership;
 pub(crate) use join::node_contact;
 use state::Leave;
 pub(crate) use state::{GroupState, JoinIntent};
@@ -116,6 +117,15 @@ impl Groups {
     pub(crate) fn joined(&self) -> impl Iterator<Item = GroupName> + '_ {
         let joined = self.states.iter().filter(|(_, state)| state.is_member());
         joined.map(|(group, _)| *group)
+    }
+
+    /// Returns the groups that a screen lists.
+    pub(crate) fn memberships(&self) -> impl Iterator<Item = (GroupName, Membership)> {
+        self.states.iter().filter(|(group, _)| !self.is_leaving(**group)).map(|(&group, state)| match state {
+            GroupState::Member { .. } if self.pending.contains(&group) => (group, Membership::Invited),
+            GroupState::Member { .. } => (group, Membership::Member),
+            _ => (group, Membership::Joining),
+        })
     }
 
     /// Returns the view of a group, if this node is in it under its present key.
@@ -318,7 +328,7 @@ impl Groups {
         payload: Bytes,
     ) -> Option<Bytes> {
         match core.endpoint.send(now, group, payload.clone()) {
-            Ok(id) => core.note_sent(re, group, id),
+            Ok(id) => core.note_sent(re, group, id, payload),
             Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
             Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
             Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),

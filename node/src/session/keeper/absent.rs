@@ -12,8 +12,9 @@ use decury::noise::LETTER_OVERHEAD;
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
 use decury_tracker::protocol::messages::FoundUser;
 
-use super::report::{MessageRange, STORED_MAX};
+use super::report::STORED_MAX;
 use crate::model::payload::private_codec::GROUP_LETTER_HEAD;
+use crate::model::rows::MessageRange;
 use decury_tracker::client::{LIVENESS_EVERY, has_answered};
 
 /// Time that each member gives those before it to store a message.

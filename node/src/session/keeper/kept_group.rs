@@ -11,7 +11,8 @@ use decury::endpoint::{Former, StoredMessage, ViewInfo};
 
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
-use super::report::{KeeperReport, MessageRange};
+use super::report::KeeperReport;
+use crate::model::rows::MessageRange;
 use crate::model::{JournalRecord, Subscription};
 use crate::session::context::Core;
 

@@ -1,32 +1,17 @@
 //! Reports of members to each other about absent ones. If a report is lost, a message may be stored twice.
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::base::id::{GroupName, UserName};
 use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Subscription;
+use crate::model::rows::MessageRange;
 
 /// The first byte of a report. No datagram about a file begins with it.
 const REPORT: u8 = 0xff;
 /// Senders in a report.
 pub(super) const STORED_MAX: usize = 24;
-
-/// Successive messages of one sender.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct MessageRange {
-    pub(in crate::session) sender: MemberId,
-    /// The number of the first one.
-    pub(in crate::session) first: u64,
-    /// The number of the last one.
-    pub(in crate::session) last: u64,
-}
-
-impl MessageRange {
-    pub(super) fn contains(&self, id: MessageId) -> bool {
-        id.sender == self.sender && (self.first..=self.last).contains(&id.count)
-    }
-}
 
 /// A member's knowledge about a user who wants the group's messages while away.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +37,7 @@ impl KeeperReport {
 
 #[cfg(test)]
 mod tests {
-    use decury::base::id::Incarnation;
+    use decury::base::id::{Incarnation, MemberId};
     use decury::base::limits::{APP_DATAGRAM_MAX, NAME_MAX};
     use decury::identity::UserKey;
 

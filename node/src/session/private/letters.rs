@@ -13,6 +13,7 @@ use super::PrivateMessages;
 use super::queue::QueueStage;
 use crate::model::payload::note::Note;
 use crate::model::payload::private_codec;
+use crate::model::rows::Receipt;
 use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
@@ -79,6 +80,7 @@ impl PrivateMessages {
         match result {
             Ok(()) => {
                 if let Some(text) = self.queues.note_stored(to, id) {
+                    core.record_fate(to, id, Receipt::Stored);
                     core.emit(SessionEvent::Stored { id, to, text: private_codec::text(id, text) });
                 }
                 return self.write_letters(core, outbox, now, to, key);
@@ -108,6 +110,7 @@ impl PrivateMessages {
     /// Handles a receipt from the mailbox: the receiver's node has the message on its disk.
     pub(crate) fn handle_receipt(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(message) = self.queues.settle(by, id) {
+            core.record_fate(by, id, Receipt::Delivered);
             core.emit(SessionEvent::Receipt { id, by, late: Some(private_codec::text(id, message.text)) });
         }
     }

@@ -29,7 +29,8 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use crate::model::journal_record::UnconfirmedMessage;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
-use crate::model::{AccountNotice, DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
+use crate::model::rows::Receipt;
+use crate::model::{AccountNotice, Chat, DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Part, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -63,6 +64,11 @@ impl PrivateMessages {
     /// Whether a message to this user has not been sent yet.
     pub(crate) fn has_unsent(&self, to: UserName) -> bool {
         self.queues.has_unsent(to)
+    }
+
+    /// Returns the messages that have not been sent yet, with the numbers of their lines.
+    pub(crate) fn unsent(&self) -> impl Iterator<Item = (Chat, Option<u64>, &Bytes)> {
+        self.queues.unsent().map(|message| (Chat::User(message.to), message.re, &message.text))
     }
 
     /// Moves the messages to a user who has another name from now on.
@@ -183,6 +189,7 @@ impl PrivateMessages {
                 let id = message.id;
                 self.queues.settle(to, id);
                 self.queues.set_stage(to, QueueStage::InFlight);
+                core.record_fate(to, id, Receipt::Failed);
                 core.append(JournalRecord::Settled { id });
                 continue;
             }
@@ -258,6 +265,7 @@ impl PrivateMessages {
             && let Some(PrivateMessage { re, text, .. }) = self.queues.settle(to, id)
         {
             let text = format!("unknown user {to}; {} is given up", private_codec::text(id, text).excerpt());
+            core.record_fate(to, id, Receipt::Failed);
             core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::NoSuchUser, id: Some(id), text });
         }
@@ -286,6 +294,7 @@ impl PrivateMessages {
         if let Some(PrivateMessage { id, text, status, .. }) = self.queues.confirm(by, id) {
             let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Stored);
             let late = is_late.then(|| private_codec::text(id, text));
+            core.record_fate(by, id, Receipt::Delivered);
             core.emit(SessionEvent::Receipt { id, by, late });
         }
     }
@@ -302,6 +311,7 @@ impl PrivateMessages {
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
+            core.record_fate(to, id, Receipt::Failed);
             core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }

@@ -175,7 +175,7 @@ impl PrivateQueues {
         self.queues.iter().map(|(to, queue)| (*to, queue.messages.len())).collect()
     }
 
-    fn unsent(&self) -> impl Iterator<Item = &PrivateMessage> {
+    pub(super) fn unsent(&self) -> impl Iterator<Item = &PrivateMessage> {
         self.queues
             .values()
             .flat_map(|queue| &queue.messages)

@@ -124,12 +124,11 @@ impl Part for ListRequests {
 }
 
 /// Lists the members of a group that this node is in. `absent` are those that are known to be out of reach.
-pub(crate) fn emit_own_members(
-    core: &mut Core,
-    re: Option<u64>,
+pub(crate) fn own_members(
+    core: &Core,
     group: GroupName,
     absent: impl Iterator<Item = MemberSummary>,
-) {
+) -> Vec<MemberSummary> {
     let users = &core.known_users;
     let view = core.endpoint.view(group);
     let host_of = |name| {
@@ -147,7 +146,7 @@ pub(crate) fn emit_own_members(
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
     let names: BTreeSet<UserName> = members.iter().map(|member| member.name).collect();
     members.extend(absent.filter(|absent| !names.contains(&absent.name)));
-    core.emit(SessionEvent::Members { re, group, members });
+    members
 }
 
 /// Lists the members that the tracker, if one was asked, and the peers have reported.

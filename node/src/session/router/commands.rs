@@ -10,8 +10,8 @@ use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::{
-    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, JournalRecord, MessageRef,
-    Notice, PeopleNotice, Response, SessionEvent,
+    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, PeopleNotice,
+    Response, SessionEvent,
 };
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
@@ -71,6 +71,7 @@ impl Session {
     }
 
     fn execute(&mut self, now: Instant, request: InputLine) {
+        self.core.timeline.handle_command();
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
             self.waiting.defer(&mut self.core, WaitingLine::Again(request));
@@ -99,10 +100,7 @@ impl Session {
             Command::Invite { group } => self.act_on(now, re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(now, re, &invitation),
             Command::TalkTo { user } => self.groups.talk_to(core, re, user),
-            Command::Read { chat, id } => {
-                core.append(JournalRecord::Read { chat, id });
-                core.emit(SessionEvent::Read { re, chat, id });
-            }
+            Command::Read { chat, id } => core.mark_read(re, chat, id),
             Command::People(command) => self.route_people(now, re, command),
             Command::Report(event) => core.emit(*event),
             Command::Send { group, text } => self.send(now, re, group, text),

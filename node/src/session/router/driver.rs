@@ -7,6 +7,7 @@ use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
+use crate::model::payload::holding::Holding;
 use crate::model::{Notice, StoreReply, StoreTask};
 use crate::session::Session;
 use crate::session::context::Effect;
@@ -35,7 +36,9 @@ impl Session {
         if !self.core.phase.has_ended() {
             self.core.endpoint.handle_datagram(now, from, bytes);
             while let Some(datagram) = self.core.endpoint.poll_datagram() {
-                if !self.keeper.handle_datagram(&mut self.core, now, &datagram) {
+                if let Some(holding) = Holding::decode(&datagram.payload) {
+                    self.holdings.handle_datagram(&mut self.core, now, datagram.from, holding);
+                } else if !self.keeper.handle_datagram(&mut self.core, now, &datagram) {
                     self.files.handle_datagram(&mut self.core, now, &datagram);
                 }
             }
@@ -78,6 +81,13 @@ impl Session {
             }
             StoreReply::Found(found) => self.history.handle_found(core, found),
             StoreReply::LookedUp(found) => self.responses.handle_found(core, now, found),
+            StoreReply::Rows(_) if core.phase.is_over() => {}
+            StoreReply::Rows(rows) => {
+                core.timeline.handle_rows(rows);
+                self.draw_screens(now);
+            }
+            StoreReply::Quote(chat, quote) => core.handle_quote(chat, quote),
+            StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, now, group, stored),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported, 0),
             StoreReply::ExportedRest { count, missing } => {
@@ -125,6 +135,7 @@ impl Machine for Session {
 
     fn poll_timeout(&self) -> Option<Wakeup> {
         let shared = Wakeup::earliest(self.core.endpoint.poll_timeout(), self.core.phase.timeout());
+        let shared = Wakeup::earliest(shared, self.screens_timeout());
         self.parts().map(|part| part.timeout(&self.core)).fold(shared, Wakeup::earliest)
     }
 }

@@ -27,6 +27,7 @@ impl Session {
                 self.handle_arrival(now, outside_address(from), &mut datagram.to_vec());
             } else if !self.advance(now) {
                 self.waiting.save(&mut self.core, &self.groups);
+                self.refresh_screens(now);
                 return;
             }
         }
@@ -38,6 +39,8 @@ impl Session {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(now, line)),
             Effect::JoinFailed(group) => self.waiting.refuse(core, group),
             Effect::GroupOver(group) => {
+                self.receipts.handle_view(core, &self.keeper, group, None);
+                self.holdings.note_change(now, group);
                 self.reachability.leave(group);
                 self.nearby.update(core, now);
                 if !core.journal.returns_to(group) {
@@ -79,6 +82,7 @@ impl Session {
             Effect::Rekeyed(group) => self.keeper.handle_rekeyed(core, now, group),
             Effect::Expelled(group) => self.act_on(now, None, Some(group), GroupAction::Leave),
             Effect::Tell(to, text) => self.write(now, None, to, text),
+            Effect::ReceiptsDue => self.receipts.look(core, &self.keeper),
             Effect::ProgressDue => self.progress.look(core, &self.keeper, now),
         }
     }

@@ -111,11 +111,13 @@ impl Session {
         if caught_up {
             core.note_seen(from);
             self.groups.note_shared(group);
+            self.holdings.note_change(now, group);
         }
         let label = core.label(&message);
         let written_at = label.as_ref().and_then(|label| Stamp::micros(label));
         self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
-        core.record_delivery(group, stored, caught_up, written_at);
+        let placement = self.receipts.handle_message(core, &self.keeper, now, &message);
+        core.record_delivery(group, stored, caught_up, written_at, placement);
         match payload::hidden(Chat::Group(group), &message.payload) {
             Some(Extra::Title(..)) => self.facts.handle_title(core, now, group, &StoredMessage::of(&message)),
             // The store reports what an amendment changes.
@@ -152,6 +154,8 @@ impl Session {
 
     /// Notes who is here now. The users in `left` had all messages when they left.
     fn note_view(&mut self, now: Instant, group: GroupName, view: &ViewInfo, left: &[UserName]) {
+        self.receipts.handle_view(&mut self.core, &self.keeper, group, Some(view));
+        self.holdings.note_change(now, group);
         self.core.note_view(view);
         self.core.show_card(now);
         self.nearby.update(&self.core, now);

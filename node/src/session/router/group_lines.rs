@@ -10,7 +10,7 @@ use crate::model::payload::group_codec;
 use crate::session::Session;
 use crate::session::groups::{GroupState, JoinIntent};
 use crate::session::keeper::keep_check::NoStorage;
-use crate::session::queries::list_requests::emit_own_members;
+use crate::session::queries::list_requests::own_members;
 
 impl Session {
     /// Executes an action on a group, by default the current one, or lets the line wait.
@@ -107,7 +107,10 @@ impl Session {
                 }
             }
             GroupAction::Manage(what) => self.manage(now, re, group, what),
-            GroupAction::Members => emit_own_members(core, re, group, self.reachability.absent_from(group)),
+            GroupAction::Members => {
+                let members = own_members(core, group, self.reachability.absent_from(group));
+                core.emit(SessionEvent::Members { re, group, members });
+            }
             GroupAction::Why => {
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })
             }

@@ -10,6 +10,7 @@ mod events;
 mod group_lines;
 mod people;
 mod phases;
+mod screens;
 mod tracker_events;
 mod waiting_lines;
 

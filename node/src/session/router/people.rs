@@ -90,7 +90,7 @@ impl Session {
     }
 
     /// Reports what the store has made of an amendment, and erases the other copies of what it has erased.
-    pub(super) fn handle_review(&mut self, Review { original, changes, erased, file, .. }: Review) {
+    pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, file, .. }: Review) {
         let (core, chat, id) = (&mut self.core, original.chat, original.id);
         if let Chat::Group(group) = chat {
             for (id, content) in &erased {
@@ -101,7 +101,7 @@ impl Session {
         file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
         for (from, change) in changes {
             if !core.is_blocked(from, None) && !core.is_blocked(original.from, None) {
-                core.emit(SessionEvent::Amended { chat, id, from, change });
+                core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });
             }
         }
     }

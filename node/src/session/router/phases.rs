@@ -57,6 +57,7 @@ impl Session {
     /// Starts to leave all groups. Every unanswered line gets its answer.
     pub(crate) fn leave_all(&mut self, now: Instant, end: Instant) {
         self.waiting.save(&mut self.core, &self.groups);
+        self.receipts.look(&mut self.core, &self.keeper);
         self.core.phase = SessionPhase::Leaving { end };
         self.for_each_part(|part, core| part.give_up(core, now));
     }
@@ -69,6 +70,7 @@ impl Session {
                 self.handle_endpoint(now, event);
             }
         }
+        self.receipts.look(&mut self.core, &self.keeper);
         self.core.endpoint.close_conversations();
         self.private.end(&mut self.core);
         self.core.end(now, ending);

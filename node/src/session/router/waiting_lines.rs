@@ -89,15 +89,15 @@ impl WaitingLines {
 
     /// Whether a message for this conversation waits.
     pub(super) fn has_message(&self, chat: Chat) -> bool {
-        let waits = |line: &WaitingLine| match (line, chat) {
-            (
-                WaitingLine::Task(GroupCommand { group, action: GroupAction::Send(_), .. }),
-                Chat::Group(its),
-            ) => *group == its,
-            (WaitingLine::Private { to, .. }, Chat::User(user)) => *to == user,
-            _ => false,
-        };
-        self.lines.iter().any(waits)
+        self.messages().any(|(its, ..)| its == chat)
+    }
+
+    /// Returns the messages that wait, with the numbers of their lines.
+    pub(super) fn messages(&self) -> impl Iterator<Item = (Chat, Option<u64>, &Bytes)> {
+        self.lines.iter().filter_map(|line| match line {
+            WaitingLine::Private { re, to, text } => Some((Chat::User(*to), *re, text)),
+            line => line.group_message().map(|(group, payload)| (Chat::Group(group), line.re(), payload)),
+        })
     }
 
     /// Queues a line until its command is possible, if there is room.

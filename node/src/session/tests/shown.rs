@@ -122,7 +122,13 @@ fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
     };
     for count in 2..=2 + UNSHOWN_MAX as u64 {
         let message = Box::new(StoredMessage::direct(MessageId { count, ..id }, from, Default::default()));
-        world.nodes[1].plant(JournalRecord::Delivered { written_at: None, group, message, caught_up: false });
+        world.nodes[1].plant(JournalRecord::Delivered {
+            placement: Default::default(),
+            written_at: None,
+            group,
+            message,
+            caught_up: false,
+        });
     }
     let bob = start_again(&mut world, 1);
     world.wait(bob, |event| is_notice(event, "history_gap"));

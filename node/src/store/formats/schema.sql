@@ -31,7 +31,7 @@ CREATE TABLE talks (
 -- like 'ann:3 bob:0', and is empty for private messages. `proven` is 0 if another member could have changed or invented
 -- the message. `proof` is the author's signature, and `written` the time of writing in a group. `amends` is not null for a message
 -- that is no line of the conversation: it has the id of the message that it changes, or is empty if it changes none.
--- `amended` is 1 if others may change this one.
+-- `amended` is 1 if others may change this one. `placement` has 1 for the first message of a view, plus 2 if it is not uniform.
 CREATE TABLE messages (
     number INTEGER PRIMARY KEY,
     incarnation INTEGER NOT NULL,
@@ -46,7 +46,8 @@ CREATE TABLE messages (
     proof BLOB,
     written INTEGER,
     amends TEXT,
-    amended INTEGER NOT NULL DEFAULT 0
+    amended INTEGER NOT NULL DEFAULT 0,
+    placement INTEGER NOT NULL DEFAULT 0
 );
 
 -- The last known message of each member, even if it is no longer stored. All earlier ones are known too.
@@ -157,3 +158,24 @@ CREATE TABLE unsent (
     secret BLOB,
     text BLOB NOT NULL
 );
+
+-- System lines. `message` is the `number` of the message before one, and `content` a `SystemLine` as JSON.
+CREATE TABLE lines (
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    message INTEGER NOT NULL,
+    at INTEGER NOT NULL,
+    content TEXT NOT NULL,
+    UNIQUE (message, content)
+);
+
+-- How far this user's messages with the counts `first` to `last` have come at a user. The highest `state` (`Receipt`) counts.
+CREATE TABLE receipts (
+    talk INTEGER NOT NULL,
+    incarnation INTEGER NOT NULL,
+    joined INTEGER NOT NULL,
+    user TEXT NOT NULL,
+    state INTEGER NOT NULL,
+    first INTEGER NOT NULL,
+    last INTEGER NOT NULL,
+    PRIMARY KEY (talk, incarnation, joined, last, user, state)
+) WITHOUT ROWID;

@@ -71,7 +71,7 @@ pub(super) fn fields(event: &SessionEvent) -> (&'static str, Option<u64>, Value)
             ("topic", None, json!({ "group": group, "from": from, "text": title }))
         }
         SessionEvent::Entrance { re, group, url } => entrance(*re, *group, url.as_deref()),
-        SessionEvent::Amended { chat, id, from, change } => {
+        SessionEvent::Amended { chat, id, from, change, .. } => {
             let (name, mut fields) = match change {
                 Change::React(emoji) => {
                     ("reaction", json!({ "emoji": emoji.as_ref().map_or("", Emoji::as_str) }))

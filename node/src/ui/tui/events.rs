@@ -66,7 +66,7 @@ impl App {
                 self.state.note_spread(id, by, state);
                 self.ask_who_has_it();
             }
-            SessionEvent::Amended { chat, id, from, ref change } => {
+            SessionEvent::Amended { chat, id, from, ref change, .. } => {
                 self.state.chat(chat).amend(id, from, change);
                 if *change == Change::Unsend && me.is(from) {
                     self.draft.forget();

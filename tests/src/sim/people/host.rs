@@ -248,7 +248,7 @@ impl PersonHost {
                 user.texts.extend(serial(&message.payload));
                 user.shown.entry((Chat::Group(message.group), message.id)).or_insert(Revision::of(&text));
             }
-            SessionEvent::Amended { chat, id, from, change } => {
+            SessionEvent::Amended { chat, id, from, change, .. } => {
                 user.shown.entry((chat, id)).or_default().apply(from, &change);
             }
             SessionEvent::Titled { title, .. } => {

@@ -2,7 +2,7 @@
 
 use super::super::world::address;
 use super::*;
-use crate::session::keeper::report::MessageRange;
+use crate::model::rows::MessageRange;
 
 /// Creates a world in which bob is away, and ann has no tracker to store these messages.
 fn with_backlog(names: &[&str], texts: &[&str]) -> SessionWorld {

@@ -1,0 +1,34 @@
+//! The datagram with which a member tells an author which of the author's messages it has stored.
+
+use bytes::Bytes;
+use decury::base::id::GroupName;
+use decury::base::list::List;
+use serde::{Deserialize, Serialize};
+
+use crate::model::rows::MessageRange;
+
+/// The first byte. No datagram about a file or an absent member begins with it.
+const HOLDING: u8 = 0xfe;
+/// The number of ranges that always fit into a datagram.
+pub const RANGES_MAX: usize = 28;
+
+/// A member's report, or the author's echo of it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Holding {
+    pub(crate) group: GroupName,
+    pub(crate) is_echo: bool,
+    pub(crate) ranges: List<MessageRange, RANGES_MAX>,
+}
+
+impl Holding {
+    /// Encodes the datagram.
+    pub fn encode(&self) -> Bytes {
+        // Encoding into memory cannot fail.
+        postcard::to_extend(self, vec![HOLDING]).unwrap_or_default().into()
+    }
+
+    /// Decodes a datagram, if it is of this kind.
+    pub fn decode(bytes: &[u8]) -> Option<Holding> {
+        postcard::from_bytes(bytes.strip_prefix(&[HOLDING])?).ok()
+    }
+}

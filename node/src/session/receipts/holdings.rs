@@ -1,0 +1,122 @@
+//! Tells the members of each new view which of their messages this node has stored, until they echo it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use decury::base::address::Addresses;
+use decury::base::id::{GroupName, Incarnation};
+use decury::base::member::NodeContact;
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury::wire::RECEIPTS;
+
+use crate::model::payload::holding::{Holding, RANGES_MAX};
+use crate::model::rows::{ByAuthor, MessageRange, Receipt};
+use crate::model::{Chat, StoreTask};
+use crate::session::context::{Core, Part};
+
+/// The time in which views and earlier messages gather for one report, and the first pause before a repetition.
+const PAUSE: Duration = Duration::from_millis(300);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The number of records that may wait for the disk when a report is accepted.
+const BACKLOG_MAX: u64 = 1_024;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Holdings {
+    /// When to ask the store about each group.
+    due: BTreeMap<GroupName, Instant>,
+    authors: BTreeMap<(GroupName, Incarnation), Author>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Author {
+    /// The stored messages, the latest first, and whether the author knows of them.
+    ranges: Vec<(MessageRange, bool)>,
+    /// When to repeat the report, and the pause after that.
+    again: Option<(Instant, Duration)>,
+}
+
+impl Holdings {
+    /// Notes that a group has other members, or that earlier messages have come.
+    pub(crate) fn note_change(&mut self, now: Instant, group: GroupName) {
+        self.due.entry(group).or_insert(now + PAUSE);
+    }
+
+    pub(crate) fn handle_stored(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        mut stored: ByAuthor,
+    ) {
+        let members = core.endpoint.members(group);
+        self.authors
+            .retain(|&(its, node), _| its != group || members.iter().any(|it| it.id.incarnation == node));
+        for member in members.iter().filter(|member| member.id.incarnation != core.endpoint.incarnation()) {
+            let author = self.authors.entry((group, member.id.incarnation)).or_default();
+            let ranges = stored.remove(&member.name).into_iter().flatten().rev().take(10 * RANGES_MAX);
+            author.ranges = ranges.map(|range| (range, author.ranges.contains(&(range, true)))).collect();
+            author.again = Some((now, PAUSE));
+        }
+        self.handle_timeout(core, now);
+    }
+
+    pub(crate) fn handle_datagram(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        from: Incarnation,
+        holding: Holding,
+    ) {
+        let group = holding.group;
+        if holding.is_echo {
+            let Some(author) = self.authors.get_mut(&(group, from)) else { return };
+            for (_, is_known) in author.ranges.iter_mut().filter(|it| !it.1 && holding.ranges.contains(&it.0))
+            {
+                *is_known = true;
+                author.again = Some((now, PAUSE));
+            }
+            self.handle_timeout(core, now);
+        } else if let Some(member) = core.endpoint.members(group).iter().find(|it| it.id.incarnation == from)
+            && core.journal.is_stored(core.journal.records().saturating_sub(BACKLOG_MAX))
+        {
+            for &range in holding.ranges.iter() {
+                core.record_receipt(Chat::Group(group), member.name, range, Receipt::Delivered);
+            }
+            send(core, now, from, &Holding { is_echo: true, ..holding });
+        }
+    }
+}
+
+impl Part for Holdings {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        let repetitions = self.authors.values().filter_map(|author| author.again).map(|(at, _)| at);
+        let at = self.due.values().copied().chain(repetitions).min()?;
+        Some(Wakeup { at, reason: "session: tell authors what is stored" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        for (&group, _) in self.due.iter().filter(|(_, at)| **at <= now) {
+            core.journal.request(StoreTask::Holdings(group));
+        }
+        self.due.retain(|_, at| *at > now);
+        for (&(group, node), author) in &mut self.authors {
+            let Some((_, pause)) = author.again.take_if(|(at, _)| *at <= now) else { continue };
+            let unknown = author.ranges.iter().filter(|(_, is_known)| !is_known).map(|(range, _)| *range);
+            let holding = Holding { group, is_echo: false, ranges: unknown.take(RANGES_MAX).collect() };
+            if !holding.ranges.is_empty() {
+                send(core, now, node, &holding);
+                author.again = Some((now + pause, PAUSE_MAX.min(2 * pause)));
+            }
+        }
+    }
+}
+
+/// A node of the library has the capability too, but no card. Its program would get the datagram.
+fn send(core: &mut Core, now: Instant, node: Incarnation, holding: &Holding) {
+    let is_capable = core.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(RECEIPTS));
+    if is_capable && core.endpoint.card(node).is_some() {
+        let to = NodeContact { incarnation: node, addresses: Addresses::new() };
+        core.endpoint.send_datagram(now, &to, holding.encode());
+    }
+}

@@ -1,0 +1,144 @@
+//! Finds out who has the user's messages in groups, and stores that as ranges.
+//!
+//! Within a view, the members' acknowledgements show it. For all other messages, the members report their [`holdings`].
+
+pub(crate) mod holdings;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::{Message, ViewInfo};
+use decury::machine::Wakeup;
+
+use crate::model::Chat;
+use crate::model::rows::{MessageRange, Placement, Receipt};
+use crate::session::context::{Core, Effect, Part};
+use crate::session::keeper::Keeper;
+
+/// The time from a message to the first look at its receivers. Each further pause is twice as long, up to a limit.
+const PAUSE: Duration = Duration::from_millis(50);
+const PAUSE_MAX: Duration = Duration::from_secs(4);
+/// The number of latest messages to look at. A member that has one also has the earlier ones of the view.
+const LOOKED_AT: usize = 64;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Receipts {
+    views: BTreeMap<GroupName, CurrentView>,
+    /// The time of the next look, and the pause before it.
+    next: Option<(Instant, Duration)>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct CurrentView {
+    members: Vec<UserName>,
+    has_message: bool,
+    /// The user's messages.
+    written: Option<MessageRange>,
+    /// The last one that is recorded as sent.
+    recorded: u64,
+    /// The last one that each other receiver or its mailbox has.
+    confirmed: BTreeMap<UserName, u64>,
+}
+
+impl Receipts {
+    /// Ends a group's view, and begins the next one if this node stays.
+    pub(crate) fn handle_view(
+        &mut self,
+        core: &mut Core,
+        keeper: &Keeper,
+        group: GroupName,
+        view: Option<&ViewInfo>,
+    ) {
+        if let Some(mut ended) = self.views.remove(&group) {
+            ended.look(core, keeper, group);
+        }
+        if let Some(view) = view {
+            self.views
+                .insert(group, CurrentView { members: view.names().collect(), ..CurrentView::default() });
+        }
+    }
+
+    /// Notes a delivery, and returns what the store keeps of it beside the message.
+    pub(crate) fn handle_message(
+        &mut self,
+        core: &Core,
+        keeper: &Keeper,
+        now: Instant,
+        message: &Message,
+    ) -> Placement {
+        let &Message { group, id, from, .. } = message;
+        let Some(view) = self.views.get_mut(&group).filter(|_| !message.caught_up) else {
+            return Placement::default();
+        };
+        if id.sender.incarnation == core.endpoint.incarnation() {
+            if view.written.is_none() {
+                let receivers =
+                    keeper.spread(group, id).map(|(absent, _)| absent).chain(view.members.clone());
+                view.confirmed = receivers.filter(|user| *user != from).map(|user| (user, 0)).collect();
+            }
+            view.written.get_or_insert(MessageRange::of(id)).last = id.count;
+            self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
+        }
+        let is_first_of_view = !std::mem::replace(&mut view.has_message, true);
+        Placement { is_first_of_view, is_doubtful: message.uniform == Some(false) }
+    }
+
+    /// Records what has changed.
+    pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper) {
+        let mut is_open = false;
+        for (&group, view) in &mut self.views {
+            is_open |= view.look(core, keeper, group);
+        }
+        self.next.take_if(|_| !is_open);
+    }
+}
+
+impl CurrentView {
+    /// Returns whether a receiver still lacks a message.
+    fn look(&mut self, core: &mut Core, keeper: &Keeper, group: GroupName) -> bool {
+        let Some(written @ MessageRange { sender, first, last }) = self.written else { return false };
+        let chat = Chat::Group(group);
+        if std::mem::replace(&mut self.recorded, last) < last {
+            // The user's own entry says that the list of receivers is complete, so it comes last.
+            for user in self.confirmed.keys().copied().chain([core.config.name]) {
+                core.record_receipt(chat, user, written, Receipt::Sent);
+            }
+        }
+        for count in (first..=last).rev().take(LOOKED_AT) {
+            if self.confirmed.values().all(|&confirmed| confirmed >= count) {
+                break;
+            }
+            let id = MessageId { sender, count };
+            // A mailbox may lack earlier messages.
+            let has_first =
+                |state: &_| keeper.spread(group, MessageId { sender, count: first }).any(|it| it == *state);
+            for (user, spread) in
+                keeper.spread(group, id).filter(has_first).chain(core.endpoint.spread(group, id))
+            {
+                if let receipt @ (Receipt::Stored | Receipt::Delivered) = spread.into()
+                    && let Some(confirmed) = self.confirmed.get_mut(&user).filter(|it| **it < count)
+                {
+                    *confirmed = count;
+                    core.record_receipt(chat, user, MessageRange { last: count, ..written }, receipt);
+                }
+            }
+        }
+        self.confirmed.values().any(|&confirmed| confirmed < last)
+    }
+}
+
+impl Part for Receipts {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        self.next.map(|(at, _)| Wakeup { at, reason: "session: see who has the user's messages" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if let Some((_, pause)) = self.next.filter(|&(at, _)| at <= now) {
+            let pause = PAUSE_MAX.min(2 * pause);
+            self.next = Some((now + pause, pause));
+            core.push(Effect::ReceiptsDue);
+        }
+    }
+}

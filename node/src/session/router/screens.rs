@@ -1,0 +1,99 @@
+//! Connects the timeline with screens, the store, and the parts that know the present.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+
+use crate::model::mentions::Me;
+use crate::model::payload::{self, group_codec, private_codec};
+use crate::model::rows::{Key, Receipt};
+use crate::model::{Chat, StoreTask};
+use crate::session::Session;
+use crate::session::queries::list_requests::own_members;
+use crate::timeline::{Pending, Present, Request, ScreenId, Update};
+
+/// The number of pending messages to show. Only a program writes more.
+const PENDING_MAX: usize = 128;
+
+impl Session {
+    /// Handles a request of a screen, at any time.
+    pub fn handle_request(&mut self, now: Instant, screen: ScreenId, request: Request) {
+        self.core.timeline.handle_request(screen, request);
+        self.settle(now);
+    }
+
+    /// Returns the next update for a screen.
+    pub fn poll_update(&mut self) -> Option<(ScreenId, Update)> {
+        self.core.timeline.poll_update()
+    }
+
+    /// Makes the event of each reply wait until the store has found the message that it answers.
+    pub fn resolve_quotes(&mut self) {
+        self.core.resolve_quotes();
+    }
+
+    /// The screens keep their last scene while the session leaves its groups.
+    pub(super) fn screens_timeout(&self) -> Option<Wakeup> {
+        let at = self.core.timeline.due().filter(|_| !self.core.phase.is_over())?;
+        Some(Wakeup { at, reason: "session: refresh the screens" })
+    }
+
+    pub(crate) fn refresh_screens(&mut self, now: Instant) {
+        while let Some((chat, id)) = self.core.timeline.poll_read() {
+            self.core.mark_read(None, chat, id);
+        }
+        if self.screens_timeout().is_none_or(|wakeup| now < wakeup.at) {
+            return;
+        }
+        self.receipts.look(&mut self.core, &self.keeper);
+        let pending = self.pending();
+        let me = Me::new(Some(self.core.config.name), self.names());
+        match self.core.timeline.refresh(now, me, self.core.people.blocked(), pending) {
+            Some(query) => self.core.journal.request(StoreTask::Rows(Box::new(query))),
+            None => self.draw_screens(now),
+        }
+    }
+
+    fn pending(&self) -> Vec<Pending> {
+        let sent = self.core.undelivered().map(|(chat, id, payload)| (chat, Key::Message(id), payload));
+        let unsent = self.private.unsent().chain(self.waiting.messages()).enumerate();
+        let unsent = unsent
+            .map(|(index, (chat, re, payload))| (chat, re.map_or(Key::Unsent(index), Key::Typed), payload));
+        let shown = |(chat, key, payload): (Chat, Key, &Bytes)| {
+            let text = match chat {
+                Chat::Group(_) => group_codec::decode(payload),
+                Chat::User(_) => private_codec::content(payload.clone()),
+            };
+            let is_line = payload::hidden(chat, payload).is_none() && text.announcement.is_none();
+            is_line.then_some(Pending { chat, key, text })
+        };
+        sent.chain(unsent).filter_map(shown).take(PENDING_MAX).collect()
+    }
+
+    pub(super) fn draw_screens(&mut self, now: Instant) {
+        let core = &self.core;
+        let groups: BTreeMap<_, _> = self.groups.memberships().collect();
+        let mut lacking = Vec::new();
+        for (chat, id) in core.timeline.followed() {
+            let Chat::Group(group) = chat else { continue };
+            lacking
+                .extend(core.endpoint.spread(group, id).into_iter().map(|(user, it)| (id, user, it.into())));
+        }
+        lacking.retain(|&(.., receipt)| receipt != Receipt::Delivered);
+        let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
+        let present = Present {
+            me: core.config.name,
+            is_visitor: core.host.is_some(),
+            names: core.names().clone(),
+            blocked: core.people.blocked(),
+            verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
+            members: groups.keys().map(members).collect(),
+            held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
+            groups,
+            lacking,
+        };
+        self.core.timeline.draw(now, &present);
+    }
+}

@@ -1,0 +1,97 @@
+//! Who has the user's messages, and which messages of others are here: both as ranges.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{MessageId, UserName};
+use decury::base::limits::STORE_MESSAGES;
+use rusqlite::{Error, params};
+
+use super::reading::Talk;
+use super::row::{id_columns, message_id, parsed};
+use crate::model::rows::{ByAuthor, MessageRange, Receipt};
+
+const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation = ?2 AND joined = ?3";
+
+impl Talk<'_> {
+    /// Stores a receipt for those messages in a range that are here and from `me`.
+    ///
+    /// Ranges without a message between them become one. The counts of private messages are times, and never adjacent.
+    pub(super) fn add_receipt(
+        self,
+        me: UserName,
+        user: UserName,
+        range: MessageRange,
+        receipt: Receipt,
+    ) -> Result<(), Error> {
+        let (incarnation, joined, first) = id_columns(MessageId { sender: range.sender, count: range.first });
+        let sql = format!(
+            "SELECT (SELECT iif(sender = ?6, count, NULL) {OF_SENDER} AND count BETWEEN ?4 AND ?5 ORDER BY count LIMIT 1),
+             (SELECT max(count) {OF_SENDER} AND count <= ?5),
+             coalesce((SELECT max(count) {OF_SENDER} AND count < ?4), 0),
+             coalesce((SELECT min(count) {OF_SENDER} AND count > ?5), ?5)"
+        );
+        let range = params![self.number, incarnation, joined, first, range.last.cast_signed(), me.as_str()];
+        let bounds = self.db.prepare_cached(&sql)?.query_row(range, |row| row.try_into())?;
+        let (Some(mut first), Some(mut last), before, after): (Option<i64>, Option<i64>, i64, i64) = bounds
+        else {
+            return Ok(());
+        };
+        let mut delete = self.db.prepare_cached(
+            "DELETE FROM receipts WHERE talk = ? AND incarnation = ? AND joined = ? AND user = ? AND state = ?
+             AND last >= ? AND first <= ? RETURNING first, last",
+        )?;
+        let mut neighbours = delete.query(params![
+            self.number,
+            incarnation,
+            joined,
+            user.as_str(),
+            receipt as u8,
+            before,
+            after
+        ])?;
+        while let Some(neighbour) = neighbours.next()? {
+            first = first.min(neighbour.get(0)?);
+            last = last.max(neighbour.get(1)?);
+        }
+        let row = params![self.number, incarnation, joined, user.as_str(), receipt as u8, first, last];
+        self.db.prepare_cached("INSERT INTO receipts VALUES (?, ?, ?, ?, ?, ?, ?)")?.execute(row).map(drop)
+    }
+
+    /// Returns how far a message has come at each receiver. A private one is `Sent` while it is in the outbox.
+    pub(super) fn receipts(self, id: MessageId) -> Result<BTreeMap<UserName, Receipt>, Error> {
+        use Receipt::{Delivered, Failed, Held, Sent, Stored};
+        let (incarnation, joined, count) = id_columns(id);
+        let mut select = self.db.prepare_cached(
+            "SELECT user, state FROM receipts WHERE talk = ?1 AND incarnation = ?2 AND joined = ?3 AND ?4 BETWEEN first AND last
+             UNION ALL SELECT recipient, 0 FROM outbox WHERE incarnation = ?2 AND joined = ?3 AND count = ?4 ORDER BY 2",
+        )?;
+        let rows = select.query_map(params![self.number, incarnation, joined, count], |row| {
+            let state: u8 = row.get(1)?;
+            let receipt =
+                [Failed, Held, Stored, Delivered].into_iter().find(|receipt| *receipt as u8 == state);
+            Ok((parsed(row, 0)?, receipt.unwrap_or(Sent)))
+        })?;
+        rows.collect()
+    }
+
+    /// Returns a group's latest messages, as many as a member can catch up on.
+    pub(super) fn holdings(self) -> Result<ByAuthor, Error> {
+        let mut select = self.db.prepare(
+            "SELECT incarnation, joined, count, sender FROM messages WHERE number < (?1 + 1) << 40
+             AND number >= (?1 << 40) + (SELECT max(since, last - ?2) FROM talks WHERE number = ?1) ORDER BY number",
+        )?;
+        let mut rows = select.query([self.number, STORE_MESSAGES as i64])?;
+        let mut holdings = ByAuthor::new();
+        while let Some(row) = rows.next()? {
+            let id = message_id(row)?;
+            let ranges = holdings.entry(parsed(row, 3)?).or_default();
+            match ranges.last_mut() {
+                Some(range) if range.sender == id.sender && range.last.checked_add(1) == Some(id.count) => {
+                    range.last = id.count
+                }
+                _ => ranges.push(MessageRange::of(id)),
+            }
+        }
+        Ok(holdings)
+    }
+}

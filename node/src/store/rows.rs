@@ -1,0 +1,150 @@
+//! The timeline's part of the store: system lines, windows and unread counts.
+
+use std::collections::BTreeMap;
+
+use rusqlite::{Connection, Error, OptionalExtension as _, params};
+
+use super::reading::Talk;
+use super::row::number;
+use crate::model::rows::{
+    Key, MessageRow, Position, Quote, Row, RowAnswer, RowQuery, Rows, SystemLine, UNREAD_MAX, Unread,
+};
+
+/// The rows, and the bytes of text, on each side of a position.
+const REACH_MAX: usize = 300;
+const REACH_BYTES: usize = 1 << 20;
+/// The number of system lines in a conversation.
+const LINES_MAX: i64 = 10_000;
+/// The number of latest rows among which unread messages count.
+const COUNTED_MAX: i64 = 10_000;
+
+/// A row's place in the order of reading: a message's row number, and that of a system line after it, or 0.
+type Place = (i64, i64);
+
+pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error> {
+    let mut answer = RowAnswer::default();
+    for &position in &query.positions {
+        let rows =
+            Talk::of(db, position.chat)?.map_or(Ok(Rows::EMPTY), |talk| talk.window(position, query))?;
+        answer.windows.insert(position, rows);
+    }
+    for talk in Talk::all(db)? {
+        if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) {
+            answer.unread.insert(talk.chat, talk.unread(query)?);
+            let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
+            answer.latest.extend(latest.first().map(|entry| (talk.chat, Quote::of(entry))));
+        }
+    }
+    Ok(answer)
+}
+
+impl Talk<'_> {
+    /// Adds a line after the latest message. It replaces an equal one there, so a flaky member leaves only two.
+    pub(super) fn add_line(self, after: i64, at: i64, line: &SystemLine) -> Result<(), Error> {
+        let content =
+            serde_json::to_string(line).map_err(|error| Error::ToSqlConversionFailure(error.into()))?;
+        let sql = "INSERT OR REPLACE INTO lines (message, at, content) VALUES (?, ?, ?)";
+        self.db.prepare_cached(sql)?.execute(params![after, at, content])?;
+        let sql = "DELETE FROM lines WHERE number IN (SELECT number FROM lines WHERE message BETWEEN ? AND ?
+                   ORDER BY message DESC, number DESC LIMIT -1 OFFSET ?)";
+        self.db.prepare_cached(sql)?.execute([self.whole().start, after, LINES_MAX]).map(drop)
+    }
+
+    fn window(self, position: Position, query: &RowQuery) -> Result<Rows, Error> {
+        let middle = match position.around {
+            Some(Key::Message(id)) => self.find(id)?.map(|(number, _)| (number, 0)),
+            Some(Key::Line(line)) => {
+                let sql = "SELECT message, number FROM lines WHERE number = ? AND message >> 40 = ?";
+                self.db.query_row(sql, [line, self.number], |row| row.try_into()).optional()?
+            }
+            _ => None,
+        };
+        let middle = middle.unwrap_or((self.whole().end - 1, i64::MAX));
+        let reach = position.reach.clamp(1, REACH_MAX);
+        let (mut rows, has_start) = self.side(middle, false, reach, query)?;
+        let (later, has_end) = self.side(middle, true, reach, query)?;
+        rows.reverse();
+        rows.extend(later);
+        for row in &mut rows {
+            let Row::Message(row) = row else { continue };
+            self.add_quote(&mut row.entry, &query.hidden)?;
+            if query.me.is(row.entry.from) {
+                row.receipts = self.receipts(row.entry.id)?;
+            }
+        }
+        let latest = self.latest(1, &query.hidden, |_| true)?.pop().map(|entry| entry.id);
+        Ok(Rows { rows, has_start, has_end, latest })
+    }
+
+    /// Returns the rows after a place, or up to it, the nearest first. Also returns whether these are all.
+    fn side(
+        self,
+        from: Place,
+        is_forward: bool,
+        reach: usize,
+        query: &RowQuery,
+    ) -> Result<(Vec<Row>, bool), Error> {
+        let whole = self.whole();
+        let (numbers, end, lines) = match is_forward {
+            true => (from.0 + 1..whole.end, whole.end, "> (?, ?) AND message < ? ORDER BY message, number"),
+            false => (
+                whole.start..from.0 + 1,
+                whole.start,
+                "<= (?, ?) AND message >= ? ORDER BY message DESC, number DESC",
+            ),
+        };
+        let mut rows = BTreeMap::<Place, Row>::new();
+        let mut bytes = 0;
+        let mut beyond = None;
+        self.scan_rows(numbers, is_forward, &query.hidden, |number, placement, entry| {
+            bytes += entry.text.size();
+            rows.insert(
+                (number, 0),
+                Row::Message(Box::new(MessageRow { entry, placement, receipts: BTreeMap::new() })),
+            );
+            beyond = (rows.len() > reach || bytes > REACH_BYTES).then_some((number, 0));
+            beyond.is_none()
+        })?;
+        let sql =
+            format!("SELECT message, number, at, content FROM lines WHERE (message, number) {lines} LIMIT ?");
+        let mut select = self.db.prepare_cached(&sql)?;
+        let mut found = select.query([from.0, from.1, end, reach as i64 + 1])?;
+        while let Some(row) = found.next()? {
+            if let Ok(line) = serde_json::from_str(&row.get::<_, String>(3)?) {
+                rows.insert(
+                    (row.get(0)?, row.get(1)?),
+                    Row::Line { number: row.get(1)?, at: Some(number(row, 2)?), line },
+                );
+            }
+        }
+        let mut rows = Vec::from_iter(rows);
+        if !is_forward {
+            rows.reverse();
+        }
+        let is_all = beyond.is_none() && rows.len() <= reach;
+        let within = rows.into_iter().take(reach).take_while(|(place, _)| Some(*place) != beyond);
+        Ok((within.map(|(_, row)| row).collect(), is_all))
+    }
+
+    fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
+        let mut select = self.db.prepare_cached("SELECT read, last FROM talks WHERE number = ?")?;
+        let (read, last): (Option<String>, i64) = select.query_row([self.number], |row| row.try_into())?;
+        let mut rows = self.whole();
+        rows.start += (last - COUNTED_MAX).max(0);
+        if let Some(id) = read.and_then(|id| id.parse().ok())
+            && let Some((number, _)) = self.find(id)?
+        {
+            rows.start = rows.start.max(number + 1);
+        }
+        let mut unread = Unread::default();
+        self.scan(rows, false, &query.hidden, |entry| {
+            if !query.me.is(entry.from) && !entry.text.is_withdrawn() && entry.text.announcement.is_none() {
+                unread.count += 1;
+                unread.mentions += usize::from(query.me.is_mentioned(entry.from, &entry.text));
+                unread.first = Some(Key::Message(entry.id));
+            }
+            unread.count < UNREAD_MAX
+        })?;
+        Ok(unread)
+    }
+}

@@ -1,0 +1,281 @@
+//! Makes a scene of the stored rows and the session's present state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::{HeldMessage, Reached};
+
+use super::reported::Reported;
+use super::{
+    Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, Item, Membership, Message, NearbyGroup,
+    Person, Route, Scene, Transfer, Window, lines,
+};
+use crate::model::markup::{self, Style};
+use crate::model::mentions::Me;
+use crate::model::rows::{Key, MessageRow, Receipt, Row, RowAnswer, Rows};
+use crate::model::{Chat, FileOffer, FileReport, MemberSummary, Names, Text};
+
+/// The time after which a held message is shown. Most wait for less than a round trip.
+const HELD_FOR: Duration = Duration::from_millis(500);
+const HELD_RUNS: usize = 3;
+
+/// What the session knows at this moment.
+#[derive(Debug)]
+pub(crate) struct Present {
+    pub(crate) me: UserName,
+    /// A visitor learns nothing about its host's disk or network.
+    pub(crate) is_visitor: bool,
+    pub(crate) names: Names,
+    pub(crate) blocked: Vec<UserName>,
+    pub(crate) verified: BTreeSet<UserName>,
+    pub(crate) groups: BTreeMap<GroupName, Membership>,
+    pub(crate) members: BTreeMap<GroupName, Vec<MemberSummary>>,
+    pub(crate) held: BTreeMap<GroupName, Vec<HeldMessage>>,
+    /// The members that lack the followed messages.
+    pub(crate) lacking: Vec<(MessageId, UserName, Receipt)>,
+}
+
+/// A message of the user that is not stored yet.
+#[derive(Clone, Debug)]
+pub(crate) struct Pending {
+    pub(crate) chat: Chat,
+    pub(crate) key: Key,
+    pub(crate) text: Text,
+}
+
+pub(super) struct Drawing<'a> {
+    pub(super) now: Instant,
+    pub(super) present: &'a Present,
+    pub(super) reported: &'a Reported,
+    pub(super) stored: &'a RowAnswer,
+    pub(super) pending: &'a [Pending],
+}
+
+impl Drawing<'_> {
+    pub(super) fn scene(&self, window: Option<Window>, items: Vec<Item>) -> Scene {
+        let Drawing { present, reported, .. } = self;
+        let conversations = self.conversations();
+        let mut users = BTreeSet::from([present.me]);
+        users.extend(reported.nearby_users.iter().chain(&present.blocked));
+        for chat in conversations.iter().map(|it| it.chat).chain(window.map(|it| it.position.chat)) {
+            if let Chat::User(user) = chat {
+                users.insert(user);
+            }
+        }
+        for group in conversations.iter().flat_map(|it| &it.group) {
+            users.extend(group.members.iter().chain(&group.absent));
+        }
+        users.extend(conversations.iter().filter_map(|it| Some(it.latest.as_ref()?.said.as_ref()?.0)));
+        for message in items.iter().filter_map(Item::message) {
+            users.insert(message.author);
+            users.extend(message.quote.iter().flat_map(|quote| &quote.said).map(|(author, _)| author));
+            users
+                .extend(message.reactions.iter().flat_map(|(_, users)| users).chain(message.receipts.keys()));
+        }
+        let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));
+        Scene {
+            conversations,
+            people: users.into_iter().map(|user| self.person(user)).collect(),
+            nearby: nearby
+                .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members })
+                .collect(),
+            notices: reported.notices.shown(&present.names, present.is_visitor),
+            window,
+            items,
+        }
+    }
+
+    fn conversations(&self) -> Vec<Conversation> {
+        let groups = self.present.groups.keys().chain(self.reported.groups.keys());
+        let mut chats: BTreeSet<Chat> = groups.copied().map(Chat::Group).collect();
+        chats.extend(self.stored.unread.keys().chain(self.pending.iter().map(|pending| &pending.chat)));
+        let listed = |chat| {
+            let group = if let Chat::Group(name) = chat { Some(self.group(name)?) } else { None };
+            Some(Conversation {
+                chat,
+                unread: self.stored.unread.get(&chat).copied().unwrap_or_default(),
+                latest: self.stored.latest.get(&chat).cloned(),
+                group,
+            })
+        };
+        chats.into_iter().filter_map(listed).collect()
+    }
+
+    fn group(&self, name: GroupName) -> Option<Group> {
+        let mut group = self.reported.groups.get(&name).cloned().unwrap_or_default();
+        let Some(&membership) = self.present.groups.get(&name) else {
+            let is_removed = group.membership == Membership::Removed;
+            return is_removed.then(|| Group { members: Vec::new(), absent: Vec::new(), ..group });
+        };
+        group.membership = membership;
+        for member in self.present.members.get(&name)?.iter().filter(|member| member.obstacle.is_some()) {
+            if !group.absent.contains(&member.name) {
+                group.absent.push(member.name);
+            }
+        }
+        let is_late = |held: &&HeldMessage| {
+            self.reported.held_since.get(&held.id).is_some_and(|&at| at + HELD_FOR <= self.now)
+        };
+        let held: Vec<HeldMessage> = self.present.held.get(&name)?.iter().filter(is_late).copied().collect();
+        for run in
+            held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(HELD_RUNS)
+        {
+            group.held.push((run[0].from, lines::held(run, &self.present.names)));
+        }
+        Some(group)
+    }
+
+    fn person(&self, user: UserName) -> Person {
+        let member = self.present.members.values().flatten().find(|member| member.name == user);
+        let obstacle = member.and_then(|member| member.obstacle).filter(|_| !self.present.is_visitor);
+        let is_absent = self.reported.groups.values().any(|group| group.absent.contains(&user));
+        let rounded = |micros: u64| micros - micros % 10_u64.pow(micros.max(1_000).ilog10() - 1);
+        Person {
+            user,
+            name: self.present.names.of(user),
+            is_nearby: self.reported.nearby_users.contains(&user),
+            is_blocked: self.present.blocked.contains(&user),
+            is_verified: self.present.verified.contains(&user),
+            host: member.and_then(|member| member.host),
+            route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
+                None | Some(Reached::Me) => None,
+                Some(Reached::Direct) => Some(Route::Direct),
+                Some(Reached::Via(relay)) => Some(Route::Via(relay)),
+                Some(Reached::Relay) => Some(Route::Tracker),
+                Some(Reached::No) => Some(Route::Lost(obstacle.map(|obstacle| obstacle.to_string()))),
+            },
+            rtt_us: member
+                .and_then(|member| member.rtt)
+                .map(|rtt| rounded((rtt.as_micros() as u64).max(100))),
+        }
+    }
+
+    /// Returns the items of a window. The `former` ones save parsing their markup again.
+    pub(super) fn items(&self, chat: Chat, window: &Rows, former: &[Item]) -> Vec<Item> {
+        let Present { me, names, blocked, .. } = self.present;
+        let former: BTreeMap<Key, &Message> =
+            former.iter().filter_map(|it| Some((it.key, it.message()?))).collect();
+        let followed: Vec<MessageId> =
+            window.ids().rev().take(if window.has_end { FOLLOWED } else { 0 }).collect();
+        let mut items = Vec::new();
+        for row in &window.rows {
+            items.push(match row {
+                &Row::Line { number, at, ref line } => {
+                    Item { key: Key::Line(number), at, content: lines::content(line, names, blocked) }
+                }
+                Row::Message(row) => {
+                    let entry = &row.entry;
+                    let key = Key::Message(entry.id);
+                    let content = if let Some(words) = entry.text.announcement {
+                        Content::System(format!("{} {words}", names.of(entry.from)))
+                    } else {
+                        let mut message =
+                            self.message(chat, entry.from, &entry.text, former.get(&key).copied());
+                        self.add_stored(&mut message, chat, row, followed.contains(&entry.id));
+                        Content::Message(message)
+                    };
+                    Item { key, at: Some(entry.text.written_at.unwrap_or(entry.at)), content }
+                }
+            });
+        }
+        for Pending { key, text, .. } in self.pending.iter().filter(|it| it.chat == chat && window.has_end) {
+            let message = self.message(chat, *me, text, former.get(key).copied());
+            items.push(Item { key: *key, at: None, content: Content::Message(message) });
+        }
+        items
+    }
+
+    /// Returns a message as it looks while it is pending.
+    fn message(&self, chat: Chat, author: UserName, text: &Text, former: Option<&Message>) -> Box<Message> {
+        let safe = text.safe().into_owned();
+        Box::new(Message {
+            author,
+            parts: match former {
+                _ if !markup::applies_to(text) => Vec::new(),
+                Some(former) if former.text == safe => former.parts.clone(),
+                _ => parts(&safe),
+            },
+            text: safe,
+            quote: text.quote.as_deref().cloned(),
+            reactions: Vec::new(),
+            flags: Vec::new(),
+            file: text.offer().map(|offer| self.file(chat, author, offer)),
+            clock: BTreeMap::new(),
+            delivery: Some(Delivery::Pending),
+            receipts: BTreeMap::new(),
+        })
+    }
+
+    fn add_stored(&self, message: &mut Message, chat: Chat, row: &MessageRow, is_followed: bool) {
+        let MessageRow { entry, placement, receipts } = row;
+        let me = self.present.me;
+        let flags = [
+            (Flag::Edited, entry.text.is_edited()),
+            (Flag::Withdrawn, entry.text.is_withdrawn()),
+            (Flag::Mention, Me::new(Some(me), &self.present.names).is_mentioned(entry.from, &entry.text)),
+            (Flag::CaughtUp, entry.caught_up),
+            (Flag::Unproven, !entry.proven),
+            (Flag::NotUniform, placement.is_doubtful),
+            (Flag::FirstOfView, placement.is_first_of_view),
+        ];
+        message.flags.extend(flags.into_iter().filter_map(|(flag, is_so)| is_so.then_some(flag)));
+        message.clock.extend(entry.clock.iter());
+        for (user, emoji) in entry.text.reactions() {
+            match message.reactions.iter_mut().find(|(known, _)| known == emoji) {
+                Some((_, users)) => users.push(*user),
+                None => message.reactions.push((emoji.clone(), vec![*user])),
+            }
+        }
+        message.receipts.extend(receipts.iter().filter(|(user, _)| **user != me));
+        for &(_, user, live) in self.present.lacking.iter().filter(|(id, ..)| is_followed && *id == entry.id)
+        {
+            let known = message.receipts.entry(user).or_insert(live);
+            *known = live.max(*known);
+        }
+        message.delivery = (entry.from == me).then(|| match (chat, message.receipts.values().min()) {
+            (Chat::Group(name), None) if self.present.groups.get(&name) == Some(&Membership::Invited) => {
+                Delivery::Pending
+            }
+            (Chat::Group(_), _) if !receipts.contains_key(&me) => Delivery::Unknown,
+            (_, Some(Receipt::Delivered)) => Delivery::Delivered,
+            (_, Some(Receipt::Stored)) => Delivery::Stored,
+            (_, Some(Receipt::Failed)) => Delivery::Failed,
+            (Chat::Group(_), _) => Delivery::Sent,
+            (Chat::User(_), Some(_)) => Delivery::Pending,
+            (Chat::User(_), None) => Delivery::Unknown,
+        });
+    }
+
+    /// Returns the file that a message offers. If the same one is offered again, the latest offer counts.
+    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer) -> File {
+        let to = if chat == Chat::User(author) { Chat::User(self.present.me) } else { chat };
+        let is_it = |file: &FileReport| (file.from, file.to, &file.offer) == (author, to, offer);
+        let states = self.reported.files.values().rfind(|states| states.get(&None).is_some_and(is_it));
+        let here = states.and_then(|states| states.get(&None));
+        let is_host = !self.present.is_visitor;
+        let transfer = |&FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
+            by,
+            state,
+            done,
+            bytes_per_s,
+            why: why.clone().filter(|_| is_host),
+        };
+        File {
+            name: offer.name.clone(),
+            bytes: offer.bytes,
+            number: here.map(|file| file.number),
+            path: here.filter(|_| is_host).and_then(|file| Some(file.path.as_ref()?.display().to_string())),
+            transfers: states.into_iter().flat_map(BTreeMap::values).map(transfer).collect(),
+        }
+    }
+}
+
+fn parts(text: &str) -> Vec<(String, Vec<Style>)> {
+    let parts = markup::parts(text);
+    if parts.iter().all(|part| part.styles.is_empty()) {
+        return Vec::new();
+    }
+    parts.into_iter().map(|part| (text[part.range].to_owned(), part.styles)).collect()
+}

@@ -1,0 +1,88 @@
+//! System lines: which events leave one in a conversation, and their words.
+
+use decury::base::id::{GroupName, UserName};
+use decury::endpoint::{Cause, HeldMessage, MissingNumber, WaitsFor};
+
+use super::item::Content;
+use crate::model::rows::SystemLine;
+use crate::model::{Names, Notice, PeopleNotice, SessionEvent};
+
+/// Returns the lines to store for an event.
+pub(crate) fn of(event: &SessionEvent, names: &Names) -> Vec<(GroupName, SystemLine)> {
+    let (group, line) = match *event {
+        SessionEvent::View { group, ref joined, ref left, cause, .. } => {
+            let gone = if cause <= Cause::Suspected { SystemLine::Lost } else { SystemLine::Left };
+            let lines = left.iter().copied().map(gone).chain(joined.iter().copied().map(SystemLine::Joined));
+            return lines.map(|line| (group, line)).collect();
+        }
+        SessionEvent::Titled { group, from: Some(from), ref title } => {
+            (Some(group), SystemLine::Titled(from, title.clone()))
+        }
+        SessionEvent::Notice { notice: Notice::HistoryGap { group }, .. } => (Some(group), SystemLine::Gap),
+        SessionEvent::Notice { ref notice, .. } if is_kept(notice) => {
+            (notice.group(), SystemLine::Notice(notice.worded(names)))
+        }
+        _ => return Vec::new(),
+    };
+    Vec::from_iter(group.zip(Some(line)))
+}
+
+/// Whether a notice stays in its conversation, so that a screen need not show it in passing.
+pub(crate) fn is_kept(notice: &Notice) -> bool {
+    use PeopleNotice::{Admin, Expelled, NewKey, NotCarriedOver, Removed, Secured, Visitor};
+    match notice {
+        Notice::People(notice) => {
+            matches!(
+                notice,
+                Admin(..)
+                    | Expelled(..)
+                    | NewKey(..)
+                    | NotCarriedOver(_)
+                    | Removed(..)
+                    | Secured(..)
+                    | Visitor { .. }
+            )
+        }
+        notice => matches!(notice, Notice::HistoryGap { .. } | Notice::LeftUnheard { .. }),
+    }
+}
+
+pub(super) fn content(line: &SystemLine, names: &Names, blocked: &[UserName]) -> Content {
+    let (user, words) = match line {
+        SystemLine::Joined(user) => (user, "joined"),
+        SystemLine::Left(user) => (user, "left"),
+        SystemLine::Lost(user) => (user, "lost the connection"),
+        SystemLine::Titled(user, _) if blocked.contains(user) => (user, "changed the title"),
+        SystemLine::Titled(user, Some(title)) => (user, &*format!("named the group “{title}”")),
+        SystemLine::Titled(user, None) => (user, "removed the title"),
+        SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
+        SystemLine::Notice(text) => return Content::System(text.clone()),
+    };
+    Content::System(format!("{} {words}", names.of(*user)))
+}
+
+/// Says who can read along in a group that the user enters.
+pub(crate) fn access(group: GroupName, is_open: bool) -> String {
+    let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
+    format!("#{group} is {access}; new members see recent messages")
+}
+
+/// Says why messages of one author wait, all for the same.
+pub(crate) fn held(run: &[HeldMessage], names: &Names) -> String {
+    let Some(first) = run.first() else { return String::new() };
+    let cause = match first.waits_for {
+        WaitsFor::Message(of, MissingNumber::Count(count)) => format!("{}'s message {count}", names.of(of)),
+        WaitsFor::Message(of, MissingNumber::InView(index)) => {
+            format!("{}'s message {index} in this view", names.of(of))
+        }
+        WaitsFor::Proposal(of) => format!("{}'s proposal", names.of(of)),
+        WaitsFor::Decision(of) => format!("{}'s decision", names.of(of)),
+        WaitsFor::Acknowledgement(of) => format!("{}'s acknowledgement", names.of(of)),
+        WaitsFor::View => "the members to agree who is in the group".to_owned(),
+        WaitsFor::Past => "earlier messages".to_owned(),
+    };
+    match run.len() {
+        1 => format!("1 message from {} is waiting for {cause}", names.of(first.from)),
+        count => format!("{count} messages from {} are waiting for {cause}", names.of(first.from)),
+    }
+}
