@@ -76,7 +76,8 @@ fn replicas() {
         signal(clients[one].id(), "CONT");
         commit(&clients.each_ref());
         signal(clients[other].id(), "KILL");
-        lines.extend(std::mem::replace(&mut clients[other], start(&lab, other)).ended().1.lines);
+        lines.extend(clients[other].ended().1.lines);
+        clients[other] = start(&lab, other);
     }
     commit(&clients.each_ref());
     for client in &clients {
