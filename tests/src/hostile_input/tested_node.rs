@@ -70,6 +70,8 @@ impl TestedNode {
                 StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(None)),
                 StoreTask::Export(_) => StoreReply::Exported(Ok(0)),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
+                StoreTask::Holdings(group) => StoreReply::Holdings(group, Default::default()),
+                StoreTask::Rows(_) | StoreTask::Quote(..) => unreachable!("the node has no screen"),
             };
             self.session.handle_store_reply(now, reply);
         }

@@ -18,6 +18,7 @@ use super::directory::SimDirectory;
 use super::history::RunHistory;
 use super::host_event::HostEvent;
 use super::host_id::HostId;
+use super::node_disk::NodeDisk;
 
 /// A command from a host's user.
 #[derive(Clone, Debug, PartialEq, Eq)]

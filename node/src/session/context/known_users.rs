@@ -48,7 +48,7 @@ impl KnownUsers {
         self.get(user).map(|known| known.key).or_else(|| self.others.get(&user).copied())
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &KnownUser> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &KnownUser> {
         self.users.values()
     }
 

@@ -308,10 +308,10 @@ impl PrivateMessages {
             core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
+            core.record_fate(to, id, Receipt::Failed);
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
-            core.record_fate(to, id, Receipt::Failed);
             core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }

@@ -6,12 +6,12 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
 
-use crate::model::{AccountNotice, JournalRecord, Notice};
+use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent};
 use crate::session::Session;
 use crate::session::account::sign_in;
 use crate::session::context::{Answer, Asker, Part, SessionPhase};
 use crate::session::groups::node_contact;
-use crate::session::queries::list_requests::emit_own_members;
+use crate::session::queries::list_requests::own_members;
 use decury_tracker::client::{
     ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion,
 };
@@ -83,7 +83,8 @@ impl Session {
                 // This node has joined the group meanwhile, and knows better.
                 TrackerQuestion::Members { group } if self.groups.is_member(group) => {
                     if let Some(re) = self.lists.take(answer.number) {
-                        emit_own_members(core, re, group, self.reachability.absent_from(group));
+                        let members = own_members(core, group, self.reachability.absent_from(group));
+                        core.emit(SessionEvent::Members { re, group, members });
                     }
                 }
                 _ => self.lists.handle_answer(core, answer),

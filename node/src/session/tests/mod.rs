@@ -22,6 +22,7 @@ mod secret;
 mod shown;
 mod shutdown;
 mod sleep;
+mod timeline;
 mod tracker_trouble;
 mod world;
 

@@ -10,9 +10,9 @@ use crate::model::charter::{CHARTER_MAX, ROSTER_MAX};
 use crate::model::{Management, PeopleCommand, PeopleNotice};
 
 const EPOCH: u64 = 1_800_000_000_000_000;
-const ANN: usize = 0;
-const BOB: usize = 1;
-const CID: usize = 2;
+pub(super) const ANN: usize = 0;
+pub(super) const BOB: usize = 1;
+pub(super) const CID: usize = 2;
 
 /// Does what the runtime does with a new session. A visitor's has a `host`.
 fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
@@ -23,12 +23,12 @@ fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
     node
 }
 
-fn start(world: &mut SessionWorld, name: &str, host: Option<usize>) -> usize {
+pub(super) fn start(world: &mut SessionWorld, name: &str, host: Option<usize>) -> usize {
     let node = world.add(name, true);
     boot(world, node, host)
 }
 
-fn enter(world: &mut SessionWorld, name: &str, inviter: usize, host: Option<usize>) -> usize {
+pub(super) fn enter(world: &mut SessionWorld, name: &str, inviter: usize, host: Option<usize>) -> usize {
     let invitation = invite(world, inviter);
     let node = start(world, name, host);
     assert!(first_view(&accept(world, node, &invitation)).1 > 1);
@@ -36,12 +36,12 @@ fn enter(world: &mut SessionWorld, name: &str, inviter: usize, host: Option<usiz
     node
 }
 
-fn stop(world: &mut SessionWorld, node: usize) {
+pub(super) fn stop(world: &mut SessionWorld, node: usize) {
     quit(world, node);
     world.kill(node);
 }
 
-fn come_back(world: &mut SessionWorld, former: usize, host: Option<usize>) -> usize {
+pub(super) fn come_back(world: &mut SessionWorld, former: usize, host: Option<usize>) -> usize {
     world.peers =
         (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(world::address).collect();
     let node = world.restart(former);
@@ -51,7 +51,7 @@ fn come_back(world: &mut SessionWorld, former: usize, host: Option<usize>) -> us
 }
 
 /// Returns a world in which Ann has founded a group, and Bob and Cid are in it.
-fn camp() -> SessionWorld {
+pub(super) fn camp() -> SessionWorld {
     let mut world = strangers(&[]);
     world.is_sealed = true;
     world.has_accounts = true;
@@ -63,7 +63,7 @@ fn camp() -> SessionWorld {
     world
 }
 
-fn ask(world: &mut SessionWorld, node: usize, command: PeopleCommand) -> SessionEvent {
+pub(super) fn ask(world: &mut SessionWorld, node: usize, command: PeopleCommand) -> SessionEvent {
     let line = world.submit(node, Command::People(command));
     world.pass(5 * SECOND);
     world.wait(node, |event| answered(event) == Some(line))

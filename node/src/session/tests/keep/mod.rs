@@ -21,7 +21,7 @@ use crate::session::keeper::report::KeeperReport;
 use crate::store::Database;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
-fn with_subscription(names: &[&str], order: &str) -> SessionWorld {
+pub(super) fn with_subscription(names: &[&str], order: &str) -> SessionWorld {
     let mut world = with_accounts(names);
     for node in 0..names.len() {
         world.join(node, &format!("!j lobby {order}"));

@@ -233,6 +233,7 @@ fn no_note_quotes_a_private_message_that_waits() {
         text: "\"oops\" waits".to_owned(),
     });
     stage.hears(SessionEvent::Amended {
+        quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
         chat: Chat::User(bob),
         id,
         from: user("ann"),

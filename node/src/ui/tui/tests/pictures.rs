@@ -30,6 +30,7 @@ fn camp() -> (Stage, FileReport) {
     let reply = stage.says_in(group("camp"), "dev", text("wow, 海がきれい").answering(first));
     for from in ["ann", "bob"].map(user) {
         stage.hears(SessionEvent::Amended {
+            quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
             chat: group("camp"),
             id: reply,
             from,

@@ -115,7 +115,13 @@ fn a_withdrawal_that_overtakes_the_history_still_counts() {
         stage.is_slow = true;
     });
     let (answer, id) = (stage.reads().unwrap(), stage.stored[&group("camp")][0].id);
-    stage.hears(SessionEvent::Amended { chat: group("camp"), id, from: user("bob"), change: Change::Unsend });
+    stage.hears(SessionEvent::Amended {
+        quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
+        chat: group("camp"),
+        id,
+        from: user("bob"),
+        change: Change::Unsend,
+    });
     stage.hears(answer);
     stage.shows("(withdrawn)");
     stage.lacks("regretted");

@@ -1,0 +1,158 @@
+//! Tests of what screens show.
+
+use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, stop};
+use super::*;
+use crate::model::rows::{Key, Position, Receipt};
+use crate::model::{Change, PeopleCommand, Response};
+use crate::timeline::{Content, Delivery, Item, Request, Scene};
+
+fn end_of(chat: &str, reach: usize) -> Position {
+    Position { chat: chat.to_owned().try_into().unwrap(), around: None, reach }
+}
+
+/// Returns what a new screen shows once it has settled.
+fn show(world: &mut SessionWorld, node: usize, requests: &[Request]) -> Scene {
+    let mut scene = Scene::default();
+    for &request in requests {
+        world.nodes[node].session.handle_request(world.now, 0, request);
+    }
+    loop {
+        world.nodes[node].session.handle_request(world.now, 0, Request::Next);
+        world.pass(SECOND);
+        let Some((_, update)) = world.nodes[node].session.poll_update() else { break };
+        scene.apply(update);
+    }
+    world.nodes[node].session.handle_request(world.now, 0, Request::Close);
+    scene
+}
+
+fn open(world: &mut SessionWorld, node: usize, chat: &str) -> Scene {
+    show(world, node, &[Request::Open(Some(end_of(chat, 300)))])
+}
+
+fn marks(scene: &Scene) -> Vec<Delivery> {
+    scene.items.iter().filter_map(|item| item.message()?.delivery).collect()
+}
+
+fn words(item: &Item) -> String {
+    match &item.content {
+        Content::Message(message) => format!("{}: {}", message.author, message.text),
+        Content::System(words) | Content::Gap(words) => words.clone(),
+        Content::UnreadMarker => "new".to_owned(),
+    }
+}
+
+fn last_words<const N: usize>(scene: &Scene) -> [String; N] {
+    scene.items.last_chunk().unwrap().each_ref().map(words)
+}
+
+fn write(world: &mut SessionWorld, node: usize, count: usize) {
+    for number in 1..=count {
+        world.answer(node, &number.to_string());
+    }
+    world.pass(SECOND);
+}
+
+#[test]
+fn only_what_a_newcomer_has_got_is_delivered_also_after_a_restart() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    write(&mut world, ANN, 105);
+    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Sent; 105]);
+    enter(&mut world, "dee", ANN, None);
+    let before = open(&mut world, ANN, "#camp");
+    assert_eq!(marks(&before), [&[Delivery::Sent; 5][..], &[Delivery::Delivered; 100]].concat());
+    assert_eq!(last_words(&before), ["ann: 105", "dee joined"]);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!(open(&mut world, ann, "#camp").items[..before.items.len()], before.items);
+}
+
+#[test]
+fn a_message_is_pending_then_sent_and_delivered_once_a_lost_member_is_back() {
+    let mut world = camp();
+    world.kill(CID);
+    world.answer(ANN, "hello");
+    world.nodes[ANN].session.handle_request(world.now, 1, Request::Open(Some(end_of("#camp", 9))));
+    world.nodes[ANN].session.handle_request(world.now, 1, Request::Next);
+    world.pass(10 * SECOND);
+    let mut first = Scene::default();
+    first.apply(world.nodes[ANN].session.poll_update().unwrap().1);
+    assert_eq!(marks(&first), [Delivery::Pending]);
+    let scene = open(&mut world, ANN, "#camp");
+    let receipts = &scene.items.iter().find_map(Item::message).unwrap().receipts;
+    assert!(receipts.values().eq(&[Receipt::Delivered, Receipt::Sent]), "{receipts:?}");
+    come_back(&mut world, CID, None);
+    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Delivered]);
+}
+
+#[test]
+fn mailboxes_count_as_stored_and_typed_words_are_no_system_line() {
+    let mut world = keep::with_subscription(&["ann", "bob"], "causal");
+    stop(&mut world, BOB);
+    world.answer(ANN, "(also gets these messages while away)");
+    world.answer(ANN, "!p bob psst");
+    world.pass(5 * SECOND);
+    let scene = open(&mut world, ANN, "#lobby");
+    let expected =
+        ["bob also gets these messages while away", "bob left", "ann: (also gets these messages while away)"];
+    assert_eq!(last_words(&scene), expected);
+    assert_eq!([marks(&scene), marks(&open(&mut world, ANN, "@bob"))], [[Delivery::Stored]; 2]);
+    come_back(&mut world, BOB, None);
+    assert_eq!(marks(&open(&mut world, ANN, "@bob")), [Delivery::Delivered]);
+}
+
+#[test]
+fn unread_messages_count_until_they_are_withdrawn_or_watched() {
+    let mut world = camp();
+    write(&mut world, BOB, 2);
+    let response = Response::Amend(Change::Unsend);
+    ask(&mut world, BOB, PeopleCommand::Respond { chat: None, message: None, response });
+    world.answer(BOB, "ann?");
+    let unread = open(&mut world, ANN, "#camp").conversations[0].unread;
+    assert_eq!((unread.count, unread.mentions), (2, 1));
+    let watched = show(&mut world, ANN, &[Request::Open(Some(end_of("#camp", 9))), Request::Watch(true)]);
+    assert_eq!(last_words(&watched), ["new", "bob: 1", "bob: (withdrawn)", "bob: ann?"]);
+    assert_eq!(show(&mut world, ANN, &[]).conversations[0].unread.count, 0);
+}
+
+#[test]
+fn a_window_around_any_item_is_a_part_of_the_whole() {
+    let mut world = camp();
+    write(&mut world, ANN, 4);
+    stop(&mut world, BOB);
+    write(&mut world, ANN, 3);
+    let whole = open(&mut world, ANN, "#camp").items;
+    for (index, item) in whole.iter().enumerate() {
+        let position = Position { around: Some(item.key), ..end_of("#camp", 2) };
+        let Scene { items, window, .. } = show(&mut world, ANN, &[Request::Open(Some(position))]);
+        let part = index.saturating_sub(1)..whole.len().min(index + 3);
+        assert_eq!(
+            window.map(|it| (it.has_start, it.has_end)),
+            Some((part.start == 0, part.end == whole.len()))
+        );
+        assert_eq!(items, whole[part]);
+    }
+}
+
+#[test]
+fn a_reply_quotes_a_message_outside_of_its_window_and_of_its_run() {
+    let mut world = camp();
+    let SessionEvent::Sent { id, .. } = world.answer(BOB, "*soup* at six") else { panic!() };
+    write(&mut world, BOB, 3);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    world.nodes[ann].session.resolve_quotes();
+    world.submit(
+        CID,
+        Command::Reply { group: None, to: crate::model::MessageRef::Id(id), text: "yes".into() },
+    );
+    let scene = show(&mut world, ann, &[Request::Open(Some(end_of("#camp", 1)))]);
+    let quote = scene.items.iter().find_map(|item| item.message()?.quote.clone()).unwrap();
+    assert_eq!((quote.key, quote.said.as_ref().unwrap().1.as_str()), (Key::Message(id), "soup at six"));
+    world.wait(
+        ann,
+        |event| matches!(event, SessionEvent::Message { text, .. } if text.quote.as_deref() == Some(&quote)),
+    );
+}
