@@ -13,13 +13,14 @@ use decury::io::Waker;
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
 use crate::model::{DoorRequest, InputLine, Invitation, Restored, SessionEvent};
+use crate::timeline::subscription::{Request, ScreenId, Update};
 use crate::wake::LoopWaker;
 
 /// The number of events that wait for the thread. Their texts may take 64 KiB each.
 pub(super) const EVENTS: usize = 2_048;
 /// The same for events that change the state, which no page could read from the history.
 const CHANGES: usize = 16 * EVENTS;
-/// The number of typed lines that wait for the session. Further ones wait in the thread.
+/// The number of typed lines that wait for the session, and of requests to its timeline. Further ones wait in the thread.
 const LINES: usize = 256;
 
 /// What a session's loop tells the thread.
@@ -28,6 +29,7 @@ pub(super) enum News {
     /// The session begins with this state.
     Start(Box<Snapshot>),
     Event(Box<PageEvent>),
+    Update(ScreenId, Box<Update>),
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
     Invitation(GroupName, Box<Invitation>),
@@ -49,6 +51,7 @@ pub(super) struct Flags {
 pub(crate) struct Connector {
     news: Sender<News>,
     lines: Receiver<InputLine>,
+    requests: Receiver<(ScreenId, Request)>,
     flags: Arc<Flags>,
     /// Wakes the session's loop when a line comes.
     loop_waker: Arc<LoopWaker>,
@@ -61,16 +64,21 @@ pub(crate) struct Connector {
 pub(super) struct Port {
     pub(super) news: Receiver<News>,
     pub(super) lines: Sender<InputLine>,
+    pub(super) requests: Sender<(ScreenId, Request)>,
     pub(super) flags: Arc<Flags>,
     pub(super) loop_waker: Arc<LoopWaker>,
 }
 
 /// Connects the loop with this waker to the thread.
 pub(super) fn pair(waker: Waker, thread_waker: Arc<LoopWaker>) -> (Connector, Port) {
-    let ((told, news), (typed, lines)) = (unbounded(), bounded(LINES));
-    let (flags, loop_waker) = (Arc::<Flags>::default(), LoopWaker::new(waker));
-    let port = Port { news, lines: typed, flags: flags.clone(), loop_waker: loop_waker.clone() };
-    (Connector { news: told, lines, flags, loop_waker, thread_waker }, port)
+    let (told, news) = unbounded();
+    let (typed, lines) = bounded(LINES);
+    let (asked, requests) = bounded(LINES);
+    let flags = Arc::<Flags>::default();
+    let loop_waker = LoopWaker::new(waker);
+    let port =
+        Port { news, lines: typed, requests: asked, flags: flags.clone(), loop_waker: loop_waker.clone() };
+    (Connector { news: told, lines, requests, flags, loop_waker, thread_waker }, port)
 }
 
 impl Drop for Connector {
@@ -110,6 +118,18 @@ impl Connector {
         let line = self.lines.try_recv().ok()?;
         self.thread_waker.wake();
         Some(line)
+    }
+
+    /// Returns the next request of a page to the timeline.
+    pub(crate) fn take_request(&self) -> Option<(ScreenId, Request)> {
+        let request = self.requests.try_recv().ok()?;
+        self.thread_waker.wake();
+        Some(request)
+    }
+
+    /// Passes an update on to its page. The page has asked for each one, so they need no limit.
+    pub(crate) fn update(&self, screen: ScreenId, update: Update) {
+        self.tell(News::Update(screen, Box::new(update)));
     }
 
     /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.

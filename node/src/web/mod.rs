@@ -166,6 +166,11 @@ impl Pages {
         self.running.as_ref().is_none_or(|(connector, _)| connector.may_sleep())
     }
 
+    /// Returns the queues to the thread, once it runs.
+    pub(crate) fn connector(&self) -> Option<&Connector> {
+        self.running.as_ref().map(|(connector, _)| connector)
+    }
+
     /// Notes the invitation with which visitors join one of the user's groups.
     pub(crate) fn invite(&mut self, invitation: Invitation) {
         match (&self.running, &mut self.dormant) {

@@ -3,6 +3,7 @@
 //! The page has no parser of its own for markup, links, mentions or commands, so it cannot disagree with the terminal.
 
 use decury::base::id::{MessageId, UserName};
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::page_lines::LineMeaning;
@@ -11,6 +12,7 @@ use crate::model::journal_record::HistoryEntry;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
 use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
+use crate::timeline::subscription::Update;
 use crate::ui::json_mode::JsonMode;
 
 /// Fields that json mode does not have.
@@ -61,6 +63,22 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         _ => return line,
     };
     with_fields(line, fields)
+}
+
+/// Returns the line for an update of the timeline.
+pub(super) fn update(update: &Update) -> Vec<u8> {
+    #[derive(Serialize)]
+    struct Line<'a> {
+        event: &'static str,
+        #[serde(flatten)]
+        update: &'a Update,
+    }
+    let mut line = Vec::new();
+    if let Err(error) = serde_json::to_writer(&mut line, &Line { event: "timeline", update }) {
+        log::error!("internal error: cannot format an update: {error}");
+    }
+    line.push(b'\n');
+    line
 }
 
 /// Returns the line that ends a standing notice.

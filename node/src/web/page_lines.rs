@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use super::page_files::PageUploads;
 use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand};
+use crate::timeline::subscription::Request;
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 use crate::ui::typed::{Typed, text_for};
@@ -53,6 +54,13 @@ struct PageInput {
     /// Whether the user has said that the line is text, whatever it looks like.
     #[serde(default)]
     as_text: bool,
+}
+
+/// What a message in JSON says to the server itself.
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Envelope {
+    /// A request to the timeline, which is no line.
+    pub(super) timeline: Option<Request>,
 }
 
 /// Returns the command of a message, and its meaning if a person has typed it. An empty line has none.

@@ -25,13 +25,14 @@ use super::access::Access;
 use super::files;
 use super::page_files::{PageFileTask, PageUploads};
 use super::page_json;
-use super::page_lines::{self, PagePlaces};
+use super::page_lines::{self, Envelope, PagePlaces};
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
 use crate::model::{InputLine, SessionEvent};
+use crate::timeline::subscription::{Request, ScreenId, Update};
 use seat::Seat;
 pub(crate) use seat::{HOST, PageDirectories, SeatId, VISITOR_HISTORY};
 
@@ -99,6 +100,8 @@ struct Page {
     seat: SeatId,
     /// Whether it has come in with the link.
     is_linked: bool,
+    /// Whether the timeline knows it.
+    is_subscribed: bool,
     number: u64,
     /// The number of lines typed so far.
     typed: u64,
@@ -176,6 +179,23 @@ impl PageServer {
     /// Returns the next line for a session.
     pub(super) fn poll_line(&mut self, seat: SeatId) -> Option<InputLine> {
         self.seats.get_mut(&seat)?.lines.pop_front()
+    }
+
+    /// Returns the next request for a session's timeline.
+    pub(super) fn poll_request(&mut self, seat: SeatId) -> Option<(ScreenId, Request)> {
+        self.seats.get_mut(&seat)?.requests.pop_front()
+    }
+
+    pub(super) fn has_requests(&self, seat: SeatId) -> bool {
+        self.seats.get(&seat).is_some_and(|seat| !seat.requests.is_empty())
+    }
+
+    /// Passes an update of a session's timeline on to its page.
+    pub(super) fn handle_update(&mut self, seat: SeatId, screen: ScreenId, update: &Update) {
+        let mut pages = self.connections.values_mut().filter_map(Connection::as_page);
+        if let Some(page) = pages.find(|page| page.seat == seat && page.number == screen) {
+            page.unsent.extend(page_json::update(update));
+        }
     }
 
     /// Sets the time that answers carry, in microseconds since 1970.
@@ -270,6 +290,9 @@ impl PageServer {
         if let Some(Connection::Page(page)) = self.connections.remove(&stream) {
             if let Some(seat) = self.seats.get_mut(&page.seat) {
                 seat.quota.forget_page(page.number);
+                if page.is_subscribed {
+                    seat.requests.push_back((page.number, Request::Close));
+                }
             }
             self.file_tasks.extend(page.uploads.end().map(|task| (stream, task)));
         }
@@ -321,13 +344,21 @@ impl PageServer {
             _ if self.access.opens(text) => return self.admit(now, stream, HOST, false),
             _ => return self.handle_secret(now, stream, text),
         };
-        let seat = self.seats.get_mut(&page.seat).filter(|seat| seat.lines.len() < LINES_MAX);
-        let Some(seat) = seat.filter(|_| page.allowance.take(now, 1)) else {
+        let envelope: Envelope = serde_json::from_str(text).unwrap_or_default();
+        // The node sets the pace of these.
+        let cost = u32::from(envelope.timeline != Some(Request::Next));
+        let has_room = |seat: &&mut Seat| seat.lines.len() < LINES_MAX && seat.requests.len() < LINES_MAX;
+        let seat = self.seats.get_mut(&page.seat).filter(has_room);
+        let Some(seat) = seat.filter(|_| page.allowance.take(now, cost)) else {
             return self.close(stream, CloseCode::Policy, "too many lines at once");
         };
         page.heard_at = now;
         if text == PING {
             return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
+        }
+        if let Some(request) = envelope.timeline {
+            page.is_subscribed = true;
+            return seat.requests.push_back((page.number, request));
         }
         page.typed += 1;
         let line = PageLine { page: page.number, line: page.typed };
@@ -384,6 +415,7 @@ impl PageServer {
                 socket,
                 seat,
                 is_linked,
+                is_subscribed: false,
                 number: (self.pages - 1) % routing::LAST_PAGE + 1,
                 heard_at: now,
                 typed: 0,

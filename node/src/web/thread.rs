@@ -84,7 +84,10 @@ impl PageThread {
 
     fn turn(&mut self) -> io::Result<()> {
         self.waker.arm();
-        if self.ports().any(|(_, port)| !port.news.is_empty()) {
+        let has_work = |(seat, port): (SeatId, &Port)| {
+            !port.news.is_empty() || (self.server.inner.has_requests(seat) && !port.requests.is_full())
+        };
+        if self.ports().any(has_work) {
             self.driver.stay_awake();
         }
         let is_watching = self.certificate.is_some() || self.guests.register().is_open();
@@ -111,6 +114,12 @@ impl PageThread {
             {
                 _ = port.lines.try_send(line);
                 port.loop_waker.wake();
+            }
+            while !port.requests.is_full()
+                && let Some(request) = server.poll_request(seat)
+            {
+                _ = port.requests.try_send(request);
+                port.loop_waker.wake_always();
             }
         }
         while let Some((stream, task)) = server.poll_file_task() {
@@ -152,6 +161,7 @@ impl PageThread {
                     }
                     self.server.inner.handle_event(seat, *event);
                 }
+                News::Update(screen, update) => self.server.inner.handle_update(seat, screen, &update),
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(group, invitation) => self.guests.invite(group, *invitation),
                 News::Closing => self.guests.close(),

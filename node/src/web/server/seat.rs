@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::quota::Quota;
 use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
+use crate::timeline::subscription::{Request, ScreenId};
 use crate::web::page_files::PageFileTask;
 use crate::web::routing::{OWN_LINE, PageLine};
 use crate::web::snapshot::Snapshot;
@@ -37,6 +38,8 @@ pub(super) struct Seat {
     pub(super) directories: PageDirectories,
     /// The typed lines that wait for the session.
     pub(super) lines: VecDeque<InputLine>,
+    /// The requests that wait for its timeline.
+    pub(super) requests: VecDeque<(ScreenId, Request)>,
     /// The groups of a visitor. The host has `None`.
     pub(super) groups: Option<Vec<GroupName>>,
     pub(super) quota: Quota,
@@ -48,7 +51,14 @@ impl Seat {
         directories: PageDirectories,
         groups: Option<Vec<GroupName>>,
     ) -> Seat {
-        Seat { snapshot, directories, lines: VecDeque::new(), groups, quota: Quota::default() }
+        Seat {
+            snapshot,
+            directories,
+            lines: VecDeque::new(),
+            requests: VecDeque::new(),
+            groups,
+            quota: Quota::default(),
+        }
     }
 
     /// Returns the line that this user's pages get for an event, if they get one.
