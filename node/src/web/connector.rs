@@ -13,7 +13,7 @@ use decury::io::Waker;
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
 use crate::model::{DoorRequest, InputLine, Invitation, Restored, SessionEvent};
-use crate::timeline::subscription::{Request, ScreenId, Update};
+use crate::timeline::{Request, ScreenId, Update};
 use crate::wake::LoopWaker;
 
 /// The number of events that wait for the thread. Their texts may take 64 KiB each.

@@ -12,7 +12,7 @@ use crate::model::journal_record::HistoryEntry;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
 use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
-use crate::timeline::subscription::Update;
+use crate::timeline::Update;
 use crate::ui::json_mode::JsonMode;
 
 /// Fields that json mode does not have.

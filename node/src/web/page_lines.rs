@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::page_files::PageUploads;
 use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand};
-use crate::timeline::subscription::Request;
+use crate::timeline::Request;
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
 use crate::ui::typed::{Typed, text_for};

@@ -32,7 +32,7 @@ use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
 use crate::model::{InputLine, SessionEvent};
-use crate::timeline::subscription::{Request, ScreenId, Update};
+use crate::timeline::{Request, ScreenId, Update};
 use seat::Seat;
 pub(crate) use seat::{HOST, PageDirectories, SeatId, VISITOR_HISTORY};
 

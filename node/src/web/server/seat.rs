@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::quota::Quota;
 use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
-use crate::timeline::subscription::{Request, ScreenId};
+use crate::timeline::{Request, ScreenId};
 use crate::web::page_files::PageFileTask;
 use crate::web::routing::{OWN_LINE, PageLine};
 use crate::web::snapshot::Snapshot;
