@@ -31,6 +31,7 @@ use jiff::tz::TimeZone;
 
 use super::status_lines::{LineSettings, StatusLines};
 use crate::model::{Chat, Command, InputLine, MessageRef, Restored};
+use crate::timeline::{Request, Scene};
 use draft::Draft;
 use overlay::{Areas, Overlay};
 use requests::{Asked, Requests};
@@ -76,6 +77,8 @@ struct Flash {
 #[derive(Debug)]
 pub(crate) struct App {
     state: State,
+    scene: Scene,
+    subscription: VecDeque<Request>,
     words: StatusLines,
     requests: Requests,
     outputs: VecDeque<Output>,
@@ -109,6 +112,8 @@ impl App {
         requests.ask(Asked::Quiet, Command::Progress { is_on: true });
         App {
             state: State::new(restored, open, zone),
+            scene: Scene::default(),
+            subscription: [Request::Next].into(),
             has_colours: lines.colours,
             words: StatusLines::new(LineSettings { colours: false, dims: false, interactive: true, ..lines }),
             requests,

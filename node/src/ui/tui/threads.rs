@@ -18,6 +18,7 @@ use super::keyboard::Keyboard;
 use super::picture::Picture;
 use super::{App, Output};
 use crate::model::SessionEvent;
+use crate::timeline::{Request, Update};
 use crate::ui::FrontEnd;
 use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::threads::{InputThread, OutputThread, Requests};
@@ -76,6 +77,16 @@ impl FullScreen {
         self.app().note(line.to_owned());
         _ = self.changed.try_send(());
         !self.display.has_ended()
+    }
+
+    /// Returns the screen's next request to the timeline.
+    pub(crate) fn take_request(&self) -> Option<Request> {
+        self.app().subscription.pop_front()
+    }
+
+    /// Hands the screen an update of the timeline.
+    pub(crate) fn update(&self, update: Update) {
+        self.app().scene.apply(update);
     }
 
     /// Restores the terminal.
