@@ -1,39 +1,56 @@
-//! The loop of a visitor's session: a node of its own, with a page as its only front end.
+//! A visitor's session: a node of its own, with a page as its only front end.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::time::Duration;
+use std::ops::ControlFlow;
 
 use decury::base::list::List;
+use decury::base::time::Instant;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
-use decury::machine::{Machine as _, Wakeup};
 use decury_cli::private_file;
 
 use super::config::session_config;
 use super::error::RunError;
-use super::exchange::{exchange_files, pass_records, tell_time};
+use super::main_loop::{MainLoop, User};
 use super::network::MachineNetwork;
 use crate::cli::NodeArgs;
-use crate::model::{Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored};
+use crate::model::{
+    Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored, SessionEvent,
+};
 use crate::session::Session;
 use crate::store::{STORE_FILE, Store};
 use crate::user_files::UserFiles;
 use crate::web::{Connector, Guest, UPLOADS, VISITOR_HISTORY, delete_unused_uploads};
 
-/// Lines and events in one turn of the loop.
-const PER_TURN: usize = 256;
-/// Time for the last records to reach the store.
-const STORE_WITHIN: Duration = Duration::from_millis(400);
-
-/// A session without terminal, tracker or discovery.
-struct GuestLoop {
-    driver: Driver,
-    network: MachineNetwork,
-    session: Session,
-    store: Store,
-    files: UserFiles,
+/// A user without terminal, tracker or discovery.
+struct Visitor {
     pages: Connector,
+    first: Vec<Command>,
     shown: u64,
+}
+
+impl User for Visitor {
+    fn pages(&self) -> Option<&Connector> {
+        Some(&self.pages)
+    }
+
+    fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()> {
+        for command in self.first.drain(..) {
+            node.session.submit(now, InputLine { re: None, command });
+        }
+        node.session.handle_shown(self.shown);
+        if self.pages.must_end() {
+            node.session.quit(now);
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn show(&mut self, node: &mut MainLoop, at: u64, event: SessionEvent) {
+        // A page that is not there reads the history later.
+        self.pages.show(at, event);
+        self.shown += 1;
+        node.driver.stay_awake();
+    }
 }
 
 /// Runs a visitor's session with the host's options, until the page's thread ends it. `is_kept` says whether it stores data.
@@ -41,16 +58,30 @@ pub(super) fn run(
     host: &NodeArgs,
     host_key: UserKey,
     is_kept: bool,
-    driver: Driver,
+    mut driver: Driver,
     pages: Connector,
     guest: Guest,
-) {
-    let name = guest.name;
-    if let Err(error) =
-        GuestLoop::start(host, host_key, is_kept, driver, pages, guest).and_then(GuestLoop::run)
-    {
-        log::error!("the session of the visitor {name} has ended: {error}");
-    }
+) -> Result<(), RunError> {
+    let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
+    private_file::create_dir_all(&guest.home)?;
+    let file = is_kept.then(|| guest.home.join(STORE_FILE));
+    let (store, mut restored) = Store::open(file.as_deref(), name, VISITOR_HISTORY, &fresh, driver.waker())?;
+    let args = options(host, &guest.invitations);
+    let network = MachineNetwork::open(&mut driver, &args, restored.port)
+        .map_err(|error| RunError::Bind(args.bind, error))?;
+    let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
+    config.input_can_wait = false;
+    let uploads = guest.home.join(UPLOADS);
+    delete_unused_uploads(&uploads, &restored.files);
+    pages.start(&restored);
+    let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0 };
+    let mut session = Session::new(config, restored, driver.now());
+    session.confine(host_key);
+    let files = UserFiles::start(driver.waker(), uploads)?;
+    let mut node = MainLoop { driver, network, session, store, files };
+    node.run(&mut visitor)?;
+    node.close(visitor.shown);
+    Ok(())
 }
 
 /// Makes an invitation name the host's socket from within this computer. That holds when the network changes, and
@@ -100,98 +131,4 @@ fn first_commands(guest: Guest, restored: &mut Restored) -> Vec<Command> {
         }
     }
     commands
-}
-
-impl GuestLoop {
-    fn start(
-        host: &NodeArgs,
-        host_key: UserKey,
-        is_kept: bool,
-        mut driver: Driver,
-        pages: Connector,
-        guest: Guest,
-    ) -> Result<GuestLoop, RunError> {
-        let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
-        private_file::create_dir_all(&guest.home)?;
-        let file = is_kept.then(|| guest.home.join(STORE_FILE));
-        let (store, mut restored) =
-            Store::open(file.as_deref(), name, VISITOR_HISTORY, &fresh, driver.waker())?;
-        let args = options(host, &guest.invitations);
-        let network = MachineNetwork::open(&mut driver, &args, restored.port)
-            .map_err(|error| RunError::Bind(args.bind, error))?;
-        let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
-        config.input_can_wait = false;
-        let uploads = guest.home.join(UPLOADS);
-        delete_unused_uploads(&uploads, &restored.files);
-        pages.start(&restored);
-        let (first, now) = (first_commands(guest, &mut restored), driver.now());
-        let mut session = Session::new(config, restored, now);
-        session.confine(host_key);
-        session.set_receive_buffer(driver.usable_receive_buffer());
-        tell_time(&driver, &mut session);
-        for command in first {
-            session.submit(now, InputLine { re: None, command });
-        }
-        Ok(GuestLoop {
-            files: UserFiles::start(driver.waker(), uploads)?,
-            driver,
-            network,
-            session,
-            store,
-            pages,
-            shown: 0,
-        })
-    }
-
-    fn run(mut self) -> Result<(), RunError> {
-        self.driver.stay_awake();
-        while self.session.ended().is_none() {
-            let has_lines = !self.pages.may_sleep() && self.session.wants_aside();
-            if has_lines || !self.store.may_sleep() || !self.files.may_sleep() {
-                self.driver.stay_awake();
-            }
-            let now = self
-                .driver
-                .wait(Wakeup::earliest(self.session.poll_timeout(), Some(self.network.poll_timeout())))?;
-            if self.store.has_failed() {
-                return Err(RunError::StoreEnded);
-            }
-            if self.pages.must_end() {
-                self.session.quit(now);
-            }
-            tell_time(&self.driver, &mut self.session);
-            self.driver.receive(&mut self.session);
-            self.network.receive(&mut self.driver, &mut self.session);
-            self.turn();
-        }
-        self.store.close(STORE_WITHIN);
-        Ok(())
-    }
-
-    /// Exchanges lines, records, files and events, and comes again at once if there were any events.
-    fn turn(&mut self) {
-        let now = self.driver.now();
-        let at = self.driver.clock().unix_micros(now);
-        while let Some(reply) = self.store.poll() {
-            self.session.handle_store_reply(now, reply);
-        }
-        for _ in 0..PER_TURN {
-            let Some(line) = self.session.wants_aside().then(|| self.pages.take()).flatten() else { break };
-            self.session.submit_aside(now, line);
-        }
-        exchange_files(&mut self.session, &self.files, now);
-        let before = self.shown;
-        while self.shown < before + PER_TURN as u64
-            && pass_records(&mut self.session, &mut self.store, at)
-            && let Some(event) = self.session.poll_event(now)
-        {
-            // A page that is not there reads the history later.
-            self.pages.show(at, event);
-            self.shown += 1;
-            self.driver.stay_awake();
-        }
-        self.session.handle_shown(self.shown);
-        pass_records(&mut self.session, &mut self.store, at);
-        self.driver.transmit(&mut self.session);
-    }
 }

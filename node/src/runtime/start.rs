@@ -14,16 +14,18 @@ use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
+use super::guest;
+use super::host::Host;
+use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::own_tracker::OwnTracker;
-use super::{Runtime, guest};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::model::{Command, InputLine, Invitation, PeopleCommand, Program, Restored};
 use crate::session::Session;
 use crate::status::print_status;
 use crate::user_files::UserFiles;
-use crate::web::{Certificate, Guests, PagePlace, Pages, delete_unused_uploads};
+use crate::web::{Certificate, Guest, Guests, PagePlace, Pages, delete_unused_uploads};
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
@@ -36,7 +38,8 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let remembering = data.path().filter(|_| args.program == Program::Decury);
     let mut settings = remembering.map(Remembered::read).unwrap_or_default();
     settings.exchange(&mut args);
-    start(&args, name, &data, (remembering, settings))?.run()
+    let (host, node) = start(&args, name, &data, (remembering, settings))?;
+    host.run(node)
 }
 
 /// Opens the page of the user's node that runs already, if that is all that the options ask for.
@@ -63,7 +66,7 @@ fn start(
     name: UserName,
     data: &DataLocation,
     (remembering, mut settings): (Option<&Path>, Remembered),
-) -> Result<Runtime, RunError> {
+) -> Result<(Host, MainLoop), RunError> {
     let mut driver = Driver::new()?;
     let streams = Streams::new(&driver)?;
     let (store, mut restored) = data.store(name, args.history, driver.waker())?;
@@ -99,18 +102,15 @@ fn start(
         front_end::start(&driver, args, beginning)?;
     let files = UserFiles::start(driver.waker(), data.uploads())?;
     let mut session = Session::new(config, restored, driver.now());
-    session.set_receive_buffer(driver.usable_receive_buffer());
+    if ui == Ui::Line {
+        session.resolve_quotes();
+    }
     let mut bound = args.bind;
     bound.set_port(network.port());
-    Ok(Runtime {
+    let host = Host {
         program: args.program,
-        driver,
         streams,
         signals,
-        network,
-        session,
-        store,
-        files,
         first,
         input: Some(input),
         output,
@@ -127,7 +127,8 @@ fn start(
         stalled: false,
         stuck_since: None,
         waiting_since: None,
-    })
+    };
+    Ok((host, MainLoop { driver, network, session, store, files }))
 }
 
 /// Starts to serve the page if the user or a visitor wants it. Prints and returns the address of the user's own.
@@ -141,7 +142,12 @@ fn serve_pages(
 ) -> Result<(Pages, Option<String>), RunError> {
     let (host, is_kept) = (args.clone(), data.path().is_some());
     let key = restored.user.key();
-    let run = move |driver, connector, guest| guest::run(&host, key, is_kept, driver, connector, guest);
+    let run = move |driver, connector, guest: Guest| {
+        let name = guest.name;
+        if let Err(error) = guest::run(&host, key, is_kept, driver, connector, guest) {
+            log::error!("the session of the visitor {name} has ended: {error}");
+        }
+    };
     let (guests, warning) = Guests::open(data.visitors(), Arc::new(run));
     warning.iter().for_each(|line| print_status(line));
     let files = args.web_cert.as_ref().zip(args.web_key.as_ref());

@@ -37,7 +37,7 @@ use std::thread::JoinHandle;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_tracker::tcp::Streams;
 
-use crate::model::{ErrorCode, InputLine, Invitation, Restored, SessionEvent};
+use crate::model::{ErrorCode, Invitation, Restored, SessionEvent};
 use crate::wake::LoopWaker;
 use access::Access;
 pub(crate) use certificate::{BadCertificate, Certificate};
@@ -154,16 +154,6 @@ impl Pages {
             std::thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?,
         ));
         Ok(own)
-    }
-
-    /// Returns the next line that was typed in a page.
-    pub(crate) fn take(&self) -> Option<InputLine> {
-        self.running.as_ref()?.0.take()
-    }
-
-    /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.
-    pub(crate) fn may_sleep(&self) -> bool {
-        self.running.as_ref().is_none_or(|(connector, _)| connector.may_sleep())
     }
 
     /// Returns the queues to the thread, once it runs.

@@ -1,0 +1,273 @@
+//! What only the user who has started the program has: input and output, signals, trackers and visitors.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::{Ipv6Addr, SocketAddr};
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+use decury_cli::platform::signals::{INTERRUPT, Signals};
+use decury_cli::platform::terminal;
+use decury_tracker::tcp::Streams;
+
+use super::error::RunError;
+use super::front_end::{self, TakenTerminal};
+use super::guest;
+use super::main_loop::{LINES_PER_TURN, MainLoop, User};
+use super::own_tracker::OwnTracker;
+use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
+use crate::session::{Ending, Session};
+use crate::status::print_status;
+use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
+use crate::web::{Connector, Pages};
+
+/// Time for a stalled reader of the output to continue after the end of the input, while lines still wait.
+const CONTINUE_WITHIN: Duration = Duration::from_millis(2_000);
+/// Time for a tracker to appear after the end of the input, while lines wait for one.
+const WAIT_FOR_TRACKER: Duration = Duration::from_millis(1_000);
+
+fn input_ended() -> String {
+    "end of input (use --stay to keep running)".to_owned()
+}
+
+fn knows_tracker(event: &SessionEvent) -> bool {
+    match event {
+        SessionEvent::Ready { tracker, .. } => tracker.is_some(),
+        SessionEvent::Notice { notice, .. } => matches!(notice, Notice::TrackerBack { .. }),
+        _ => false,
+    }
+}
+
+pub(super) struct Host {
+    pub(super) program: Program,
+    /// The connections to trackers.
+    pub(super) streams: Streams,
+    pub(super) signals: Signals,
+    pub(super) first: VecDeque<InputLine>,
+    /// The input, or `None` once it has ended.
+    pub(super) input: Option<InputThread>,
+    pub(super) output: OutputThread,
+    /// The terminal, if a person types at it.
+    pub(super) taken_terminal: Option<TakenTerminal>,
+    /// The pages in browsers.
+    pub(super) pages: Pages,
+    /// The address of the UDP socket, at which visitors reach this node.
+    pub(super) bound: SocketAddr,
+    /// The groups to which visitors have invitations.
+    pub(super) groups: BTreeSet<GroupName>,
+    /// The user, and the data directory.
+    pub(super) recall: Option<(UserName, PathBuf)>,
+    pub(super) own_tracker: OwnTracker,
+    pub(super) stay: bool,
+    /// Whether the user has asked to end. The next signal then ends the process at once.
+    pub(super) quit: bool,
+    /// The cause of the end, unless the user typed a command.
+    pub(super) why: Option<String>,
+    /// Whether to list the groups once a tracker answers, for a user who named no group.
+    pub(super) offer_groups: bool,
+    /// Whether the output is stalled. Input then waits.
+    pub(super) stalled: bool,
+    /// Since when the output is stalled although the program should end.
+    pub(super) stuck_since: Option<Instant>,
+    /// Since when lines have waited for a tracker although the program should end.
+    pub(super) waiting_since: Option<Instant>,
+}
+
+impl User for Host {
+    fn pages(&self) -> Option<&Connector> {
+        self.pages.connector()
+    }
+
+    fn poll_timeout(&self, node: &mut MainLoop) -> Option<Wakeup> {
+        if node.session.wants_input()
+            && (!self.first.is_empty() || self.input.as_ref().is_some_and(|input| !input.may_sleep()))
+        {
+            node.driver.stay_awake();
+        }
+        let stuck_until = self.stuck_since.map(|since| since + CONTINUE_WITHIN);
+        let waits_until = self.waiting_since.map(|since| since + WAIT_FOR_TRACKER);
+        Wakeup::earliest(node.next_of([stuck_until, waits_until]), self.streams.poll_timeout(&node.session))
+    }
+
+    fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()> {
+        self.handle_signals(node, now)?;
+        node.session.handle_shown(self.output.shown());
+        if self.output.has_failed() {
+            self.quit(node, now);
+        }
+        self.streams.receive(&mut node.driver, &mut node.session);
+        node.session.set_own_tracker(self.own_tracker.address());
+        let now = node.driver.now();
+        self.take_input(node, now);
+        self.watch_reader(node, now);
+        ControlFlow::Continue(())
+    }
+
+    fn quits_in_page(&mut self) {
+        self.input = None;
+        self.why.get_or_insert("ended from the page".to_owned());
+    }
+
+    fn transmit(&mut self, node: &mut MainLoop, now: Instant) {
+        if node.session.is_over() {
+            self.pages.close();
+        }
+        node.network.transmit(now, &mut node.session);
+        self.streams.transmit(&mut node.driver, &mut node.session);
+    }
+
+    fn is_flushed(&self) -> bool {
+        self.streams.is_idle()
+    }
+
+    fn has_room(&mut self, session: &Session) -> bool {
+        if self.output.has_room() {
+            self.stalled = false;
+            return true;
+        }
+        if !session.wants_input() && !std::mem::replace(&mut self.stalled, true) {
+            log::debug!("the output is not being read; pausing the input");
+        }
+        false
+    }
+
+    fn show(&mut self, node: &mut MainLoop, at: u64, mut event: SessionEvent) {
+        self.note(node, &mut event);
+        let own = self.pages.show(at, event);
+        self.output.show(at, own);
+    }
+}
+
+impl Host {
+    /// Handles signals. A second one ends the process without further waiting.
+    fn handle_signals(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()> {
+        while let Some(signal) = self.signals.poll() {
+            // A user who pressed Ctrl-C knows the cause.
+            if !(signal == INTERRUPT && terminal::is_interactive()) {
+                self.why.get_or_insert(format!("ended by {signal}"));
+            }
+            if self.quit {
+                return ControlFlow::Break(());
+            }
+            self.quit(node, now);
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn quit(&mut self, node: &mut MainLoop, now: Instant) {
+        self.quit = true;
+        node.session.quit(now);
+    }
+
+    fn take_input(&mut self, node: &mut MainLoop, now: Instant) {
+        for _ in 0..LINES_PER_TURN {
+            if !node.session.wants_input() || !node.pass_tasks(now) {
+                return;
+            }
+            let request = match (self.first.pop_front(), &self.input) {
+                (Some(request), _) => request,
+                (None, None) => return,
+                (None, Some(input)) => match input.take(node.session.names()) {
+                    Read::Request(request) => request,
+                    Read::Nothing => return,
+                    Read::End(why) => {
+                        self.input = None;
+                        if !self.stay {
+                            self.why = why.or_else(|| (!terminal::is_interactive()).then(input_ended));
+                            node.session.finish(now);
+                        } else if let Some(why) = why {
+                            print_status(&why);
+                        }
+                        return;
+                    }
+                },
+            };
+            if request.command == Command::Quit {
+                self.input = None;
+            }
+            node.session.submit(now, request);
+        }
+        node.driver.stay_awake();
+    }
+
+    /// Gives up a stalled reader of the output that holds up the last lines before the end.
+    ///
+    /// These lines are then processed, and the next start shows what the reader has missed.
+    fn watch_reader(&mut self, node: &mut MainLoop, now: Instant) {
+        let ends = self.input.as_ref().is_some_and(|input| input.ends_program(self.stay));
+        self.stuck_since = (ends && self.stalled).then(|| self.stuck_since.unwrap_or(now));
+        if self.stuck_since.is_some_and(|since| now >= since + CONTINUE_WITHIN) {
+            self.output.give_up();
+        }
+        let is_waiting = ends && !self.stalled && node.session.awaits_tracker();
+        self.waiting_since = is_waiting.then(|| self.waiting_since.unwrap_or(now));
+        if self.waiting_since.is_some_and(|since| now >= since + WAIT_FOR_TRACKER) {
+            node.session.stop_waiting();
+        }
+    }
+
+    /// Does what follows from an event outside of the session.
+    fn note(&mut self, node: &MainLoop, event: &mut SessionEvent) {
+        self.own_tracker.handle_event(event);
+        if self.offer_groups && knows_tracker(event) {
+            self.offer_groups = false;
+            self.first.push_back(InputLine { re: None, command: Command::Groups });
+        }
+        match event {
+            SessionEvent::Bye { why, .. } => *why = self.why.take(),
+            SessionEvent::Joined { group, .. } => {
+                self.groups.insert(*group);
+                self.invite_visitors(node);
+            }
+            SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
+            SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
+                self.bound = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), node.network.port());
+                self.invite_visitors(node);
+            }
+            SessionEvent::Amended { from, change: Change::Unsend, .. } => {
+                if let Some((me, path)) = &self.recall
+                    && me == from
+                {
+                    front_end::forget_typed(path);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn invite_visitors(&mut self, node: &MainLoop) {
+        for invitation in self.groups.iter().filter_map(|&group| node.session.invitation(group)) {
+            self.pages.invite(guest::local_invitation(invitation, self.bound));
+        }
+    }
+
+    /// Runs the loop, and ends the program once all output is written or the time for that is over.
+    pub(super) fn run(mut self, mut node: MainLoop) -> Result<(), RunError> {
+        let show_until = node.run(&mut self)?;
+        if let Some(taken_terminal) = &mut self.taken_terminal {
+            taken_terminal.clear();
+        }
+        let refused = match node.session.ended() {
+            Some(Ending::Refused(why)) => Some(why.clone()),
+            Some(Ending::Asked) | None => None,
+        };
+        let is_kept = self.recall.is_some();
+        let has_more = node.session.has_events();
+        let (output, shown) = self.output.close(show_until.since(node.driver.clock().now()));
+        node.close(shown);
+        match (output, refused) {
+            (OutputEnd::Failed(error), _) => return Err(RunError::Output(error)),
+            (_, Some(why)) => return Err(RunError::Refused(why)),
+            (OutputEnd::Complete, None) if !has_more => {}
+            _ if is_kept => return Err(RunError::Unread("; the next start shows the messages")),
+            _ => return Err(RunError::Unread("")),
+        }
+        if let Some(why) = self.why {
+            print_status(&format!("{}: {why}", self.program));
+        }
+        Ok(())
+    }
+}
