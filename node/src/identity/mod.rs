@@ -176,8 +176,8 @@ mod tests {
 
     #[test]
     fn a_key_goes_to_another_computer_and_the_one_there_is_kept() {
-        let scratch = std::env::temp_dir().join(format!("decury-identity-{}", std::process::id()));
-        let [here, there, file] = ["here", "there", "key"].map(|name| scratch.join(name));
+        let scratch = tempfile::tempdir().unwrap();
+        let [here, there, file] = ["here", "there", "key"].map(|name| scratch.path().join(name));
         let name = "ann".parse().unwrap();
         let run = |command, data: &Path| {
             let mut out = Vec::new();
@@ -209,13 +209,12 @@ mod tests {
             run(IdentityCommand::Import { file, phrase: PassPhraseArgs::default() }, &there),
             Err(IdentityError::NoIdentity(..))
         ));
-        fs::remove_dir_all(scratch).unwrap();
     }
 
     #[test]
     fn an_exported_key_can_have_a_pass_phrase() {
-        let scratch = std::env::temp_dir().join(format!("decury-phrase-{}", std::process::id()));
-        let (data, file) = (scratch.join("data"), scratch.join("key"));
+        let scratch = tempfile::tempdir().unwrap();
+        let (data, file) = (scratch.path().join("data"), scratch.path().join("key"));
         let (name, secret) = ("ann".parse().unwrap(), UserSecret::from_bytes(&[1; 32]));
         fs::create_dir_all(&data).unwrap();
         exchange_user(&data.join(STORE_FILE), name, &secret, None).unwrap();
@@ -229,6 +228,5 @@ mod tests {
         assert_eq!(said(Some("house")), Err(format!("wrong pass phrase for {}", file.display())));
         assert!(said(None).unwrap_err().contains("--pass-phrase-file"));
         assert_eq!(said(Some("horse")), Ok(()));
-        fs::remove_dir_all(scratch).unwrap();
     }
 }

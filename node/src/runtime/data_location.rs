@@ -1,12 +1,13 @@
 //! The place of a running node's data.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury::io::{Waker, random_bytes};
 use decury_cli::data_dir::{DataDir, DataError};
+use decury_cli::private_file;
+use tempfile::TempDir;
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
@@ -15,18 +16,21 @@ use crate::model::Restored;
 use crate::store::data_dir::default_path;
 use crate::store::{STORE_FILE, Store};
 
+/// A place in which no system can create a directory.
+const NOWHERE: &str = "/proc/<no temporary directory>";
+
 /// The place where a node stores its data.
 pub(super) enum DataLocation {
     /// A directory, locked while this value lives.
     Directory(DataDir),
-    /// Memory only: nothing survives the process.
-    Memory,
+    /// Memory only: nothing survives the process. Uploads need a temporary directory, but the node runs without one.
+    Memory(Option<TempDir>),
 }
 
 impl DataLocation {
     pub(super) fn open(args: &NodeArgs, name: UserName) -> Result<DataLocation, RunError> {
         let opened = match &args.data {
-            Some(path) if path.as_os_str() == ":memory:" => return Ok(DataLocation::Memory),
+            Some(path) if path.as_os_str() == ":memory:" => return Ok(DataLocation::Memory(temporary_dir())),
             Some(path) => DataDir::open(path),
             None => default_path(name).and_then(|path| DataDir::open(&path)),
         };
@@ -40,16 +44,13 @@ impl DataLocation {
     pub(super) fn path(&self) -> Option<&Path> {
         match self {
             DataLocation::Directory(directory) => Some(directory.path()),
-            DataLocation::Memory => None,
+            DataLocation::Memory(_) => None,
         }
     }
 
     /// Returns the directory of the files that pages upload.
     pub(super) fn uploads(&self) -> PathBuf {
-        absolute(match self.path() {
-            Some(path) => path.join(crate::web::UPLOADS),
-            None => std::env::temp_dir().join(format!("decury-uploads-{}", std::process::id())),
-        })
+        self.folder(crate::web::UPLOADS)
     }
 
     pub(super) fn store(
@@ -65,20 +66,32 @@ impl DataLocation {
 
     /// Returns the directory of the visitors.
     pub(super) fn visitors(&self) -> PathBuf {
-        absolute(self.path().map_or_else(|| self.uploads(), Path::to_owned).join("visitors"))
+        self.folder("visitors")
+    }
+
+    /// The session knows files by their absolute paths, which are compared with these directories.
+    fn folder(&self, name: &str) -> PathBuf {
+        let path = match self {
+            DataLocation::Directory(directory) => directory.path().join(name),
+            DataLocation::Memory(Some(directory)) => directory.path().join(name),
+            DataLocation::Memory(None) => Path::new(NOWHERE).join(name),
+        };
+        std::path::absolute(&path).unwrap_or(path)
     }
 }
 
-/// The session knows files by their absolute paths, which are compared with these directories.
-fn absolute(path: PathBuf) -> PathBuf {
-    std::path::absolute(&path).unwrap_or(path)
+fn temporary_dir() -> Option<TempDir> {
+    let made = TempDir::with_prefix("decury-uploads-");
+    let directory =
+        made.inspect_err(|error| log::warn!("no directory for uploads and visitors: {error}")).ok()?;
+    private_file::repair(directory.path());
+    Some(directory)
 }
 
 impl Drop for DataLocation {
     fn drop(&mut self) {
-        match self.path() {
-            Some(path) => remembered::forget_page(path),
-            None => _ = fs::remove_dir_all(self.uploads()),
+        if let Some(path) = self.path() {
+            remembered::forget_page(path);
         }
     }
 }

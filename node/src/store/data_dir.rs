@@ -58,7 +58,7 @@ mod tests {
 
     #[test]
     fn a_directory_of_an_earlier_version_is_found_in_whatever_case_its_name_is() {
-        let parent = std::env::temp_dir().join(format!("decury-cases-{}", std::process::id()));
+        let parent = crate::user_files::ScratchDir::new();
         assert_eq!(find(&parent, "ann"), parent.join("ann"));
         let minute = |n: u64| SystemTime::UNIX_EPOCH + Duration::from_secs(60 * n);
         for (at, name) in [(2, "Ann"), (1, "ann"), (3, "anna"), (4, "ANN")] {
@@ -67,7 +67,6 @@ mod tests {
             let used = if name == "ANN" { "ANN" } else { "Ann" };
             assert_eq!(find(&parent, "ann"), parent.join(used));
         }
-        fs::remove_dir_all(parent).unwrap();
     }
 
     #[test]

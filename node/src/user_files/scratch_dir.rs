@@ -3,19 +3,14 @@
 use std::fs::{self, File};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 /// An empty directory of one test, which is deleted at the end.
-pub(crate) struct ScratchDir(PathBuf);
+pub(crate) struct ScratchDir(tempfile::TempDir);
 
 impl ScratchDir {
     pub(crate) fn new() -> ScratchDir {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let name = format!("decury-test-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).unwrap();
-        ScratchDir(path)
+        ScratchDir(tempfile::tempdir().unwrap())
     }
 
     /// Writes a file with a content that has no repetitions, and is another one for each size.
@@ -62,13 +57,7 @@ impl Deref for ScratchDir {
     type Target = Path;
 
     fn deref(&self) -> &Path {
-        &self.0
-    }
-}
-
-impl Drop for ScratchDir {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.0);
+        self.0.path()
     }
 }
 

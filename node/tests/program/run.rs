@@ -3,7 +3,6 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -14,24 +13,20 @@ use serde_json::Value;
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A directory for the data of one test, which is deleted afterwards.
-pub(crate) struct ProgramDir(PathBuf);
+pub(crate) struct ProgramDir {
+    /// It does not exist at first.
+    path: PathBuf,
+    _parent: tempfile::TempDir,
+}
 
 impl ProgramDir {
     pub(crate) fn new() -> ProgramDir {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("decury-node-{}-{count}", std::process::id()));
-        ProgramDir(path)
+        let parent = tempfile::tempdir().unwrap();
+        ProgramDir { path: parent.path().join("data"), _parent: parent }
     }
 
     pub(crate) fn path(&self) -> &str {
-        self.0.to_str().unwrap()
-    }
-}
-
-impl Drop for ProgramDir {
-    fn drop(&mut self) {
-        _ = std::fs::remove_dir_all(&self.0);
+        self.path.to_str().unwrap()
     }
 }
 
