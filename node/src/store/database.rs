@@ -44,7 +44,7 @@ const STATEMENTS: usize = 64;
 #[derive(Debug)]
 pub struct Database {
     connection: Connection,
-    me: UserName,
+    pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
     history: u64,
     cache: StoredChats,
@@ -69,7 +69,6 @@ impl Database {
     /// Creates a database in memory, in which a conversation may take `history` bytes, but at most 8 MiB.
     pub fn in_memory(me: UserName, history: u64, user: &UserSecret) -> Result<(Database, Restored), Error> {
         let connection = Connection::open_in_memory()?;
-        connection.pragma_update(None, "temp_store", "MEMORY")?;
         connection.pragma_update_and_check(None, "max_page_count", MEMORY_PAGES, |_| Ok(()))?;
         connection.execute_batch(FORMAT.schema)?;
         let restored = start(&connection, me, history, user)?;
@@ -79,6 +78,8 @@ impl Database {
     fn new(connection: Connection, me: UserName, history: u64) -> Result<Database, Error> {
         // A withdrawn text must not stay in free space.
         connection.pragma_update(None, "secure_delete", true)?;
+        // Only a commit needs room on the disk, so a preview works without any.
+        connection.execute_batch("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY")?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
         Ok(Database { connection, me, history, cache: StoredChats::default(), records: 0 })
     }

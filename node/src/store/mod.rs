@@ -31,6 +31,7 @@ mod shiviz;
 mod tests;
 mod thread;
 mod transcript;
+mod unsaved;
 mod worker;
 
 pub use database::Database;

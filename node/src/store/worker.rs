@@ -7,10 +7,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
-use crate::model::journal_record::StoreTrouble;
+use super::unsaved::{self, is_request, trouble};
 use crate::model::{JournalRecord, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
 
@@ -124,6 +123,11 @@ impl Worker {
                     );
                 }
             }
+            // Damage that only a request meets must not keep the records from being saved.
+            Err(_) if self.waiting.iter().any(is_request) => {
+                self.answer_unsaved();
+                self.write();
+            }
             Err(error) => {
                 let trouble = trouble(&error);
                 let lost = match self.failed.take() {
@@ -142,26 +146,11 @@ impl Worker {
 
     /// Continues without writing, so that no other part waits for the disk.
     ///
-    /// Queries are answered from the existing content. If too many tasks wait, the oldest messages of groups are
+    /// If too many tasks wait, the oldest messages of groups are
     /// dropped. Private messages are not: their senders get no receipt before they are saved, and so stop in time.
     fn hold(&mut self) {
-        let asked: Vec<_> =
-            self.waiting.extract_if(.., |task| !matches!(task.1, StoreTask::Append(_))).collect();
+        self.answer_unsaved();
         self.reply(StoreReply::Waiting(self.database.records + self.waiting.len() as u64));
-        for task in asked {
-            match (self.database.preview(std::slice::from_ref(&task)), &task.1) {
-                (_, StoreTask::Export(_)) => {
-                    let why = "the latest messages cannot be saved, and would be missing; try again later";
-                    self.reply(StoreReply::Exported(Err(why.to_owned())));
-                }
-                (Ok(answers), _) => answers.into_iter().for_each(|answer| self.reply(answer)),
-                (Err(error), task) => {
-                    if let Some(failure) = task.failed(trouble(&error)) {
-                        self.reply(failure);
-                    }
-                }
-            }
-        }
         let bytes: usize = self.waiting.iter().map(|task| size(&task.1)).sum();
         if self.waiting.len() > WAITING_MAX || bytes > WAITING_BYTES {
             let (before, half) = (self.waiting.len(), self.waiting.len() / 2);
@@ -175,6 +164,12 @@ impl Worker {
             if let Some(failed) = &mut self.failed {
                 failed.lost += dropped;
             }
+        }
+    }
+
+    fn answer_unsaved(&mut self) {
+        for answer in unsaved::answer(&mut self.database, &mut self.waiting) {
+            self.reply(answer);
         }
     }
 
@@ -194,15 +189,6 @@ pub(super) fn size(task: &StoreTask) -> usize {
         _ => 0,
     };
     text + size_of::<StoreTask>()
-}
-
-/// Translates a database error into the trouble that the user is informed of.
-fn trouble(error: &Error) -> StoreTrouble {
-    match error.sqlite_error_code() {
-        Some(ErrorCode::DiskFull) => StoreTrouble::Full,
-        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreTrouble::Damaged,
-        _ => StoreTrouble::Unusable,
-    }
 }
 
 #[cfg(test)]

@@ -306,11 +306,13 @@ fn a_full_disk_is_reported_and_the_node_continues_until_there_is_room() {
     ann.types("!j lobby");
     ann.sees("lobby", &["ann"]);
     limit_files(&ann, Some(4096));
+    // Together they exceed SQLite's cache.
     for number in 1..=200 {
-        ann.types(&format!("number {number}"));
+        ann.types(&format!("number {number}{}", ".".repeat(15_000)));
     }
     ann.notice("store_trouble");
     ann.messages("lobby", 200);
+    assert_eq!(history(&mut ann, "lobby 1000").len(), 200, "requests see the records that wait");
     limit_files(&ann, None);
     let back = ann.notice("store_back");
     assert!(back["text"].as_str().unwrap().contains("none are missing"), "{back}");
