@@ -8,6 +8,7 @@ use rusqlite::{Error, params};
 
 use super::reading::Talk;
 use super::row::{id_columns, message_id, parsed};
+use crate::model::Chat;
 use crate::model::rows::{ByAuthor, MessageRange, Receipt};
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation = ?2 AND joined = ?3";
@@ -15,7 +16,7 @@ const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation =
 impl Talk<'_> {
     /// Stores a receipt for those messages in a range that are here and from `me`.
     ///
-    /// Ranges without a message between them become one. The counts of private messages are times, and never adjacent.
+    /// Adjacent ranges become one. The counts of private messages are times, so there only the stored ones show what is adjacent.
     pub(super) fn add_receipt(
         self,
         me: UserName,
@@ -35,6 +36,11 @@ impl Talk<'_> {
         let (Some(mut first), Some(mut last), before, after): (Option<i64>, Option<i64>, i64, i64) = bounds
         else {
             return Ok(());
+        };
+        let (before, after) = if let Chat::Group(_) = self.chat {
+            (first.saturating_sub(1), last.saturating_add(1))
+        } else {
+            (before, after)
         };
         let mut delete = self.db.prepare_cached(
             "DELETE FROM receipts WHERE talk = ? AND incarnation = ? AND joined = ? AND user = ? AND state = ?

@@ -93,7 +93,7 @@ fn mailboxes_count_as_stored_and_typed_words_are_no_system_line() {
     stop(&mut world, BOB);
     world.answer(ANN, "(also gets these messages while away)");
     world.answer(ANN, "!p bob psst");
-    world.pass(5 * SECOND);
+    world.wait(ANN, is_stored);
     let scene = open(&mut world, ANN, "#lobby");
     let expected =
         ["bob also gets these messages while away", "bob left", "ann: (also gets these messages while away)"];
