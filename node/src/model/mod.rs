@@ -28,6 +28,7 @@ mod people_notice;
 mod person;
 mod program;
 mod review;
+pub mod row_query;
 pub mod rows;
 #[cfg(test)]
 pub(crate) mod sample;

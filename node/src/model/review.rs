@@ -2,14 +2,19 @@
 
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::amendment::{Amending, Change, Original};
 use super::chat::Chat;
 use super::file_offer::FileHash;
 use super::journal_record::HistoryEntry;
+use super::markup;
 use super::payload::extra::Extra;
 use super::payload::group_codec;
-use super::rows::Quote;
+use super::rows::{Key, Quote};
+
+/// The number of bytes after which a quote ends.
+const QUOTE_BYTES: usize = 240;
 
 /// The consequences of a new amendment, or of a message that arrives after its amendments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +34,18 @@ pub struct Review {
 }
 
 impl HistoryEntry {
+    pub(crate) fn quote(&self) -> Quote {
+        let text = self.text.safe();
+        let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
+        let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
+        let plain: String = match markup::applies_to(&self.text) {
+            true => markup::parts(start).into_iter().map(|part| &start[part.range]).collect(),
+            false => start.to_owned(),
+        };
+        let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
+        Quote { key: Key::Message(self.id), said: Some((self.from, said)) }
+    }
+
     pub(crate) fn original(&self, chat: Chat) -> Original {
         let (is_text, is_withdrawn) = (self.text.offer().is_none(), self.text.is_withdrawn());
         Original { chat, id: self.id, from: self.from, proven: self.proven, is_text, is_withdrawn }
@@ -61,7 +78,7 @@ impl HistoryEntry {
         let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
         Review {
             original,
-            quote: if is_unsent { Quote::missing(self.id) } else { Quote::of(&before) },
+            quote: if is_unsent { Quote::missing(self.id) } else { before.quote() },
             changes: news.map(|one| (one.from, one.amendment.change)).collect(),
             erased,
             void: void.iter().map(|one| one.id).collect(),

@@ -1,4 +1,4 @@
-//! What the timeline reads from the store.
+//! What the store knows beside the messages themselves: system lines, receipts, quotes and unread counts.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,13 @@ use decury::base::id::{BadMessageId, MemberId, MessageId, UserName};
 use decury::endpoint::Spread;
 use serde::{Deserialize, Serialize};
 use ts_rs::TS;
-use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::journal_record::HistoryEntry;
-use super::mentions::Me;
-use super::{Chat, Title, as_text, markup};
+use super::as_text;
+use super::chat::Chat;
+use super::short_text::Title;
 
 /// The highest count of unread messages. It stands for all higher ones.
 pub const UNREAD_MAX: usize = 1_000;
-/// The number of bytes after which a quote ends.
-const QUOTE_BYTES: usize = 240;
 
 /// The identity of an item in its conversation. As text: a message's id, `line-7`, `typed-3`, `unsent-0` or `unread`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
@@ -140,18 +137,6 @@ pub struct Quote {
 }
 
 impl Quote {
-    pub(crate) fn of(entry: &HistoryEntry) -> Quote {
-        let text = entry.text.safe();
-        let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
-        let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
-        let plain: String = match markup::applies_to(&entry.text) {
-            true => markup::parts(start).into_iter().map(|part| &start[part.range]).collect(),
-            false => start.to_owned(),
-        };
-        let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
-        Quote { key: Key::Message(entry.id), said: Some((entry.from, said)) }
-    }
-
     pub(crate) fn missing(id: MessageId) -> Quote {
         Quote { key: Key::Message(id), said: None }
     }
@@ -166,21 +151,6 @@ pub struct Unread {
     pub mentions: usize,
     /// The first one.
     pub first: Option<Key>,
-}
-
-/// A stored item.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Row {
-    Message(Box<MessageRow>),
-    Line { number: i64, at: Option<u64>, line: SystemLine },
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct MessageRow {
-    pub(crate) entry: HistoryEntry,
-    pub(crate) placement: Placement,
-    /// Empty unless the message is the user's. In a group, the user's own entry shows that receipts were kept.
-    pub(crate) receipts: BTreeMap<UserName, Receipt>,
 }
 
 /// What only the delivery of a message shows.
@@ -201,40 +171,4 @@ pub struct Position {
     pub around: Option<Key>,
     /// The number of items on each side: at most 300, and fewer if they exceed 1 MiB.
     pub reach: usize,
-}
-
-/// The rows at a position.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Rows {
-    pub(crate) rows: Vec<Row>,
-    pub(crate) has_start: bool,
-    pub(crate) has_end: bool,
-    /// The conversation's message that has arrived last.
-    pub(crate) latest: Option<MessageId>,
-}
-
-impl Rows {
-    pub(crate) const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
-
-    pub(crate) fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {
-        self.rows.iter().filter_map(|row| if let Row::Message(row) = row { Some(row.entry.id) } else { None })
-    }
-}
-
-/// A request for all that has changed on the screens.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RowQuery {
-    pub(crate) positions: Vec<Position>,
-    /// The conversations whose unread messages to count. `None` means all.
-    pub(crate) counted: Option<Vec<Chat>>,
-    pub(crate) me: Me,
-    pub(crate) hidden: Vec<UserName>,
-}
-
-/// The answer to a [`RowQuery`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RowAnswer {
-    pub(crate) windows: BTreeMap<Position, Rows>,
-    pub(crate) unread: BTreeMap<Chat, Unread>,
-    pub(crate) latest: BTreeMap<Chat, Quote>,
 }

@@ -9,7 +9,8 @@ use super::journal_record::{
     StoreTrouble,
 };
 use super::review::Review;
-use super::rows::{ByAuthor, Quote, RowAnswer, RowQuery};
+use super::row_query::{RowAnswer, RowQuery};
+use super::rows::{ByAuthor, Quote};
 
 /// A task for the store.
 #[derive(Clone, Debug, PartialEq, Eq)]

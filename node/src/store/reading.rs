@@ -102,7 +102,7 @@ impl<'a> Talk<'a> {
     pub(super) fn quote(self, id: MessageId, hidden: &[UserName]) -> Result<Quote, Error> {
         match self.find(id)? {
             Some((_, Some(line))) if !hidden.contains(&line.from) => {
-                Ok(Quote::of(&line.revised(self.chat, self.amendments(id)?, hidden)))
+                Ok(line.revised(self.chat, self.amendments(id)?, hidden).quote())
             }
             _ => Ok(Quote::missing(id)),
         }

@@ -6,9 +6,8 @@ use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
 use super::reading::Talk;
 use super::row::number;
-use crate::model::rows::{
-    Key, MessageRow, Position, Quote, Row, RowAnswer, RowQuery, Rows, SystemLine, UNREAD_MAX, Unread,
-};
+use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows};
+use crate::model::rows::{Key, Position, SystemLine, UNREAD_MAX, Unread};
 
 /// The rows, and the bytes of text, on each side of a position.
 const REACH_MAX: usize = 300;
@@ -32,7 +31,7 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
         if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) {
             answer.unread.insert(talk.chat, talk.unread(query)?);
             let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
-            answer.latest.extend(latest.first().map(|entry| (talk.chat, Quote::of(entry))));
+            answer.latest.extend(latest.first().map(|entry| (talk.chat, entry.quote())));
         }
     }
     Ok(answer)

@@ -5,7 +5,8 @@ use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
 use crate::model::journal_record::StoreTrouble;
-use crate::model::rows::{Row, SystemLine};
+use crate::model::row_query::Row;
+use crate::model::rows::SystemLine;
 use crate::model::{StoreReply, StoreTask};
 
 /// Takes the requests out of the waiting tasks, and returns their answers. Only the last one may be an export.
@@ -88,7 +89,8 @@ mod tests {
     use super::super::tests::{PLENTY, StoreDir, delivered, history, id, name, texts, write};
     use super::*;
     use crate::model::Chat;
-    use crate::model::rows::{MessageRange, Position, RowQuery};
+    use crate::model::row_query::RowQuery;
+    use crate::model::rows::{MessageRange, Position};
 
     #[test]
     fn screens_see_waiting_messages_and_authors_are_not_told_of_them() {

@@ -14,7 +14,8 @@ use super::{
 };
 use crate::model::markup::{self, Style};
 use crate::model::mentions::Me;
-use crate::model::rows::{Key, MessageRow, Receipt, Row, RowAnswer, Rows};
+use crate::model::row_query::{MessageRow, Row, RowAnswer, Rows};
+use crate::model::rows::{Key, Receipt};
 use crate::model::{Chat, FileOffer, FileReport, MemberSummary, Names, Text};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.

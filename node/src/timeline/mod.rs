@@ -28,7 +28,8 @@ pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::model::journal_record::StoreTrouble;
 use crate::model::mentions::Me;
-use crate::model::rows::{Key, Position, Row, RowAnswer, RowQuery, Rows, SystemLine, Unread};
+use crate::model::row_query::{Row, RowAnswer, RowQuery, Rows};
+use crate::model::rows::{Key, Position, SystemLine, Unread};
 use crate::model::{Chat, FileReport, JournalRecord, Notice, SessionEvent};
 use drawing::Drawing;
 use reported::Reported;
