@@ -22,6 +22,7 @@ use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
 use crate::session::{Ending, Session};
 use crate::status::print_status;
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
+use crate::ui::tui::threads::FullScreen;
 use crate::web::{Connector, Pages};
 
 /// Time for a stalled reader of the output to continue after the end of the input, while lines still wait.
@@ -79,6 +80,13 @@ pub(super) struct Host {
 impl User for Host {
     fn pages(&self) -> Option<&Connector> {
         self.pages.connector()
+    }
+
+    fn full_screen(&self) -> Option<&FullScreen> {
+        match &self.taken_terminal {
+            Some(TakenTerminal::Full(screen)) => Some(screen),
+            _ => None,
+        }
     }
 
     fn poll_timeout(&self, node: &mut MainLoop) -> Option<Wakeup> {

@@ -12,6 +12,8 @@ use super::network::MachineNetwork;
 use crate::model::{Command, SessionEvent};
 use crate::session::Session;
 use crate::store::Store;
+use crate::timeline::ScreenId;
+use crate::ui::tui::threads::FullScreen;
 use crate::user_files::UserFiles;
 use crate::web::Connector;
 
@@ -23,10 +25,15 @@ const EVENTS_PER_TURN: usize = 1_024;
 const FLUSH_WITHIN: Duration = Duration::from_millis(300);
 /// Time for the remaining records to reach the store after the session has ended.
 const STORE_WITHIN: Duration = Duration::from_millis(400);
+const TERMINAL: ScreenId = 0;
 
 /// The person for whom a loop runs. The defaults suit one who has only pages.
 pub(super) trait User {
     fn pages(&self) -> Option<&Connector>;
+
+    fn full_screen(&self) -> Option<&FullScreen> {
+        None
+    }
 
     /// Returns when the loop must wake for this user.
     fn poll_timeout(&self, _node: &mut MainLoop) -> Option<Wakeup> {
@@ -173,6 +180,9 @@ impl MainLoop {
     }
 
     fn take_requests(&mut self, user: &impl User, now: Instant) {
+        while let Some(request) = user.full_screen().and_then(FullScreen::take_request) {
+            self.session.handle_request(now, TERMINAL, request);
+        }
         for _ in 0..LINES_PER_TURN {
             let Some((screen, request)) = user.pages().and_then(Connector::take_request) else { return };
             self.session.handle_request(now, screen, request);
@@ -182,7 +192,11 @@ impl MainLoop {
 
     fn update_screens(&mut self, user: &impl User) {
         while let Some((screen, update)) = self.session.poll_update() {
-            if let Some(pages) = user.pages() {
+            if screen == TERMINAL
+                && let Some(terminal) = user.full_screen()
+            {
+                terminal.update(update);
+            } else if let Some(pages) = user.pages() {
                 pages.update(screen, update);
             }
         }
