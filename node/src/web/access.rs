@@ -107,6 +107,15 @@ impl Access {
         is_public || (self.is_own(&origin) && origin.has_host(host))
     }
 
+    /// Returns the origins of the socket for a content security policy, each after a space. Before Safari 15.4, `'self'`
+    /// does not cover them. A policy cannot name an IPv6 address.
+    pub(super) fn socket_sources(&self, host: Option<&str>) -> String {
+        let own = host.and_then(|host| WebOrigin::new(self.is_secure, host)).filter(|own| self.is_own(own));
+        let origins = own.iter().chain(self.public.as_ref().map(|public| &public.origin));
+        let named = origins.filter(|origin| origin.ip().is_none_or(|ip| ip.is_ipv4()));
+        named.map(|origin| origin.to_string().replacen("http", " ws", 1)).collect()
+    }
+
     /// Returns the paths that a request may mean. Some proxies remove the public address's path, and others do not.
     pub(super) fn paths<'a>(&self, path: &'a str) -> impl Iterator<Item = &'a str> {
         let below = self.public.as_ref().and_then(|public| path.strip_prefix(&public.path));

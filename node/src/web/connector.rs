@@ -18,7 +18,7 @@ use crate::wake::LoopWaker;
 
 /// The number of events that wait for the thread. Their texts may take 64 KiB each.
 pub(super) const EVENTS: usize = 2_048;
-/// The same for events that change the state, which no page could read from the history.
+/// The same for answers and for events that change the state, which no page could read from the history.
 const CHANGES: usize = 16 * EVENTS;
 /// The number of typed lines that wait for the session, and of requests to its timeline. Further ones wait in the thread.
 const LINES: usize = 256;
@@ -147,7 +147,8 @@ impl Connector {
     pub(crate) fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
         let (own, for_pages) = routing::split(at, event);
         if let Some(event) = for_pages {
-            match self.news.len() < if Snapshot::depends_on(&event.event) { CHANGES } else { EVENTS } {
+            let is_needed = event.answers.is_some() || Snapshot::depends_on(&event.event);
+            match self.news.len() < if is_needed { CHANGES } else { EVENTS } {
                 true => self.tell(News::Event(Box::new(event))),
                 false => self.flags.has_lost.store(true, Ordering::Release),
             }

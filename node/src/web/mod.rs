@@ -1,7 +1,8 @@
 //! The page: a front end in the browser, beside the one at the terminal (`--web`), and for visitors.
 //!
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs [`server`], a state machine
-//! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, `page_socket` speaks
+//! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, with the page's own files
+//! from `site` and those of users by `transfer`. `page_socket` speaks
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
@@ -22,11 +23,14 @@ mod public_url;
 mod recent;
 mod reception;
 mod request;
+mod response;
 mod routing;
 mod server;
+mod site;
 mod snapshot;
 mod thread;
 mod tls;
+mod transfer;
 mod visitor_rules;
 
 use std::io;

@@ -1,21 +1,24 @@
-//! Files that a page uploads or reads, in binary messages on its socket.
+//! Files that a page uploads or reads, over HTTP or in binary messages on its socket.
 //!
 //! A page names no paths. It reads files that the node has offered or received, by their numbers. It uploads into a
 //! directory of its own, and then offers the file by its name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury_cli::private_file;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde_json::json;
 
+use super::page_json;
 use crate::model::{FileReport, FileState, file_name};
 use crate::user_files::explain;
 
-/// Bytes that a page reads at a time.
-const READ: u64 = 256 * 1024;
+/// Bytes that a page reads or uploads at a time.
+pub(super) const PART_MAX: usize = 256 * 1024;
+pub(super) const ABSENT: &str = "this file is not here";
 /// Uploaded files that a page has not offered.
 const UPLOADS_MAX: usize = 100;
 
@@ -35,22 +38,24 @@ enum PageRequest {
     Discard { name: String },
 }
 
-/// The first line of the answer. The content that was read follows it.
-#[derive(Debug, Default, Serialize)]
-struct PageAnswer {
+/// The result of work on the disk.
+#[derive(Debug)]
+pub(super) struct FilePart {
     /// The position after this part.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    at: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<String>,
+    pub(super) end: u64,
+    /// The size of the whole file.
+    pub(super) size: u64,
+    /// What was read.
+    pub(super) content: Vec<u8>,
 }
 
-/// The files that one page has uploaded and not offered, by name.
+/// Exports, and uploads that are not offered yet, by name or id.
 #[derive(Debug)]
 pub(super) struct PageUploads {
-    /// The directory of this page's uploads.
     directory: PathBuf,
     files: BTreeMap<String, PathBuf>,
+    /// Those that have not been used since the last sweep.
+    idle: BTreeSet<String>,
     /// The number of uploads so far. Each has a directory of its own, so that none replaces another.
     count: u64,
 }
@@ -60,8 +65,10 @@ pub(super) struct PageUploads {
 pub(super) enum PageFileTask {
     /// Append to a file that has `at` bytes.
     Append { path: PathBuf, at: u64, bytes: Vec<u8> },
-    /// Read from a position.
-    Read { path: PathBuf, at: u64 },
+    /// The same, but a file of another size stays as it is.
+    Resume { path: PathBuf, at: u64, bytes: Vec<u8> },
+    /// Read up to `len` bytes, and one part at most.
+    Read { path: PathBuf, at: u64, len: u64 },
     /// Find out a file's size.
     Size { path: PathBuf },
     /// Delete an upload that was never offered.
@@ -72,44 +79,56 @@ pub(super) enum PageFileTask {
 
 impl PageUploads {
     pub(super) fn new(directory: PathBuf) -> PageUploads {
-        PageUploads { directory, files: BTreeMap::new(), count: 0 }
+        PageUploads { directory, files: BTreeMap::new(), idle: BTreeSet::new(), count: 0 }
     }
 
     /// Returns what a page's message asks of the disk. `find` returns the path of the file with a number.
     pub(super) fn handle(&mut self, message: &[u8], find: impl Fn(u32) -> Option<PathBuf>) -> PageFileTask {
         let end = message.iter().position(|&byte| byte == b'\n').unwrap_or(message.len());
         let (head, bytes) = (&message[..end], message.get(end + 1..).unwrap_or_default());
-        let absent = "this file is not here";
+        let read = |path, at| PageFileTask::Read { path, at, len: u64::MAX };
         let (task, why) = match serde_json::from_slice(head) {
-            Ok(PageRequest::Read { file, at }) => {
-                (find(file).map(|path| PageFileTask::Read { path, at }), absent)
-            }
-            Ok(PageRequest::Export { name, at }) => (
-                self.files.get(&file_name(&name)).map(|path| PageFileTask::Read { path: path.clone(), at }),
-                absent,
-            ),
-            Ok(PageRequest::Size { file }) => (find(file).map(|path| PageFileTask::Size { path }), absent),
+            Ok(PageRequest::Read { file, at }) => (find(file).map(|path| read(path, at)), ABSENT),
+            Ok(PageRequest::Export { name, at }) => (self.find(&name).map(|path| read(path, at)), ABSENT),
+            Ok(PageRequest::Size { file }) => (find(file).map(|path| PageFileTask::Size { path }), ABSENT),
             Ok(PageRequest::Discard { name }) => {
-                (self.take(Path::new(&name)).map(|path| PageFileTask::Delete { path }), absent)
+                (self.take(Path::new(&name)).map(|path| PageFileTask::Delete { path }), ABSENT)
             }
             Ok(PageRequest::Upload { name, at }) => {
                 let append = |path| PageFileTask::Append { path, at, bytes: bytes.to_vec() };
-                (self.place(&name, at).map(append), "begin the file first, and offer it before many others")
+                let path = if at == 0 { self.place(&name, &name) } else { self.find(&name) };
+                (path.map(append), "begin the file first, and offer it before many others")
             }
             Err(_) => (None, "expected a line with \"upload\", \"read\", \"size\" or \"discard\""),
         };
         task.unwrap_or(PageFileTask::Refuse { why })
     }
 
-    /// Returns the path of an upload. Position 0 begins a new one, or begins it again.
-    fn place(&mut self, name: &str, at: u64) -> Option<PathBuf> {
-        let name = file_name(name);
-        if at == 0 && !self.files.contains_key(&name) && self.files.len() < UPLOADS_MAX {
+    /// Returns the path under a key. A new key gets one with this file name, if there is room.
+    pub(super) fn place(&mut self, key: &str, name: &str) -> Option<PathBuf> {
+        if self.find(key).is_none() && self.files.len() < UPLOADS_MAX {
             self.count += 1;
-            let path = self.directory.join(self.count.to_string()).join(&name);
-            self.files.insert(name.clone(), path);
+            let path = self.directory.join(self.count.to_string()).join(file_name(name));
+            self.files.insert(file_name(key), path);
         }
-        self.files.get(&name).cloned()
+        self.find(key)
+    }
+
+    pub(super) fn find(&mut self, key: &str) -> Option<PathBuf> {
+        let key = file_name(key);
+        self.idle.remove(&key);
+        self.files.get(&key).cloned()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Gives up the files that have not been used since the last call, and returns their paths.
+    pub(super) fn sweep(&mut self) -> Vec<PathBuf> {
+        let abandoned = self.idle.iter().filter_map(|key| self.files.remove(key)).collect();
+        self.idle = self.files.keys().cloned().collect();
+        abandoned
     }
 
     /// Creates a directory for one file that the page will read.
@@ -121,16 +140,17 @@ impl PageUploads {
 
     /// Returns the path for an export, which the page reads by its name.
     pub(super) fn export(&mut self, name: &Path) -> io::Result<PathBuf> {
+        let name = name.to_string_lossy();
         let path = self
-            .place(&name.to_string_lossy(), 0)
-            .ok_or_else(|| io::Error::other("too many exports wait; reload the page"))?;
+            .place(&name, &name)
+            .ok_or_else(|| io::Error::other("too many exports wait; try again in an hour"))?;
         delete(&path);
         path.parent().map_or(Ok(()), private_file::create_dir_all).map(|()| path)
     }
 
-    /// Returns the work that remains when the page is gone.
-    pub(super) fn end(self) -> impl Iterator<Item = PageFileTask> {
-        self.files.into_values().map(|path| PageFileTask::Delete { path })
+    /// Gives up all files, and returns their paths.
+    pub(super) fn end(self) -> Vec<PathBuf> {
+        self.files.into_values().collect()
     }
 
     /// Returns the path of an uploaded file that the page offers now.
@@ -140,32 +160,33 @@ impl PageUploads {
 }
 
 impl PageFileTask {
-    /// Does the work. Returns the answer to the page.
-    pub(super) fn run(self) -> Vec<u8> {
-        let (answer, content) = match self {
-            PageFileTask::Append { path, at, bytes } => {
+    /// Does the work.
+    pub(super) fn run(self) -> io::Result<FilePart> {
+        let size = match self {
+            PageFileTask::Resume { path, at, .. } if size(&path).unwrap_or(0) != at => {
+                size(&path).unwrap_or(0)
+            }
+            PageFileTask::Append { path, at, bytes } | PageFileTask::Resume { path, at, bytes } => {
                 // Without the whole file, its beginning only takes room.
-                (append(&path, at, &bytes).inspect_err(|_| delete(&path)), Vec::new())
+                append(&path, at, &bytes).inspect_err(|_| delete(&path))?
             }
             PageFileTask::Delete { path } => {
                 delete(&path);
-                (Ok(0), Vec::new())
+                0
             }
-            PageFileTask::Read { path, at } => match read(&path, at) {
-                Ok(content) => (Ok(at + content.len() as u64), content),
-                Err(error) => (Err(error), Vec::new()),
-            },
-            PageFileTask::Size { path } => (size(&path), Vec::new()),
-            PageFileTask::Refuse { why } => (Err(io::Error::other(why)), Vec::new()),
+            PageFileTask::Size { path } => size(&path)?,
+            PageFileTask::Read { path, at, len } => return read(&path, at, len),
+            PageFileTask::Refuse { why } => return Err(io::Error::other(why)),
         };
-        let answer = match answer {
-            Ok(at) => PageAnswer { at: Some(at), ..PageAnswer::default() },
-            Err(error) => PageAnswer { error: Some(explain(&error)), ..PageAnswer::default() },
-        };
-        let mut message = serde_json::to_vec(&answer).unwrap_or_default();
-        message.push(b'\n');
-        message.extend(content);
-        message
+        Ok(FilePart { end: size, size, content: Vec::new() })
+    }
+}
+
+/// Returns the answer to a binary message: a line of JSON, and then what was read.
+pub(super) fn message(outcome: io::Result<FilePart>) -> Vec<u8> {
+    match outcome {
+        Ok(part) => [page_json::line_of(&json!({ "at": part.end })), part.content].concat(),
+        Err(error) => page_json::line_of(&json!({ "error": explain(&error) })),
     }
 }
 
@@ -196,14 +217,14 @@ fn size(path: &Path) -> io::Result<u64> {
     if found.is_file() { Ok(found.len()) } else { Err(io::Error::other("it is no file any more")) }
 }
 
-fn read(path: &Path, at: u64) -> io::Result<Vec<u8>> {
+fn read(path: &Path, at: u64, len: u64) -> io::Result<FilePart> {
     // Opening a pipe would wait for ever.
-    size(path)?;
+    let size = size(path)?;
     let mut file = File::open(path)?;
-    file.seek(SeekFrom::Start(at))?;
+    file.seek(SeekFrom::Start(at.min(size)))?;
     let mut content = Vec::new();
-    file.take(READ).read_to_end(&mut content)?;
-    Ok(content)
+    file.take(len.min(PART_MAX as u64)).read_to_end(&mut content)?;
+    Ok(FilePart { end: at + content.len() as u64, size, content })
 }
 
 /// Deletes the uploads of former sessions, except those that others can still get or that are still arriving. These
@@ -238,7 +259,7 @@ mod tests {
     use crate::user_files::ScratchDir;
 
     fn answer(task: PageFileTask) -> String {
-        String::from_utf8(task.run()).unwrap()
+        String::from_utf8(message(task.run())).unwrap()
     }
 
     fn mode(path: &Path) -> u32 {

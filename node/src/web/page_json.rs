@@ -7,21 +7,32 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::page_lines::LineMeaning;
+use super::routing::PageLine;
 use super::snapshot::Snapshot;
 use crate::model::journal_record::HistoryEntry;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
+use crate::model::rows::Key;
 use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
-use crate::timeline::Update;
+use crate::timeline::{Update, lines};
 use crate::ui::json_mode::JsonMode;
 
 /// Fields that json mode does not have.
 type PageFields = Map<String, Value>;
 
 /// Returns the line `ready` for a page, with the fields of `about`.
-pub(super) fn ready(snapshot: &Snapshot, at: u64, event: &SessionEvent, mut about: Value) -> Vec<u8> {
-    (about["users"], about["blocked"]) = (json!(snapshot.users()), json!(snapshot.blocked()));
-    about["unconfirmed"] = snapshot.unconfirmed().map(MessageId::to_string).collect();
+pub(super) fn ready(
+    snapshot: &Snapshot,
+    at: u64,
+    event: &SessionEvent,
+    mut about: Value,
+    is_lean: bool,
+) -> Vec<u8> {
+    if !is_lean {
+        about["users"] = json!(snapshot.users());
+        about["blocked"] = json!(snapshot.blocked());
+        about["unconfirmed"] = snapshot.unconfirmed().map(MessageId::to_string).collect();
+    }
     with_fields(plain(snapshot, at, event), about.as_object().cloned().unwrap_or_default())
 }
 
@@ -41,25 +52,7 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))
         }
-        SessionEvent::Notice { notice: notice @ Notice::People(PeopleNotice::Knock(_, _, name)), .. } => [
-            ("standing".to_owned(), json!(snapshot.standing(notice))),
-            ("display_name".to_owned(), json!(name)),
-        ]
-        .into_iter()
-        .collect(),
-        SessionEvent::Notice {
-            notice: notice @ Notice::People(PeopleNotice::KnockAgain(.., name, seat)),
-            ..
-        } => PageFields::from_iter([
-            ("standing".to_owned(), json!(snapshot.standing(notice))),
-            ("display_name".to_owned(), json!(name)),
-            ("seat".to_owned(), json!(seat)),
-        ]),
-        SessionEvent::Notice { re: None, notice } => snapshot
-            .standing(notice)
-            .map(|number| ("standing".to_owned(), json!(number)))
-            .into_iter()
-            .collect(),
+        SessionEvent::Notice { notice, .. } => about_notice(snapshot, event, notice),
         _ => return line,
     };
     with_fields(line, fields)
@@ -88,15 +81,56 @@ pub(super) fn over(at: u64, number: u64) -> Vec<u8> {
 
 /// Returns the line that says what a typed line means. The node's answer follows it.
 pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
-    let line = |meaning: &str| line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning }));
-    match meaning {
-        LineMeaning::Text(text) => {
-            let fields = [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect();
-            with_fields(line("text"), fields)
+    let line = line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning.as_str() }));
+    let LineMeaning::Text(text) = meaning else { return line };
+    with_fields(line, [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect())
+}
+
+/// The same for a line with an id. `first` is the attempt that was executed.
+pub(super) fn understood_once(at: u64, re: u64, meaning: &str, first: PageLine, mark: u64) -> Vec<u8> {
+    let key = Key::Typed(first.number());
+    line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning, "key": key, "mark": mark }))
+}
+
+/// Returns the answer to a repeated line that the ledger may have forgotten.
+pub(super) fn unsure(at: u64, re: u64) -> Vec<u8> {
+    let text = "Decury has restarted or was out of reach for long, so this may not have been done; check, and try again";
+    line_of(&json!({ "event": "error", "at": at, "re": re, "code": "unsure", "text": text }))
+}
+
+/// Makes the line of an event the answer to a page's line.
+pub(super) fn answering(line: &[u8], re: u64) -> Vec<u8> {
+    with_fields(line.to_vec(), PageFields::from_iter([("re".to_owned(), json!(re))]))
+}
+
+/// Whether a page needs an event beside the timeline: to show it in passing, or to notify the user.
+pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
+    use SessionEvent::{Bye, Error, Left, Message, Notice, Private};
+    match event {
+        Message { message, text, .. } => {
+            Me::new(snapshot.me(), snapshot.names()).is_mentioned(message.from, text)
         }
-        LineMeaning::Change => line("change"),
-        LineMeaning::Command => line("command"),
+        _ => matches!(event, Bye { .. } | Error { .. } | Left { .. } | Notice { .. } | Private { .. }),
     }
+}
+
+fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> PageFields {
+    let mut fields = PageFields::new();
+    if let SessionEvent::Notice { re: None, .. } = event
+        && let Some(number) = snapshot.standing(notice)
+    {
+        fields.insert("standing".to_owned(), json!(number));
+    }
+    if !lines::of(event, snapshot.names()).is_empty() {
+        fields.insert("logged".to_owned(), json!(true));
+    }
+    if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {
+        fields.insert("display_name".to_owned(), json!(name));
+    }
+    if let Notice::People(PeopleNotice::KnockAgain(.., seat)) = notice {
+        fields.insert("seat".to_owned(), json!(seat));
+    }
+    fields
 }
 
 fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text) -> PageFields {

@@ -34,6 +34,16 @@ pub(super) enum LineMeaning {
     Command,
 }
 
+impl LineMeaning {
+    pub(super) fn as_str(&self) -> &'static str {
+        match self {
+            LineMeaning::Text(_) => "text",
+            LineMeaning::Change => "change",
+            LineMeaning::Command => "command",
+        }
+    }
+}
+
 /// A message in JSON. It has one of `typed`, `offer`, `fetch` and `read`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
@@ -61,6 +71,25 @@ struct PageInput {
 pub(super) struct Envelope {
     /// A request to the timeline, which is no line.
     pub(super) timeline: Option<Request>,
+    /// Makes `line` run once, however often it is sent.
+    pub(super) id: Option<LineId>,
+    pub(super) line: Option<String>,
+    /// The ledger's mark at the first attempt, if this is a later one.
+    pub(super) mark: Option<u64>,
+}
+
+/// The name that a page has given a line: 1 to 32 letters and digits.
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct LineId(pub(super) String);
+
+impl TryFrom<String> for LineId {
+    type Error = &'static str;
+
+    fn try_from(id: String) -> Result<LineId, &'static str> {
+        let is_valid = (1..=32).contains(&id.len()) && id.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        is_valid.then_some(LineId(id)).ok_or("an id has 1 to 32 letters and digits")
+    }
 }
 
 /// Returns the command of a message, and its meaning if a person has typed it. An empty line has none.

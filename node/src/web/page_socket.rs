@@ -8,14 +8,18 @@ use tungstenite::protocol::frame::coding::CloseCode;
 use tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tungstenite::{Error, Message, WebSocket};
 
+use super::page_files::PART_MAX;
+use super::request::SocketOptions;
+
 /// The longest message from a page: a part of a file, with the line before it. A longer one ends the socket.
 pub(super) const PAGE_MESSAGE_MAX: usize = PART_MAX + 1024;
-/// The longest part of a file.
-const PART_MAX: usize = 256 * 1024;
 
 /// A WebSocket to a page.
 #[derive(Debug)]
-pub(super) struct PageSocket(WebSocket<SocketBytes>);
+pub(super) struct PageSocket {
+    inner: WebSocket<SocketBytes>,
+    pub(super) options: SocketOptions,
+}
 
 /// The bytes on both sides of the protocol.
 #[derive(Debug, Default)]
@@ -47,18 +51,19 @@ impl PageSocket {
             .read_buffer_size(4 * 1024)
             .max_message_size(Some(PAGE_MESSAGE_MAX))
             .max_frame_size(Some(PAGE_MESSAGE_MAX));
-        PageSocket(WebSocket::from_raw_socket(SocketBytes::default(), role, Some(config)))
+        let inner = WebSocket::from_raw_socket(SocketBytes::default(), role, Some(config));
+        PageSocket { inner, options: SocketOptions::default() }
     }
 
     /// Takes bytes that have arrived.
     pub(super) fn handle_bytes(&mut self, bytes: &[u8]) {
-        self.0.get_mut().arrived.extend(bytes);
+        self.inner.get_mut().arrived.extend(bytes);
     }
 
     /// Returns the next message that has arrived.
     pub(super) fn poll(&mut self) -> Heard {
         loop {
-            match self.0.read() {
+            match self.inner.read() {
                 Ok(Message::Text(text)) => return Heard::Text(text.as_str().to_owned()),
                 Ok(Message::Binary(bytes)) => return Heard::Bytes(bytes.into()),
                 Ok(Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_)) => {}
@@ -74,23 +79,23 @@ impl PageSocket {
 
     /// Sends text. After the end it is dropped.
     pub(super) fn send(&mut self, text: String) {
-        _ = self.0.send(Message::text(text));
+        _ = self.inner.send(Message::text(text));
     }
 
     /// Sends bytes. After the end they are dropped.
     pub(super) fn send_bytes(&mut self, bytes: Vec<u8>) {
-        _ = self.0.send(Message::binary(bytes));
+        _ = self.inner.send(Message::binary(bytes));
     }
 
     /// Says why the server closes the socket.
     pub(super) fn close(&mut self, code: CloseCode, reason: &'static str) {
-        _ = self.0.close(Some(CloseFrame { code, reason: reason.into() }));
-        _ = self.0.flush();
+        _ = self.inner.close(Some(CloseFrame { code, reason: reason.into() }));
+        _ = self.inner.flush();
     }
 
     /// Returns the bytes to write.
     pub(super) fn take_bytes(&mut self) -> Vec<u8> {
-        std::mem::take(&mut self.0.get_mut().leaving)
+        std::mem::take(&mut self.inner.get_mut().leaving)
     }
 }
 

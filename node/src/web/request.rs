@@ -1,161 +1,200 @@
-//! HTTP (RFC 9110 and 9112): understands a browser's request, and writes the answer.
+//! HTTP (RFC 9110 and 9112): understands a browser's request, and answers those for the page's own files.
 
-use jiff::Timestamp;
-use jiff::fmt::rfc2822::DateTimePrinter;
 use tungstenite::error::{Error, ProtocolError};
 use tungstenite::handshake::machine::TryParse as _;
 use tungstenite::handshake::server::{Request, create_response, write_response};
 use tungstenite::http::Uri;
 
 use super::access::Access;
-use super::files::PageFile;
+use super::response::HttpResponse;
+use super::site::{INDEX, Site, SiteFile};
+use super::transfer::{Resource, Transfer};
 
-/// The longest request in bytes. A browser also sends the cookies of all other programs at the same host.
+/// The longest request in bytes, without its content. A browser also sends the cookies of all other programs at the same host.
 pub(super) const REQUEST_MAX: usize = 64 * 1024;
 /// The largest number of headers.
 const HEADERS_MAX: usize = 100;
 
-/// The path of the socket.
-const SOCKET: &str = "/socket";
-
-/// Headers of every answer.
-///
-/// The browser must load nothing from elsewhere, run no script inside the page's text, tell no other site about the
-/// page, and never show it inside another page.
-const HEADERS: &str = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; \
-    img-src 'self' blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n\
-    Cross-Origin-Opener-Policy: same-origin\r\n\
-    Cross-Origin-Resource-Policy: same-origin\r\n\
-    Referrer-Policy: no-referrer\r\n\
-    X-Content-Type-Options: nosniff\r\n\
-    Cache-Control: no-store\r\n\
-    Connection: close\r\n";
-
-/// Returns the file of a page at a path.
-type FindFile = fn(&str) -> Option<&'static PageFile>;
-
-/// The answer to a request.
+/// What follows from a request.
 #[derive(Debug)]
 pub(super) enum HttpAnswer {
-    /// The request is not complete yet.
+    /// Its headers are not complete yet.
     Later,
-    /// These bytes, after which the connection closes.
-    Whole(Vec<u8>),
+    Whole(HttpResponse),
     /// These bytes, after which the connection is a WebSocket that has already received the rest of `request`.
-    Socket { response: Vec<u8>, request_len: usize },
+    Socket {
+        response: Vec<u8>,
+        request_len: usize,
+        options: SocketOptions,
+    },
+    /// It is about a user's file. Its secret is not checked yet.
+    Transfer(Transfer),
 }
 
-/// An answer after which the connection closes.
-#[derive(Debug)]
-struct HttpResponse {
-    status: &'static str,
-    /// Further headers, each with its line end.
-    headers: String,
-    /// The content's media type.
-    kind: &'static str,
-    content: &'static str,
+/// The words in the query of a socket's address.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct SocketOptions {
+    /// The page draws the timeline, and needs no events that repeat it.
+    pub(super) is_lean: bool,
 }
 
-/// Answers a request, as far as it has arrived. `unix_us` is the time in microseconds since 1970.
-pub(super) fn answer(access: &Access, find: FindFile, unix_us: u64, bytes: &[u8]) -> HttpAnswer {
+/// A request up to the end of its headers.
+pub(super) struct Head<'a> {
+    request: &'a httparse::Request<'a, 'a>,
+    pub(super) method: &'a str,
+    /// Its length in bytes.
+    pub(super) len: usize,
+}
+
+impl Head<'_> {
+    pub(super) fn values(&self, name: &str) -> Vec<&str> {
+        let named = self.request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
+        named.map(|header| str::from_utf8(header.value).unwrap_or_default().trim()).collect()
+    }
+
+    /// Whether a header's list has this element.
+    pub(super) fn lists(&self, name: &str, element: &str) -> bool {
+        let mut elements = self.values(name).into_iter().flat_map(|list| list.split(','));
+        elements.any(|it| it.trim().eq_ignore_ascii_case(element))
+    }
+
+    /// Returns the length of the content, unless it is unknown or ambiguous.
+    pub(super) fn content_len(&self) -> Option<usize> {
+        match self.values("content-length")[..] {
+            _ if !self.values("transfer-encoding").is_empty() => None,
+            [] => Some(0),
+            [len] => len.parse().ok(),
+            _ => None,
+        }
+    }
+}
+
+/// Answers a request, as far as it has arrived.
+pub(super) fn answer(access: &Access, site: &Site, bytes: &[u8]) -> HttpAnswer {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
     let mut request = httparse::Request::new(&mut headers);
-    let response = match request.parse(bytes) {
-        Ok(httparse::Status::Complete(request_len)) => match route(access, find, &request) {
-            Some(response) => response,
-            None => match upgrade(bytes) {
-                Ok(response) => return HttpAnswer::Socket { response, request_len },
-                Err(response) => response,
-            },
-        },
-        Ok(httparse::Status::Partial) if bytes.len() < REQUEST_MAX => return HttpAnswer::Later,
-        Ok(httparse::Status::Partial) | Err(httparse::Error::TooManyHeaders) => {
-            plain("431 Request Header Fields Too Large", "The request is too long.")
+    let mut answer = match request.parse(&bytes[..bytes.len().min(REQUEST_MAX)]) {
+        Ok(httparse::Status::Complete(len)) => {
+            let head = Head { request: &request, method: request.method.unwrap_or_default(), len };
+            route(access, site, &head, bytes)
         }
-        Err(httparse::Error::Version) => plain("505 HTTP Version Not Supported", "Decury speaks HTTP/1.1."),
+        Ok(httparse::Status::Partial) if bytes.len() < REQUEST_MAX => HttpAnswer::Later,
+        Ok(httparse::Status::Partial) | Err(httparse::Error::TooManyHeaders) => {
+            refuse("431 Request Header Fields Too Large", "The request is too long.")
+        }
+        Err(httparse::Error::Version) => refuse("505 HTTP Version Not Supported", "Decury speaks HTTP/1.1."),
         Err(_) => not_understood(),
     };
-    HttpAnswer::Whole(response.encode(unix_us, request.method != Some("HEAD")))
+    if let HttpAnswer::Whole(response) = &mut answer {
+        response.is_head |= request.method == Some("HEAD");
+    }
+    answer
 }
 
-/// Returns the answer to a complete request, or `None` if it may become a socket.
-fn route(access: &Access, find: FindFile, request: &httparse::Request<'_, '_>) -> Option<HttpResponse> {
-    let values = |name: &str| -> Vec<&str> {
-        let named = request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
-        named.map(|header| str::from_utf8(header.value).unwrap_or_default().trim()).collect()
-    };
-    let Some(target) = request.path.and_then(|path| path.parse::<Uri>().ok()) else {
-        return Some(not_understood());
+fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAnswer {
+    let Some(target) = head.request.path.and_then(|path| path.parse::<Uri>().ok()) else {
+        return not_understood();
     };
     // No browser leaves out the host, so a request without one comes from no other site.
-    let host = match values("host")[..] {
-        [] if request.version == Some(0) => None,
+    let host = match head.values("host")[..] {
+        [] if head.request.version == Some(0) => None,
         [host] => Some(host),
-        _ => return Some(plain("400 Bad Request", "A request needs exactly one Host header.")),
+        _ => return refuse("400 Bad Request", "A request needs exactly one Host header."),
     };
     let host = target.authority().map(|authority| authority.as_str()).or(host);
     if host.is_some_and(|host| !access.allows_host(host)) {
         let advice =
             "Open the page at the address that Decury has printed. Behind a proxy, start it with --web-url.";
-        return Some(plain("403 Forbidden", advice));
+        return refuse("403 Forbidden", advice);
     }
-    if !matches!(request.method, Some("GET" | "HEAD")) {
-        let headers = "Allow: GET, HEAD\r\n".to_owned();
-        return Some(HttpResponse {
-            headers,
-            ..plain("405 Method Not Allowed", "The page can only be read.")
-        });
-    }
-    let is_own = |origin: &str| host.is_some_and(|host| access.allows_origin(origin, host));
-    let exists = |path: &&str| matches!(*path, "" | SOCKET) || find(path).is_some();
-    Some(match access.paths(target.path()).find(exists) {
-        Some(SOCKET) if matches!(values("origin")[..], [origin] if is_own(origin)) => return None,
-        Some(SOCKET) => plain("403 Forbidden", "Only Decury's own page may connect here."),
-        // The page names its files relative to a path that ends with a slash.
-        Some("") => {
-            let headers = format!("Location: {}/\r\n", target.path());
-            HttpResponse { headers, ..plain("307 Temporary Redirect", "") }
+    let origins = head.values("origin");
+    let is_own = matches!((&origins[..], host), ([origin], Some(host)) if access.allows_origin(origin, host));
+    let foreign = || refuse("403 Forbidden", "Only Decury's own page may connect here.");
+    if let Some(resource) = access.paths(target.path()).find_map(Resource::at) {
+        // A browser names no origin when a page reads from its own.
+        if !is_own && !origins.is_empty() {
+            return foreign();
         }
-        path => match path.and_then(find) {
-            Some(file) => HttpResponse { kind: file.kind, ..plain("200 OK", file.text) },
-            None => plain("404 Not Found", "There is nothing at this address."),
-        },
-    })
+        return Transfer::new(resource, head).map_or_else(HttpAnswer::Whole, HttpAnswer::Transfer);
+    }
+    if !matches!(head.method, "GET" | "HEAD") {
+        let response = HttpResponse::plain("405 Method Not Allowed", "The page can only be read.");
+        return HttpAnswer::Whole(response.header("Allow", "GET, HEAD"));
+    }
+    for path in access.paths(target.path()) {
+        if path == "/socket" {
+            return if is_own { upgrade(bytes) } else { foreign() };
+        }
+        // The page names its files relative to a path that ends with a slash.
+        if path.is_empty() {
+            let response = HttpResponse::plain("307 Temporary Redirect", "");
+            return HttpAnswer::Whole(response.header("Location", format!("{}/", target.path())));
+        }
+        if let Some((file, is_versioned)) = site.find(path) {
+            let mut response = serve(site, file, head);
+            if is_versioned {
+                response.cache_control = "max-age=31536000, immutable";
+            } else {
+                response.cache_control = "no-cache";
+                response = as_page(response, site, file, &access.socket_sources(host));
+            }
+            // Only for a client that asks for it, and that sends one request at a time.
+            let is_alone = head.content_len() == Some(0) && bytes.len() == head.len;
+            response.keeps_alive = is_alone && head.lists("connection", "keep-alive");
+            return HttpAnswer::Whole(response);
+        }
+    }
+    HttpAnswer::Whole(not_found())
 }
 
-/// Returns the bytes that accept a WebSocket.
-fn upgrade(bytes: &[u8]) -> Result<Vec<u8>, HttpResponse> {
+fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
+    let tag = format!("W/\"{}\"", site.version);
+    let is_cached = head.lists("if-none-match", &tag);
+    let status = if is_cached { "304 Not Modified" } else { "200 OK" };
+    let mut response = HttpResponse::new(status, file.media_type(), file.content.clone());
+    response.is_head = is_cached;
+    response.header("ETag", tag)
+}
+
+/// Adds the rules for the page and its service worker: the browser must load nothing from elsewhere, run no script inside
+/// the page's text but the loader, tell no other site about the page, and never show it inside another one.
+fn as_page(mut response: HttpResponse, site: &Site, file: &SiteFile, sockets: &str) -> HttpResponse {
+    let loader = if file.name == INDEX { format!(" 'sha256-{}'", site.loader_hash) } else { String::new() };
+    response.policy = format!(
+        "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; \
+         connect-src 'self'{sockets}; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
+         frame-ancestors 'none'"
+    );
+    response.header("Cross-Origin-Opener-Policy", "same-origin").header("Referrer-Policy", "no-referrer")
+}
+
+/// Accepts a WebSocket.
+fn upgrade(bytes: &[u8]) -> HttpAnswer {
     let other = || {
-        plain("400 Bad Request", "This address is for Decury's own page. A proxy must pass WebSockets on.")
+        refuse("400 Bad Request", "This address is for Decury's own page. A proxy must pass WebSockets on.")
     };
-    let (_, request) = Request::try_parse(bytes).ok().flatten().ok_or_else(other)?;
+    let Ok(Some((request_len, request))) = Request::try_parse(bytes) else { return other() };
+    let has = |word| request.uri().query().is_some_and(|query| query.split('&').any(|it| it == word));
+    let options = SocketOptions { is_lean: has("lean") };
     let mut response = Vec::new();
     match create_response(&request).and_then(|accepted| write_response(&mut response, &accepted)) {
-        Ok(()) => Ok(response),
+        Ok(()) => HttpAnswer::Socket { response, request_len, options },
         Err(Error::Protocol(ProtocolError::MissingSecWebSocketVersionHeader)) => {
-            let headers = "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n".to_owned();
-            Err(HttpResponse { headers, ..plain("426 Upgrade Required", "Decury speaks WebSocket 13.") })
+            let response = HttpResponse::plain("426 Upgrade Required", "Decury speaks WebSocket 13.");
+            HttpAnswer::Whole(response.header("Upgrade", "websocket").header("Sec-WebSocket-Version", 13))
         }
-        Err(_) => Err(other()),
+        Err(_) => other(),
     }
 }
 
-fn not_understood() -> HttpResponse {
-    plain("400 Bad Request", "Decury did not understand this request.")
+pub(super) fn not_found() -> HttpResponse {
+    HttpResponse::plain("404 Not Found", "There is nothing at this address.")
 }
 
-fn plain(status: &'static str, content: &'static str) -> HttpResponse {
-    HttpResponse { status, headers: String::new(), kind: "text/plain; charset=utf-8", content }
+fn not_understood() -> HttpAnswer {
+    refuse("400 Bad Request", "Decury did not understand this request.")
 }
 
-impl HttpResponse {
-    fn encode(self, unix_us: u64, has_content: bool) -> Vec<u8> {
-        let HttpResponse { status, headers, kind, content } = self;
-        let date = Timestamp::from_microsecond(unix_us.cast_signed())
-            .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
-        let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
-        let (len, content) = (content.len(), if has_content { content } else { "" });
-        let about = format!("Content-Type: {kind}\r\nContent-Length: {len}\r\n");
-        format!("HTTP/1.1 {status}\r\n{date}{about}{headers}{HEADERS}\r\n{content}").into_bytes()
-    }
+fn refuse(status: &'static str, text: &str) -> HttpAnswer {
+    HttpAnswer::Whole(HttpResponse::plain(status, text))
 }

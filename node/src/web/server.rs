@@ -1,16 +1,19 @@
 //! Serves the page to browsers, without I/O: bytes and events go in, bytes and typed lines come out.
 //!
-//! A connection begins with a request. It gets a file, or becomes a socket. The first message on a socket must be the
+//! A connection begins with a request. It gets files (`http`), or becomes a socket. The first message on a socket must be the
 //! page's secret. From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
 //! and sends lines (`page_lines`). Binary messages carry files (`page_files`).
 //!
 //! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`).
 
 mod door;
+mod http;
+mod ledger;
 mod quota;
 mod seat;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -22,21 +25,20 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::access::Access;
-use super::files;
-use super::page_files::{PageFileTask, PageUploads};
+use super::page_files::{self, FilePart, PageFileTask, PageUploads};
 use super::page_json;
-use super::page_lines::{self, Envelope, PagePlaces};
+use super::page_lines::Envelope;
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
-use super::request::{self, HttpAnswer};
 use super::routing::{self, PageEvent, PageLine};
 use super::snapshot::Snapshot;
 use crate::model::{InputLine, SessionEvent};
 use crate::timeline::{Request, ScreenId, Update};
+use http::Browser;
 use seat::Seat;
 pub(crate) use seat::{HOST, PageDirectories, SeatId, VISITOR_HISTORY};
 
-/// The largest number of connections. A browser opens one for each file, and one for the socket.
+/// The largest number of connections. A browser opens up to six for files, and one for the socket.
 const CONNECTIONS_MAX: usize = 192;
 /// The largest number of connected pages of the host.
 const PAGES_MAX: usize = 16;
@@ -52,6 +54,10 @@ const ADMIT_WITHIN: Duration = Duration::from_secs(5);
 const LINES_MAX: usize = 1_024;
 /// The number of requests about files that may wait for the disk. A page waits for each answer.
 const FILE_TASKS_MAX: usize = CONNECTIONS_MAX / 2;
+/// An upload or export that rests for one whole such period is deleted.
+const SWEEP_EVERY: Duration = Duration::from_secs(30 * 60);
+/// Stands for the connection of a task that no one waits for. Accepted ones have odd numbers.
+const NO_STREAM: StreamId = StreamId(0);
 
 /// The server of the page.
 #[derive(Debug)]
@@ -68,16 +74,13 @@ pub(super) struct PageServer {
     local: BTreeSet<StreamId>,
     /// The time in microseconds since 1970.
     unix_us: u64,
+    sweep_at: Instant,
 }
 
 /// The other end of a connection.
 #[derive(Debug)]
 enum Connection {
-    /// A browser that has not completed its request.
-    Browser {
-        request: Vec<u8>,
-        until: Instant,
-    },
+    Browser(Browser),
     /// A socket that has not named the secret.
     Stranger {
         socket: PageSocket,
@@ -100,6 +103,8 @@ struct Page {
     seat: SeatId,
     /// Whether it has come in with the link.
     is_linked: bool,
+    /// Whether it is the host's, in a browser on this computer. Behind a proxy, that is unknown.
+    is_local: bool,
     /// Whether the timeline knows it.
     is_subscribed: bool,
     number: u64,
@@ -112,11 +117,36 @@ struct Page {
     uploads: PageUploads,
 }
 
+impl Page {
+    fn next_line(&mut self) -> PageLine {
+        self.typed += 1;
+        PageLine { page: self.number, line: self.typed }
+    }
+
+    /// Puts the unsent lines into one message.
+    fn flush(&mut self) {
+        if !self.unsent.is_empty() {
+            self.socket.send(String::from_utf8(std::mem::take(&mut self.unsent)).unwrap_or_default());
+        }
+    }
+}
+
 impl PageServer {
     /// Creates a server without users.
     pub(super) fn new(access: Access, reception: Reception) -> PageServer {
         let (connections, seats, actions, file_tasks, local) = Default::default();
-        PageServer { access, reception, connections, seats, actions, file_tasks, pages: 0, local, unix_us: 0 }
+        PageServer {
+            access,
+            reception,
+            connections,
+            seats,
+            actions,
+            file_tasks,
+            pages: 0,
+            local,
+            unix_us: 0,
+            sweep_at: Instant::ZERO,
+        }
     }
 
     /// Returns who may come in from the network.
@@ -135,7 +165,7 @@ impl PageServer {
         let groups = seat.map(|name| self.register().groups_of(name));
         if groups.as_ref().is_none_or(|groups| !groups.is_empty()) {
             self.disconnect(seat);
-            self.seats.insert(seat, Seat::new(snapshot, directories, groups));
+            self.seats.insert(seat, Seat::new(snapshot, directories, groups, self.unix_us));
             seat.into_iter().for_each(|name| self.let_in(now, name));
         }
     }
@@ -148,32 +178,48 @@ impl PageServer {
     ) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
         seat.quota.handle_event(&event, answers);
-        let (over, mut line) = (seat.snapshot.apply(at, &event, is_answer), None);
-        let ready =
-            matches!(event, SessionEvent::Ready { .. }).then(|| self.streams(|it| it.seat() == Some(id)));
-        let abouts: BTreeMap<_, _> =
-            ready.into_iter().flatten().map(|stream| (stream, self.about(id, stream))).collect();
-        let pages = self
-            .connections
-            .iter_mut()
-            .filter_map(|(stream, connection)| Some((stream, connection.as_page()?)));
-        for (stream, page) in pages.filter(|(_, page)| page.seat == id) {
-            let seat = &self.seats[&id];
-            page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
-            match (answers.filter(|answers| answers.page == page.number), abouts.get(stream)) {
-                (Some(answers), _) => {
-                    let mut event = event.clone();
-                    routing::answer(&mut event, answers.line);
-                    page.unsent.extend(seat.line(at, &event));
-                }
-                (None, Some(about)) => page.unsent.extend(seat.beginning(about)),
-                (None, None) if !is_answer => {
-                    page.unsent.extend(&*line.get_or_insert_with(|| seat.line(at, &event)))
-                }
-                (None, None) => {}
+        let over = seat.snapshot.apply(at, &event, is_answer);
+        if matches!(event, SessionEvent::Ready { .. }) {
+            for stream in self.streams(|it| it.seat() == Some(id)) {
+                self.greet(stream);
+            }
+            return;
+        }
+        let mut line = None;
+        let mut askers = Vec::from_iter(answers);
+        if let Some(answers) = answers {
+            askers.extend(seat.ledger.answer(answers, line.insert(seat.line(at, &event)), is_answer));
+        }
+        for page in
+            self.connections.values_mut().filter_map(Connection::as_page).filter(|page| page.seat == id)
+        {
+            let is_lean = page.socket.options.is_lean;
+            if !is_lean {
+                page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
+            }
+            let mut has_asked = false;
+            for asker in askers.iter().filter(|asker| asker.page == page.number) {
+                let mut event = event.clone();
+                routing::answer(&mut event, asker.line);
+                page.unsent.extend(seat.line(at, &event));
+                has_asked = true;
+            }
+            if !has_asked && !is_answer && (!is_lean || page_json::is_for_lean(&seat.snapshot, &event)) {
+                page.unsent.extend(&*line.get_or_insert_with(|| seat.line(at, &event)));
             }
         }
         self.watch(id, &event, is_typed);
+    }
+
+    /// Sends a page its first lines, if its session is ready.
+    fn greet(&mut self, stream: StreamId) {
+        let Some(Connection::Page(page)) = self.connections.get(&stream) else { return };
+        let about = self.about(page.seat, page.is_local);
+        if let Some(Connection::Page(page)) = self.connections.get_mut(&stream)
+            && let Some(seat) = self.seats.get(&page.seat)
+        {
+            page.unsent.extend(seat.beginning(about, page.socket.options.is_lean));
+        }
     }
 
     /// Returns the next line for a session.
@@ -209,21 +255,22 @@ impl PageServer {
     }
 
     /// Sends a page the answer to a request about a file.
-    pub(super) fn handle_file_answer(&mut self, stream: StreamId, answer: Vec<u8>) {
-        if let Some(page) = self.connections.get_mut(&stream).and_then(Connection::as_page) {
-            page.socket.send_bytes(answer);
-            self.actions.extend(write(stream, page.socket.take_bytes()));
+    pub(super) fn handle_file_answer(&mut self, stream: StreamId, outcome: io::Result<FilePart>) {
+        match self.connections.get_mut(&stream) {
+            Some(Connection::Page(page)) => page.socket.send_bytes(page_files::message(outcome)),
+            Some(Connection::Browser(Browser { transfer: Some(transfer), .. })) => {
+                let response = transfer.response(outcome);
+                self.respond(stream, response);
+            }
+            _ => {}
         }
     }
 
     /// Sends each page the lines that it has not received.
     pub(super) fn flush(&mut self) {
         for (&stream, connection) in &mut self.connections {
-            if let Connection::Page(page) = connection
-                && !page.unsent.is_empty()
-            {
-                let text = String::from_utf8(std::mem::take(&mut page.unsent)).unwrap_or_default();
-                page.socket.send(text);
+            if let Connection::Page(page) = connection {
+                page.flush();
                 self.actions.extend(write(stream, page.socket.take_bytes()));
             }
         }
@@ -258,14 +305,6 @@ impl PageServer {
         self.streams(matches).into_iter().for_each(|stream| self.close(stream, code, reason));
     }
 
-    /// Whether a page's browser is on this computer. Behind a proxy, that is unknown.
-    fn is_local(&self, stream: StreamId) -> bool {
-        let is_own = |connection: &Connection| !matches!(connection, Connection::Page(page) if page.is_linked || page.seat != HOST);
-        self.local.contains(&stream)
-            && !self.access.is_public()
-            && self.connections.get(&stream).is_some_and(is_own)
-    }
-
     /// Closes a socket, and says why.
     fn close(&mut self, stream: StreamId, code: CloseCode, reason: &'static str) {
         log::debug!("closing a connection to the page: {reason}");
@@ -287,33 +326,24 @@ impl PageServer {
 
     fn remove(&mut self, stream: StreamId) {
         self.local.remove(&stream);
-        if let Some(Connection::Page(page)) = self.connections.remove(&stream) {
-            if let Some(seat) = self.seats.get_mut(&page.seat) {
-                seat.quota.forget_page(page.number);
-                if page.is_subscribed {
-                    seat.requests.push_back((page.number, Request::Close));
-                }
-            }
-            self.file_tasks.extend(page.uploads.end().map(|task| (stream, task)));
+        let Some(Connection::Page(page)) = self.connections.remove(&stream) else { return };
+        let Some(seat) = self.seats.get_mut(&page.seat) else { return };
+        if page.is_subscribed {
+            seat.requests.push_back((page.number, Request::Close));
+        }
+        for path in page.uploads.end() {
+            self.file_tasks.push_back((stream, seat.allow_task(PageFileTask::Delete { path })));
         }
     }
 
-    /// Answers a browser's request, as far as it has arrived. Returns whether the connection is a socket now.
-    fn handle_http(&mut self, now: Instant, stream: StreamId, request: &[u8]) -> bool {
-        match request::answer(&self.access, files::find, self.unix_us, request) {
-            HttpAnswer::Later => return false,
-            HttpAnswer::Whole(response) => {
-                self.actions.extend(write(stream, response));
-                self.forget(stream);
-            }
-            HttpAnswer::Socket { response, request_len } => {
-                let mut socket = PageSocket::new();
-                socket.handle_bytes(&request[request_len..]);
-                self.actions.extend(write(stream, response));
-                self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
+    /// Deletes the uploads and exports that pages have abandoned.
+    fn sweep(&mut self, now: Instant) {
+        self.sweep_at = now + SWEEP_EVERY;
+        for seat in self.seats.values_mut() {
+            for path in seat.uploads.sweep() {
+                self.file_tasks.push_back((NO_STREAM, seat.allow_task(PageFileTask::Delete { path })));
             }
         }
-        true
     }
 
     /// Handles the messages that have arrived on a socket.
@@ -329,7 +359,6 @@ impl PageServer {
     }
 
     fn handle_text(&mut self, now: Instant, stream: StreamId, text: &str) {
-        let is_local = self.is_local(stream);
         let page = match self.connections.get_mut(&stream) {
             Some(Connection::Page(page)) => page,
             Some(Connection::Caller { .. }) if text == PING => {
@@ -356,22 +385,16 @@ impl PageServer {
         if text == PING {
             return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
         }
-        if let Some(request) = envelope.timeline {
-            page.is_subscribed = true;
-            return seat.requests.push_back((page.number, request));
+        match envelope {
+            Envelope { timeline: Some(request), .. } => {
+                page.is_subscribed = true;
+                seat.requests.push_back((page.number, request));
+            }
+            Envelope { id: Some(id), line: Some(line), mark, .. } => {
+                seat.handle_line_once(self.unix_us, page, &line, id, mark)
+            }
+            _ => seat.handle_line(self.unix_us, page, text),
         }
-        page.typed += 1;
-        let line = PageLine { page: page.number, line: page.typed };
-        let places = PagePlaces {
-            uploads: &mut page.uploads,
-            downloads: is_local.then_some(seat.directories.downloads),
-        };
-        let Some((command, meaning)) = page_lines::read(text, places, seat.snapshot.names()) else { return };
-        page.unsent.extend(
-            meaning.iter().flat_map(|meaning| page_json::understood(self.unix_us, line.line, meaning)),
-        );
-        let command = seat.allow(line, command);
-        seat.lines.push_back(InputLine { re: Some(line.number()), command });
     }
 
     fn handle_file_request(&mut self, stream: StreamId, message: &[u8]) {
@@ -384,7 +407,7 @@ impl PageServer {
             return self.close(stream, CloseCode::Policy, "too many requests about files at once");
         }
         let task = page.uploads.handle(message, |file| seat.snapshot.path_of(file));
-        self.file_tasks.push_back((stream, seat.allow_task(page.number, task)));
+        self.file_tasks.push_back((stream, seat.allow_task(task)));
     }
 
     /// Makes a socket a page of this user.
@@ -408,28 +431,22 @@ impl PageServer {
             && let Some(user) = self.seats.get(&seat)
         {
             self.pages += 1;
-            let mut uploads = user.directories.uploads.clone().into_os_string();
-            uploads.push(self.pages.to_string());
-            let (allowance, uploads) = (Allowance::for_requests(now), PageUploads::new(uploads.into()));
+            let is_own = seat == HOST && !is_linked;
             let page = Page {
                 socket,
                 seat,
                 is_linked,
+                is_local: is_own && self.local.contains(&stream) && !self.access.is_public(),
                 is_subscribed: false,
                 number: (self.pages - 1) % routing::LAST_PAGE + 1,
                 heard_at: now,
                 typed: 0,
-                allowance,
+                allowance: Allowance::for_requests(now),
                 unsent: Vec::new(),
-                uploads,
+                uploads: user.directories.uploads_of(self.pages),
             };
             self.connections.insert(stream, Connection::Page(page));
-            let beginning = user.beginning(&self.about(seat, stream));
-            self.connections
-                .get_mut(&stream)
-                .and_then(Connection::as_page)
-                .into_iter()
-                .for_each(|page| page.unsent.extend(&beginning));
+            self.greet(stream);
         }
     }
 }
@@ -437,40 +454,24 @@ impl PageServer {
 impl StreamMachine for PageServer {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
         if self.connections.len() >= CONNECTIONS_MAX {
-            // The connection that has waited longest for its request or the secret makes room.
-            let waiting = self
-                .connections
-                .iter()
-                .filter_map(|(stream, connection)| Some((connection.until()?, *stream)));
-            let Some((_, oldest)) = waiting.min() else {
+            // A connection that is kept alive makes room, or else the one that has waited longest for its request or the secret.
+            let waiting = self.connections.iter().filter_map(|(stream, connection)| {
+                let is_served = matches!(connection, Connection::Browser(browser) if browser.is_served());
+                Some((!is_served, connection.until()?, *stream))
+            });
+            let Some((.., oldest)) = waiting.min() else {
                 return self.actions.push_back(StreamAction::Close { stream });
             };
             self.forget(oldest);
         }
         self.local.extend(peer.ip().to_canonical().is_loopback().then_some(stream));
-        let browser = Connection::Browser { request: Vec::new(), until: now + ADMIT_WITHIN };
-        self.connections.insert(stream, browser);
+        self.connections.insert(stream, Connection::Browser(Browser::new(now)));
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        match self.connections.get_mut(&stream) {
-            Some(Connection::Browser { request, .. }) => {
-                request.extend(bytes);
-                let request = std::mem::take(request);
-                if !self.handle_http(now, stream, &request)
-                    && let Some(Connection::Browser { request: kept, .. }) = self.connections.get_mut(&stream)
-                {
-                    *kept = request;
-                }
-            }
-            Some(
-                Connection::Stranger { socket, .. }
-                | Connection::Caller { socket, .. }
-                | Connection::Page(Page { socket, .. }),
-            ) => {
-                socket.handle_bytes(bytes);
-            }
-            None => return,
+        match self.connections.get_mut(&stream).and_then(Connection::socket) {
+            Some(socket) => socket.handle_bytes(bytes),
+            None => self.handle_http(now, stream, bytes),
         }
         self.read(now, stream);
     }
@@ -484,6 +485,9 @@ impl StreamMachine for PageServer {
         self.dismiss(None, |_, until| until.is_some_and(|until| until <= now));
         // A slow browser is no intruder: its page may connect again.
         self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
+        if self.sweep_at <= now {
+            self.sweep(now);
+        }
     }
 
     fn poll_stream(&mut self, _now: Instant) -> Option<StreamAction> {
@@ -493,7 +497,11 @@ impl StreamMachine for PageServer {
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
         let until =
             self.connections.values().filter_map(Connection::until).chain(self.reception.timeout()).min();
-        until.map(|at| Wakeup { at, reason: "web: a browser must say what it wants" })
+        let has_uploads = self.seats.values().any(|seat| !seat.uploads.is_empty());
+        Wakeup::earliest(
+            until.map(|at| Wakeup { at, reason: "web: a browser must say what it wants" }),
+            has_uploads.then_some(Wakeup { at: self.sweep_at, reason: "web: delete abandoned uploads" }),
+        )
     }
 }
 
@@ -503,7 +511,7 @@ impl Connection {
         match self {
             Connection::Page(page) => Some(page.seat),
             Connection::Caller { name, .. } => name.map(Some),
-            Connection::Browser { .. } | Connection::Stranger { .. } => None,
+            Connection::Browser(_) | Connection::Stranger { .. } => None,
         }
     }
 
@@ -513,7 +521,7 @@ impl Connection {
 
     fn socket(&mut self) -> Option<&mut PageSocket> {
         match self {
-            Connection::Browser { .. } => None,
+            Connection::Browser(_) => None,
             Connection::Stranger { socket, .. }
             | Connection::Caller { socket, .. }
             | Connection::Page(Page { socket, .. }) => Some(socket),
@@ -523,7 +531,7 @@ impl Connection {
     /// Returns the latest time for the request or the secret.
     fn until(&self) -> Option<Instant> {
         match self {
-            Connection::Browser { until, .. }
+            Connection::Browser(Browser { until, .. })
             | Connection::Stranger { until, .. }
             | Connection::Caller { until, .. } => Some(*until),
             Connection::Page(_) => None,

@@ -1,19 +1,16 @@
 //! The files of the lesson's page, which are part of the program.
 
-use crate::web::files::PageFile;
+use std::sync::LazyLock;
 
-const SCRIPT: &str = "text/javascript; charset=utf-8";
+use crate::web::site::Site;
 
-static FILES: [PageFile; 6] = [
-    PageFile { path: "/", kind: "text/html; charset=utf-8", text: include_str!("page/index.html") },
-    PageFile { path: "/style.css", kind: "text/css; charset=utf-8", text: include_str!("page/style.css") },
-    PageFile { path: "/icon.svg", kind: "image/svg+xml", text: include_str!("page/icon.svg") },
-    PageFile { path: "/main.js", kind: SCRIPT, text: include_str!("page/main.js") },
-    PageFile { path: "/columns.js", kind: SCRIPT, text: include_str!("page/columns.js") },
-    PageFile { path: "/diagram.js", kind: SCRIPT, text: include_str!("page/diagram.js") },
+static FILES: &[(&str, &[u8])] = &[
+    ("index.html", include_bytes!("page/index.html")),
+    ("style.css", include_bytes!("page/style.css")),
+    ("icon.svg", include_bytes!("page/icon.svg")),
+    ("main.js", include_bytes!("page/main.js")),
+    ("columns.js", include_bytes!("page/columns.js")),
+    ("diagram.js", include_bytes!("page/diagram.js")),
 ];
 
-/// Returns the file at this path.
-pub(super) fn find(path: &str) -> Option<&'static PageFile> {
-    FILES.iter().find(|file| file.path == path)
-}
+pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES));

@@ -93,13 +93,18 @@ impl LessonServer {
     fn read(&mut self, connection: &mut Connection, bytes: &[u8], out: &mut Vec<u8>) -> bool {
         let Some(socket) = &mut connection.socket else {
             connection.request.extend(bytes);
-            return match request::answer(&self.access, files::find, self.unix_us, &connection.request) {
+            return match request::answer(&self.access, &files::SITE, &connection.request) {
                 HttpAnswer::Later => true,
-                HttpAnswer::Whole(response) => {
-                    out.extend(response);
+                HttpAnswer::Whole(mut response) => {
+                    response.keeps_alive = false;
+                    out.extend(response.encode(self.unix_us));
                     false
                 }
-                HttpAnswer::Socket { response, request_len } => {
+                HttpAnswer::Transfer(_) => {
+                    out.extend(request::not_found().encode(self.unix_us));
+                    false
+                }
+                HttpAnswer::Socket { response, request_len, .. } => {
                     out.extend(response);
                     connection.socket = Some(PageSocket::new());
                     let request = std::mem::take(&mut connection.request);

@@ -242,7 +242,7 @@ impl PageServer {
     }
 
     /// Returns what `ready` tells a page about the ways in.
-    pub(super) fn about(&self, seat: SeatId, stream: StreamId) -> Value {
+    pub(super) fn about(&self, seat: SeatId, is_local: bool) -> Value {
         let register = self.reception.register();
         match self.seats.get(&seat).and_then(|seat| seat.groups.as_ref()) {
             Some(groups) => {
@@ -250,7 +250,7 @@ impl PageServer {
                 json!({ "local": false, "visitor": { "group": groups.last(), "host": host }, "visits": groups })
             }
             None => json!({
-                "local": self.is_local(stream),
+                "local": is_local,
                 "visitors": Vec::from_iter(register.visitors().iter().map(|it| json!({ "user": it.name, "group": it.group }))),
                 "doors": Vec::from_iter(register.doors()),
                 "linked": register.has_link(),

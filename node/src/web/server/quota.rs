@@ -15,8 +15,8 @@ const TOTAL_MAX: u64 = 1 << 30;
 /// The difference between the files on the disk and those that the session has reported.
 #[derive(Debug, Default)]
 pub(super) struct Quota {
-    /// The size of each upload and export that a page holds, with the page's number.
-    held: BTreeMap<PathBuf, (u64, u64)>,
+    /// The size of each upload and export that a page holds.
+    held: BTreeMap<PathBuf, u64>,
     /// The size of each file that a line offers or fetches, until the line is answered.
     requested: BTreeMap<u64, u64>,
     /// The files that the session has been told to give up.
@@ -37,8 +37,7 @@ impl Quota {
         self.evicted.retain(|&number| snapshot.size_of(number).is_some());
         let mut stored: Vec<&FileReport> =
             snapshot.stored_files().filter(|file| !self.evicted.contains(&file.number)).collect();
-        let held =
-            self.held.iter().filter(|(its, _)| Some(its.as_path()) != path).map(|(_, (bytes, _))| bytes);
+        let held = self.held.iter().filter(|(its, _)| Some(its.as_path()) != path).map(|(_, bytes)| bytes);
         let sizes = stored.iter().map(|file| &file.offer.bytes).chain(held).chain(self.requested.values());
         let mut excess = sizes.fold(size, |sum, bytes| sum.saturating_add(*bytes)).saturating_sub(TOTAL_MAX);
         // A copy can be fetched again, so the visitor's own files go last.
@@ -55,18 +54,14 @@ impl Quota {
         Ok(numbers)
     }
 
-    pub(super) fn hold(&mut self, page: u64, path: &Path, size: u64) {
-        let (bytes, _) = self.held.entry(path.to_owned()).or_insert((0, page));
+    pub(super) fn hold(&mut self, path: &Path, size: u64) {
+        let bytes = self.held.entry(path.to_owned()).or_default();
         *bytes = size.max(*bytes);
     }
 
     /// Stops counting an upload or an export. Returns its size.
     pub(super) fn release(&mut self, path: &Path) -> u64 {
-        self.held.remove(path).map_or(0, |(bytes, _)| bytes)
-    }
-
-    pub(super) fn forget_page(&mut self, page: u64) {
-        self.held.retain(|_, (_, its)| *its != page);
+        self.held.remove(path).unwrap_or(0)
     }
 
     pub(super) fn request(&mut self, line: PageLine, size: u64) {

@@ -7,12 +7,16 @@ use std::path::{Path, PathBuf};
 use decury::base::id::{GroupName, UserName};
 use serde_json::Value;
 
+use super::Page;
+use super::ledger::{Attempt, Ledger};
 use super::quota::Quota;
 use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use crate::timeline::{Request, ScreenId};
-use crate::web::page_files::PageFileTask;
+use crate::web::page_files::{ABSENT, PageFileTask, PageUploads};
+use crate::web::page_lines::{self, LineId, LineMeaning, PagePlaces};
 use crate::web::routing::{OWN_LINE, PageLine};
 use crate::web::snapshot::Snapshot;
+use crate::web::transfer::{Action, Resource, Transfer};
 use crate::web::{page_json, visitor_rules};
 
 /// The size of a visitor's stored messages in each conversation, and so of an export.
@@ -32,6 +36,14 @@ pub(crate) struct PageDirectories {
     pub(crate) downloads: fn() -> io::Result<PathBuf>,
 }
 
+impl PageDirectories {
+    pub(super) fn uploads_of(&self, owner: impl ToString) -> PageUploads {
+        let mut directory = self.uploads.clone().into_os_string();
+        directory.push(owner.to_string());
+        PageUploads::new(directory.into())
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Seat {
     pub(super) snapshot: Snapshot,
@@ -43,6 +55,9 @@ pub(super) struct Seat {
     /// The groups of a visitor. The host has `None`.
     pub(super) groups: Option<Vec<GroupName>>,
     pub(super) quota: Quota,
+    pub(super) ledger: Ledger,
+    /// The files of lines with ids, which outlast a connection.
+    pub(super) uploads: PageUploads,
 }
 
 impl Seat {
@@ -50,14 +65,17 @@ impl Seat {
         snapshot: Snapshot,
         directories: PageDirectories,
         groups: Option<Vec<GroupName>>,
+        unix_us: u64,
     ) -> Seat {
         Seat {
             snapshot,
+            uploads: directories.uploads_of(format!("s{unix_us:x}")),
             directories,
             lines: VecDeque::new(),
             requests: VecDeque::new(),
             groups,
             quota: Quota::default(),
+            ledger: Ledger::new(unix_us),
         }
     }
 
@@ -70,16 +88,69 @@ impl Seat {
     }
 
     /// Returns the first lines for a page, once the session is ready. `about` has further fields of `ready`.
-    pub(super) fn beginning(&self, about: &Value) -> Vec<u8> {
-        let line = |(at, event)| match event {
-            SessionEvent::Ready { .. } => page_json::ready(&self.snapshot, at, &event, about.clone()),
-            _ => self.line(at, &event),
+    pub(super) fn beginning(&self, mut about: Value, is_lean: bool) -> Vec<u8> {
+        let mut events = self.snapshot.events();
+        let Some((at, ready @ SessionEvent::Ready { .. })) = events.next() else { return Vec::new() };
+        about["mark"] = self.ledger.mark().into();
+        let mut lines = page_json::ready(&self.snapshot, at, &ready, about, is_lean);
+        if !is_lean {
+            lines.extend(events.flat_map(|(at, event)| self.line(at, &event)));
+        }
+        lines
+    }
+
+    /// Takes a page's line. `at` is the time in microseconds since 1970.
+    pub(super) fn handle_line(&mut self, at: u64, page: &mut Page, text: &str) {
+        let line = page.next_line();
+        let downloads = page.is_local.then_some(self.directories.downloads);
+        let places = PagePlaces { uploads: &mut page.uploads, downloads };
+        let Some((command, meaning)) = page_lines::read(text, places, self.snapshot.names()) else { return };
+        if let Some(meaning) = meaning {
+            page.unsent.extend(page_json::understood(at, line.line, &meaning));
+        }
+        self.execute(line, command);
+    }
+
+    /// Takes a line that may have come before, on any connection.
+    pub(super) fn handle_line_once(
+        &mut self,
+        at: u64,
+        page: &mut Page,
+        text: &str,
+        id: LineId,
+        mark: Option<u64>,
+    ) {
+        let line = page.next_line();
+        let (first, meaning, answer) = match self.ledger.attempt(&id, mark, line) {
+            Attempt::Unsure => return page.unsent.extend(page_json::unsure(at, line.line)),
+            Attempt::Repeat(entry) => (entry.line, entry.meaning, entry.answer.clone()),
+            Attempt::First => {
+                let downloads = page.is_local.then_some(self.directories.downloads);
+                let places = PagePlaces { uploads: &mut self.uploads, downloads };
+                let Some((command, meaning)) = page_lines::read(text, places, self.snapshot.names()) else {
+                    return;
+                };
+                let meaning = meaning.as_ref().map(LineMeaning::as_str);
+                self.ledger.record(id, line, meaning);
+                self.execute(line, command);
+                (line, meaning, None)
+            }
         };
-        self.snapshot.me().map(|_| self.snapshot.events().flat_map(line).collect()).unwrap_or_default()
+        if let Some(meaning) = meaning {
+            page.unsent.extend(page_json::understood_once(at, line.line, meaning, first, self.ledger.mark()));
+        }
+        if let Some(answer) = answer {
+            page.unsent.extend(page_json::answering(&answer, line.line));
+        }
+    }
+
+    fn execute(&mut self, line: PageLine, command: Command) {
+        let command = self.allow(line, command);
+        self.lines.push_back(InputLine { re: Some(line.number()), command });
     }
 
     /// Returns a command if this user may give it, and otherwise its refusal.
-    pub(super) fn allow(&mut self, line: PageLine, command: Command) -> Command {
+    fn allow(&mut self, line: PageLine, command: Command) -> Command {
         let Some(groups) = &self.groups else { return command };
         let command = visitor_rules::command(groups, command);
         match self.reserve(line, &command) {
@@ -107,22 +178,45 @@ impl Seat {
             }
             Command::Export { path, .. } => {
                 self.make_room(Some(path), VISITOR_HISTORY)?;
-                self.quota.hold(line.page, path, VISITOR_HISTORY);
+                self.quota.hold(path, VISITOR_HISTORY);
             }
             _ => {}
         }
         Ok(())
     }
 
+    /// Returns what a request over HTTP asks of the disk.
+    pub(super) fn task_for(&mut self, transfer: &Transfer, content: &[u8]) -> PageFileTask {
+        let path = match (&transfer.resource, transfer.action) {
+            (Resource::File(number), _) => self.snapshot.path_of(*number).ok_or(ABSENT),
+            (Resource::Export(key) | Resource::Upload(LineId(key), _), Action::Delete) => {
+                self.uploads.take(Path::new(key)).ok_or(ABSENT)
+            }
+            (Resource::Export(name), _) => self.uploads.find(name).ok_or(ABSENT),
+            (Resource::Upload(LineId(id), name), _) => {
+                self.uploads.place(id, name).ok_or("too many uploads are unfinished; try again in an hour")
+            }
+        };
+        self.allow_task(match (path, transfer.action) {
+            (Err(why), _) => PageFileTask::Refuse { why },
+            (Ok(path), Action::ReadWhole) => PageFileTask::Read { path, at: 0, len: u64::MAX },
+            (Ok(path), Action::Read { at, len }) => PageFileTask::Read { path, at, len },
+            (Ok(path), Action::Append { at }) => PageFileTask::Resume { path, at, bytes: content.to_vec() },
+            (Ok(path), Action::Delete) => PageFileTask::Delete { path },
+        })
+    }
+
     /// Returns a page's task for the disk if this user has room for it, and otherwise its refusal.
-    pub(super) fn allow_task(&mut self, page: u64, task: PageFileTask) -> PageFileTask {
+    pub(super) fn allow_task(&mut self, task: PageFileTask) -> PageFileTask {
         match &task {
-            PageFileTask::Append { path, at, bytes } if self.groups.is_some() => {
+            PageFileTask::Append { path, at, bytes } | PageFileTask::Resume { path, at, bytes }
+                if self.groups.is_some() =>
+            {
                 let size = at.saturating_add(bytes.len() as u64);
                 if let Err(why) = self.make_room(Some(path), size) {
                     return PageFileTask::Refuse { why };
                 }
-                self.quota.hold(page, path, size);
+                self.quota.hold(path, size);
             }
             PageFileTask::Delete { path } => _ = self.quota.release(path),
             _ => {}

@@ -1,6 +1,7 @@
 //! Tests of the page's server: each rule of its security, and what pages get.
 
 mod http;
+mod resuming;
 mod state;
 mod typed;
 mod visitors;
@@ -16,6 +17,7 @@ use std::path::PathBuf;
 
 use super::*;
 use crate::model::{Chat, Command, sample};
+use crate::web::files::SITE;
 use crate::web::page_socket::PAGE_MESSAGE_MAX;
 use crate::web::request::REQUEST_MAX;
 
@@ -100,6 +102,10 @@ impl TestServer {
     }
 
     fn upgrade(&mut self, host: &str, origin: &str) -> (StreamId, String, bool) {
+        self.upgrade_at("/socket", host, origin)
+    }
+
+    fn upgrade_at(&mut self, path: &str, host: &str, origin: &str) -> (StreamId, String, bool) {
         let headers = [
             ("Host", host),
             ("Origin", origin),
@@ -108,7 +114,7 @@ impl TestServer {
             ("Sec-WebSocket-Version", "13"),
             ("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="),
         ];
-        self.request("/socket", &headers)
+        self.request(path, &headers)
     }
 
     fn socket(&mut self) -> TestPage {
@@ -195,8 +201,11 @@ fn files_come_with_a_strict_policy_and_without_cookies() {
         let (_, answer, is_closed) = test.request(path, &[("Host", HOST)]);
         assert!(answer.starts_with("HTTP/1.1 200 OK\r\n") && is_closed, "{answer}");
         assert!(answer.contains(&format!("Content-Type: {kind}")));
-        let policy = "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; ";
-        assert!(answer.contains(policy) && answer.contains("frame-ancestors 'none'\r\n"));
+        let loader = if path == "/" { format!(" 'sha256-{}'", SITE.loader_hash) } else { String::new() };
+        let policy = format!(
+            "Content-Security-Policy: default-src 'none'; script-src 'self'{loader}; style-src 'self'; "
+        );
+        assert!(answer.contains(&policy) && answer.contains("frame-ancestors 'none'\r\n"));
         assert!(!answer.contains("unsafe") && !answer.to_lowercase().contains("set-cookie"));
     }
     assert!(test.request("/../main.js", &[("Host", HOST)]).1.starts_with("HTTP/1.1 404"));

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::resuming::check;
 use super::*;
 use crate::model::{
     DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, FileState, Notice, PeopleNotice,
@@ -343,4 +344,27 @@ fn files_on_their_way_count_and_discarded_exports_do_not() {
         let command = command_of(&mut test, &mut page, &format!("!accept {number}"));
         assert_eq!(matches!(command, Command::Refuse { .. }), number == 5);
     }
+}
+
+#[test]
+fn a_secret_opens_only_its_own_users_files_and_only_while_it_lasts() {
+    let home = ScratchDir::new();
+    let (mut test, _page) = visited(&home);
+    let read = |test: &mut TestServer| test.transfer("GET /files/1", "Range: bytes=0-", "");
+    test.offers(&home, "the host's");
+    test.secret = test.secret_for(DoorRequest::Link(true));
+    check(&read(&mut test), 206, "the host's");
+    test.host_asks(DoorRequest::Link(false));
+    check(&read(&mut test), 403, "wrong secret");
+    test.secret = test.secret_for(DoorRequest::Visitors(name("camp"), true));
+    check(&read(&mut test), 403, "wrong secret");
+    test.secret = test.knock("Tom").1["secret"].as_str().unwrap().to_owned();
+    check(&read(&mut test), 403, "wrong secret");
+
+    test.secret = test.server.register().visitors()[0].secret.clone();
+    check(&read(&mut test), 404, "not here");
+    check(&test.append(0, "x"), 200, "");
+    check(&test.append(256 << 20, "x"), 507, "at most 256 MiB");
+    test.host_asks(DoorRequest::Deny("pia".to_owned()));
+    check(&test.append(1, "x"), 403, "wrong secret");
 }

@@ -1,0 +1,65 @@
+//! Writes an answer in HTTP (RFC 9110 and 9112).
+
+use std::fmt::Display;
+
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimePrinter;
+
+/// Headers of every answer: no other site may embed it, and the browser must not guess its type.
+const HEADERS: &str = "Cross-Origin-Resource-Policy: same-origin\r\nX-Content-Type-Options: nosniff\r\n";
+
+#[derive(Debug)]
+pub(super) struct HttpResponse {
+    status: &'static str,
+    /// Each header with its line end.
+    headers: String,
+    pub(super) content: Vec<u8>,
+    pub(super) cache_control: &'static str,
+    /// The content security policy. By default, content can do nothing if a browser opens it as a page.
+    pub(super) policy: String,
+    /// Whether only the headers are sent.
+    pub(super) is_head: bool,
+    pub(super) keeps_alive: bool,
+}
+
+impl HttpResponse {
+    pub(super) fn new(status: &'static str, media_type: &str, content: Vec<u8>) -> HttpResponse {
+        HttpResponse {
+            status,
+            headers: format!("Content-Type: {media_type}\r\n"),
+            content,
+            cache_control: "no-store",
+            policy: "default-src 'none'; sandbox; frame-ancestors 'none'".to_owned(),
+            is_head: false,
+            keeps_alive: false,
+        }
+    }
+
+    pub(super) fn plain(status: &'static str, text: &str) -> HttpResponse {
+        HttpResponse::new(status, "text/plain; charset=utf-8", text.into())
+    }
+
+    pub(super) fn header(mut self, name: &str, value: impl Display) -> HttpResponse {
+        self.headers.push_str(&format!("{name}: {value}\r\n"));
+        self
+    }
+
+    /// `unix_us` is the time in microseconds since 1970.
+    pub(super) fn encode(self, unix_us: u64) -> Vec<u8> {
+        let HttpResponse { status, headers, content, cache_control, policy, is_head, keeps_alive } = self;
+        let date = Timestamp::from_microsecond(unix_us.cast_signed())
+            .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
+        let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
+        let connection = if keeps_alive { "keep-alive" } else { "close" };
+        let mut bytes = format!(
+            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {}\r\nContent-Security-Policy: {policy}\r\n\
+             {HEADERS}Cache-Control: {cache_control}\r\nConnection: {connection}\r\n\r\n",
+            content.len()
+        )
+        .into_bytes();
+        if !is_head {
+            bytes.extend(content);
+        }
+        bytes
+    }
+}

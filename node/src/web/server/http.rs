@@ -1,0 +1,121 @@
+//! The server's part in connections that are no sockets.
+
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury_tracker::stream_machine::StreamId;
+
+use super::{ADMIT_WITHIN, Connection, HOST, PageServer, SeatId, write};
+use crate::web::files::SITE;
+use crate::web::page_socket::PageSocket;
+use crate::web::reception::Entry;
+use crate::web::request::{self, HttpAnswer};
+use crate::web::response::HttpResponse;
+use crate::web::transfer::{Resource, Transfer};
+
+/// Time for the next request, and for further bytes of an upload.
+pub(super) const KEEP_ALIVE: Duration = Duration::from_secs(30);
+/// The bytes after which a connection closes. This bounds what waits for a client that asks and never reads.
+const SENT_MAX: usize = 256 << 10;
+/// The same for a client that knows a secret.
+const TRANSFERRED_MAX: usize = 4 << 20;
+
+/// A connection that takes one request after the other.
+#[derive(Debug)]
+pub(super) struct Browser {
+    request: Vec<u8>,
+    pub(super) until: Instant,
+    sent: usize,
+    /// The request that waits for the disk.
+    pub(super) transfer: Option<Transfer>,
+}
+
+impl Browser {
+    pub(super) fn new(now: Instant) -> Browser {
+        Browser { request: Vec::new(), until: now + ADMIT_WITHIN, sent: 0, transfer: None }
+    }
+
+    /// Whether it has had an answer.
+    pub(super) fn is_served(&self) -> bool {
+        self.sent > 0
+    }
+}
+
+impl PageServer {
+    fn browser(&mut self, stream: StreamId) -> Option<&mut Browser> {
+        match self.connections.get_mut(&stream)? {
+            Connection::Browser(browser) => Some(browser),
+            _ => None,
+        }
+    }
+
+    /// Takes further bytes of a request.
+    pub(super) fn handle_http(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
+        let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
+        if let Some(transfer) = &mut browser.transfer {
+            // A client that does not wait for its answer must ask again.
+            transfer.keeps_alive &= bytes.is_empty();
+            return;
+        }
+        browser.request.extend(bytes);
+        match request::answer(&self.access, &SITE, &browser.request) {
+            HttpAnswer::Later => {}
+            HttpAnswer::Whole(response) => {
+                browser.until = now + KEEP_ALIVE;
+                self.respond(stream, response);
+            }
+            HttpAnswer::Transfer(transfer) => self.handle_transfer(now, stream, transfer),
+            HttpAnswer::Socket { response, request_len, options } => {
+                let mut socket = PageSocket::new();
+                socket.options = options;
+                socket.handle_bytes(&browser.request[request_len..]);
+                self.actions.extend(write(stream, response));
+                self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
+            }
+        }
+    }
+
+    /// Checks the secret before the content has arrived, and then passes the request to the disk.
+    fn handle_transfer(&mut self, now: Instant, stream: StreamId, mut transfer: Transfer) {
+        let Some(seat) = self.seat_of(&transfer.secret) else {
+            return self.respond(stream, HttpResponse::plain("403 Forbidden", "wrong secret"));
+        };
+        let Some(seat) = self.seats.get_mut(&seat) else {
+            return self
+                .respond(stream, HttpResponse::plain("503 Service Unavailable", "the host is starting"));
+        };
+        let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
+        browser.until = now + KEEP_ALIVE;
+        let Some(content) = browser.request.get(transfer.content.clone()) else { return };
+        if matches!(&transfer.resource, Resource::Upload(id, _) if seat.ledger.knows(id)) {
+            return self.respond(stream, HttpResponse::plain("410 Gone", "this file has been offered"));
+        }
+        transfer.keeps_alive &= browser.request.len() == transfer.content.end;
+        self.file_tasks.push_back((stream, seat.task_for(&transfer, content)));
+        browser.transfer = Some(transfer);
+    }
+
+    fn seat_of(&self, secret: &str) -> Option<SeatId> {
+        match self.reception.entry(secret) {
+            Some(Entry::Link) => Some(HOST),
+            Some(Entry::Visitor(name)) => Some(Some(name)),
+            Some(Entry::Door(_) | Entry::Knock(..)) => None,
+            None => self.access.opens(secret).then_some(HOST),
+        }
+    }
+
+    pub(super) fn respond(&mut self, stream: StreamId, mut response: HttpResponse) {
+        let unix_us = self.unix_us;
+        let Some(browser) = self.browser(stream) else { return };
+        let limit = if browser.transfer.take().is_some() { TRANSFERRED_MAX } else { SENT_MAX };
+        response.keeps_alive &= browser.sent < limit;
+        let stays = response.keeps_alive;
+        let bytes = response.encode(unix_us);
+        browser.sent += bytes.len();
+        browser.request = Vec::new();
+        self.actions.extend(write(stream, bytes));
+        if !stays {
+            self.forget(stream);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The latest lines that a user's pages have sent with ids, so that a repeated one is answered and not executed.
+//!
+//! Lines are numbered on from the time at which the session began. A page repeats a line with the *mark*, the next number
+//! as it knew it at the first attempt. If all lines from there on are remembered, an unknown id has never arrived.
+
+use std::collections::VecDeque;
+
+use super::PAGES_MAX;
+use crate::web::page_lines::LineId;
+use crate::web::routing::PageLine;
+
+pub(super) const ENTRIES_MAX: usize = 4_096;
+/// A longer answer to a query is not kept, and the query runs again.
+const QUERY_ANSWER_MAX: usize = 1_024;
+
+#[derive(Debug)]
+pub(super) struct Ledger {
+    entries: VecDeque<Entry>,
+    /// The number of the first entry.
+    first: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Entry {
+    /// `None` if the line may run again.
+    id: Option<LineId>,
+    /// The attempt that was executed.
+    pub(super) line: PageLine,
+    /// What it means, if a person has typed it.
+    pub(super) meaning: Option<&'static str>,
+    /// The first event that has answered it, as a line without `re`.
+    pub(super) answer: Option<Vec<u8>>,
+    /// The latest other attempts, which wait for that.
+    repeats: Vec<PageLine>,
+}
+
+#[derive(Debug)]
+pub(super) enum Attempt<'a> {
+    First,
+    Repeat(&'a Entry),
+    /// A former session may have executed the line, or this one long ago.
+    Unsure,
+}
+
+impl Ledger {
+    pub(super) fn new(unix_us: u64) -> Ledger {
+        Ledger { entries: VecDeque::new(), first: unix_us }
+    }
+
+    pub(super) fn mark(&self) -> u64 {
+        self.first + self.entries.len() as u64
+    }
+
+    pub(super) fn knows(&self, id: &LineId) -> bool {
+        self.entries.iter().any(|entry| entry.id.as_ref() == Some(id))
+    }
+
+    /// Looks a line up. A repeat of an unanswered one will get its answer.
+    pub(super) fn attempt(&mut self, id: &LineId, mark: Option<u64>, line: PageLine) -> Attempt<'_> {
+        let is_covered = mark.is_none_or(|mark| (self.first..=self.mark()).contains(&mark));
+        let Some(entry) = self.entries.iter_mut().rfind(|entry| entry.id.as_ref() == Some(id)) else {
+            return if is_covered { Attempt::First } else { Attempt::Unsure };
+        };
+        if entry.answer.is_none() {
+            if entry.repeats.len() == PAGES_MAX {
+                entry.repeats.remove(0);
+            }
+            entry.repeats.push(line);
+        }
+        Attempt::Repeat(entry)
+    }
+
+    pub(super) fn record(&mut self, id: LineId, line: PageLine, meaning: Option<&'static str>) {
+        if self.entries.len() == ENTRIES_MAX {
+            self.entries.pop_front();
+            self.first += 1;
+        }
+        self.entries.push_back(Entry { id: Some(id), line, meaning, answer: None, repeats: Vec::new() });
+    }
+
+    /// Notes an answer to a line. Returns the repeats that have waited for it.
+    pub(super) fn answer(&mut self, line: PageLine, answer: &[u8], is_query: bool) -> Vec<PageLine> {
+        let entry = self.entries.iter_mut().rfind(|entry| entry.line == line);
+        let Some(entry) = entry.filter(|entry| entry.answer.is_none() && !answer.is_empty()) else {
+            return Vec::new();
+        };
+        if is_query && answer.len() > QUERY_ANSWER_MAX {
+            entry.id = None;
+        } else {
+            entry.answer = Some(answer.to_vec());
+        }
+        std::mem::take(&mut entry.repeats)
+    }
+}

@@ -1,0 +1,81 @@
+//! A page's own files, prepared for slow links: at addresses that a browser may cache for ever.
+
+use data_encoding::{BASE64, HEXLOWER};
+use ring::digest::{Context, SHA256, digest};
+
+pub(super) const INDEX: &str = "index.html";
+/// Part of the page itself, because it must run when no other file arrives.
+const LOADER: &str = include_str!("page/loader.js");
+
+/// The files of one page.
+#[derive(Debug)]
+pub(super) struct Site {
+    files: Vec<SiteFile>,
+    /// A hash of all files. Each is also in a directory of this name.
+    pub(super) version: String,
+    /// The loader's SHA-256, by which the browser allows it.
+    pub(super) loader_hash: String,
+}
+
+#[derive(Debug)]
+pub(super) struct SiteFile {
+    pub(super) name: &'static str,
+    pub(super) content: Vec<u8>,
+}
+
+impl Site {
+    /// Prepares files, each given by its name and content.
+    pub(super) fn new(sources: &[(&'static str, &[u8])]) -> Site {
+        let mut hash = Context::new(&SHA256);
+        hash.update(LOADER.as_bytes());
+        for (_, content) in sources {
+            hash.update(content);
+        }
+        let version = HEXLOWER.encode(&hash.finish().as_ref()[..6]);
+        let mut files = Vec::new();
+        for &(name, source) in sources {
+            let content = if name == INDEX { index(source, sources, &version) } else { source.to_vec() };
+            files.push(SiteFile { name, content });
+        }
+        Site { files, version, loader_hash: BASE64.encode(digest(&SHA256, LOADER.as_bytes()).as_ref()) }
+    }
+
+    /// Returns the file at a path, and whether the path names the version.
+    pub(super) fn find(&self, path: &str) -> Option<(&SiteFile, bool)> {
+        let (directory, name) = match path.rsplit_once('/')? {
+            ("", "") => ("", INDEX),
+            (_, INDEX) => return None,
+            parts => parts,
+        };
+        let is_versioned = directory.strip_prefix('/') == Some(&self.version);
+        let file = self.files.iter().find(|file| file.name == name)?;
+        (is_versioned || directory.is_empty()).then_some((file, is_versioned))
+    }
+}
+
+/// Returns the page with its loader, and with the version in the addresses of scripts and styles.
+fn index(source: &[u8], sources: &[(&str, &[u8])], version: &str) -> Vec<u8> {
+    let mut page = String::from_utf8_lossy(source).into_owned();
+    for (name, _) in sources {
+        if name.ends_with(".js") || name.ends_with(".css") {
+            page = page.replace(&format!("=\"{name}\""), &format!("=\"{version}/{name}\""));
+        }
+    }
+    page = page.replacen("<title>", &format!("<script>{LOADER}</script>\n<title>"), 1);
+    page.push_str("<!-- complete -->\n");
+    page.into_bytes()
+}
+
+impl SiteFile {
+    pub(super) fn media_type(&self) -> &'static str {
+        match self.name.rsplit('.').next() {
+            Some("html") => "text/html; charset=utf-8",
+            Some("css") => "text/css; charset=utf-8",
+            Some("js") => "text/javascript; charset=utf-8",
+            Some("json") => "application/manifest+json",
+            Some("svg") => "image/svg+xml",
+            Some("png") => "image/png",
+            _ => "application/octet-stream",
+        }
+    }
+}

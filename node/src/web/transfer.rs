@@ -1,0 +1,135 @@
+//! A user's files over HTTP, one part in each request.
+//!
+//! The secret is in a header. No link, form or other site can send that, so a browser never opens a file as a page.
+
+use std::io;
+use std::ops::Range;
+
+use data_encoding::BASE64URL_NOPAD;
+
+use super::page_files::{FilePart, PART_MAX};
+use super::page_lines::LineId;
+use super::request::Head;
+use super::response::HttpResponse;
+use crate::user_files::explain;
+
+#[derive(Debug)]
+pub(super) enum Resource {
+    /// A file that the node has offered or received, by its number.
+    File(u32),
+    /// An export, by its name.
+    Export(String),
+    /// The file that a line will offer, and its name.
+    Upload(LineId, String),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Action {
+    ReadWhole,
+    Read { at: u64, len: u64 },
+    Append { at: u64 },
+    Delete,
+}
+
+/// A request about a user's file.
+#[derive(Debug)]
+pub(super) struct Transfer {
+    pub(super) resource: Resource,
+    pub(super) action: Action,
+    pub(super) secret: String,
+    /// The place of the content in the request's bytes.
+    pub(super) content: Range<usize>,
+    pub(super) keeps_alive: bool,
+}
+
+impl Resource {
+    pub(super) fn at(path: &str) -> Option<Resource> {
+        let decode = |name: &str| String::from_utf8(BASE64URL_NOPAD.decode(name.as_bytes()).ok()?).ok();
+        match Vec::from_iter(path.splitn(4, '/'))[..] {
+            ["", "files", number] => number.parse().ok().map(Resource::File),
+            ["", "exports", name] => decode(name).map(Resource::Export),
+            ["", "uploads", id, name] => {
+                Some(Resource::Upload(id.to_owned().try_into().ok()?, decode(name)?))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Transfer {
+    /// Reads a request for a resource, or returns its refusal.
+    pub(super) fn new(resource: Resource, head: &Head<'_>) -> Result<Transfer, HttpResponse> {
+        let methods: &[&str] = match resource {
+            Resource::File(_) => &["GET"],
+            Resource::Export(_) => &["GET", "DELETE"],
+            Resource::Upload(..) => &["PATCH", "DELETE"],
+        };
+        if !methods.contains(&head.method) {
+            let response = HttpResponse::plain("405 Method Not Allowed", "this address takes other methods");
+            return Err(response.header("Allow", methods.join(", ")));
+        }
+        let value = |name| head.values(name).join(",");
+        let action = match head.method {
+            "GET" => range(&value("range")).unwrap_or(Action::ReadWhole),
+            "DELETE" => Action::Delete,
+            _ => match value("upload-offset").parse() {
+                Ok(at) => Action::Append { at },
+                Err(_) => return Err(HttpResponse::plain("400 Bad Request", "a part needs Upload-Offset")),
+            },
+        };
+        let content = match head.content_len() {
+            Some(len @ 0..=PART_MAX) => head.len..head.len + len,
+            Some(_) => {
+                return Err(HttpResponse::plain("413 Content Too Large", "a part has at most 256 KiB"));
+            }
+            None => return Err(HttpResponse::plain("411 Length Required", "a part needs Content-Length")),
+        };
+        let keeps_alive = head.lists("connection", "keep-alive");
+        Ok(Transfer { resource, action, secret: value("decury-secret"), content, keeps_alive })
+    }
+
+    /// Returns the answer, once the disk has done its work.
+    pub(super) fn response(&self, outcome: io::Result<FilePart>) -> HttpResponse {
+        let mut response = match (outcome, self.action) {
+            (Ok(part), _) => self.success(part),
+            (Err(error), Action::Append { .. }) => {
+                HttpResponse::plain("507 Insufficient Storage", &explain(&error))
+            }
+            (Err(error), _) => HttpResponse::plain("404 Not Found", &explain(&error)),
+        };
+        response.keeps_alive = self.keeps_alive;
+        response
+    }
+
+    fn success(&self, FilePart { end, size, content }: FilePart) -> HttpResponse {
+        let download = |status| {
+            HttpResponse::new(status, "application/octet-stream", content)
+                .header("Content-Disposition", "attachment")
+        };
+        match self.action {
+            Action::ReadWhole | Action::Read { at: 0, .. } if size == 0 => download("200 OK"),
+            Action::ReadWhole if end == size => download("200 OK"),
+            Action::ReadWhole => {
+                HttpResponse::plain("400 Bad Request", "a file above 256 KiB needs Range: bytes=FIRST-LAST")
+            }
+            Action::Read { at, .. } if at < end => download("206 Partial Content")
+                .header("Content-Range", format!("bytes {at}-{}/{size}", end - 1)),
+            Action::Read { .. } => HttpResponse::plain("416 Range Not Satisfiable", "the file is shorter")
+                .header("Content-Range", format!("bytes */{size}")),
+            Action::Append { at } => {
+                let fits = at.checked_add(self.content.len() as u64) == Some(size);
+                HttpResponse::plain(if fits { "200 OK" } else { "409 Conflict" }, "")
+                    .header("Upload-Offset", size)
+            }
+            Action::Delete => HttpResponse::plain("200 OK", ""),
+        }
+    }
+}
+
+/// Reads `bytes=FIRST-` or `bytes=FIRST-LAST`. A server may ignore any other range.
+fn range(header: &str) -> Option<Action> {
+    let (first, last) = header.strip_prefix("bytes=")?.split_once('-')?;
+    let at = first.parse().ok()?;
+    let last = if last.is_empty() { u64::MAX } else { last.parse().ok()? };
+    Some(Action::Read { at, len: last.checked_sub(at)?.saturating_add(1) })
+}
