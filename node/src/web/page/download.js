@@ -1,27 +1,12 @@
-// Reads files and exports from the node, and hands them to the browser.
+// Hands files and exports to the browser.
 
 import { make } from './dom.js';
-import { exchange } from './link.js';
 import { notice } from './notices.js';
 import { command } from './sheet.js';
+import { takeExport } from './transfer.js';
 
 /** Time for the browser to begin a download, which on a phone includes a question. */
 const BEGIN_MS = 60_000;
-
-/**
- * Reads something whole. It always gets a type, so that no browser takes it for HTML or SVG.
- * @param {(at: number) => object} request
- * @param {string} type
- */
-export async function readAll(request, type = 'application/octet-stream') {
-  const parts = [];
-  for (let at = 0; ;) {
-    const answer = await exchange(request(at));
-    if (!answer.part.length) return new Blob(parts, { type });
-    parts.push(answer.part);
-    at = answer.at;
-  }
-}
 
 /**
  * @param {Blob} blob
@@ -39,8 +24,7 @@ export function download(blob, name) {
  */
 export async function downloadExport(name) {
   try {
-    download(await readAll((at) => ({ export: { name, at } })), name);
-    await exchange({ discard: { name } });
+    download(await takeExport(name), name);
   } catch (error) {
     notice({ text: `The export failed: ${/** @type {{ text: string }} */ (error).text}` });
   }

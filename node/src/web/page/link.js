@@ -1,27 +1,65 @@
-// The socket to the node: typed lines go out, events come in. It connects again by itself.
+// The socket to the node: lines go out, events come in. It connects again by itself, and then repeats the lines that
+// have no answer. Each has an id, so the node executes it once.
 
 import { forgetSecret, keepSecret, nextSecret, noteVisits, secretFor } from './secrets.js';
 
+/** @typedef {{ code?: string, text: string }} Failure */
+/** @typedef {any} NodeEvent An event of docs/socket.md. */
+/** @typedef {'refused' | 'denied' | 'elsewhere'} End Why no further attempt follows. */
+
+/**
+ * @typedef {object} Handlers
+ * @property {(event: NodeEvent) => void} event
+ * @property {(event: NodeEvent) => void} outside Gets the events before `ready`.
+ * @property {() => void} open
+ * @property {(end: End | undefined, reason: string) => void} closed
+ */
+
+/**
+ * @typedef {object} Line
+ * @property {string} id
+ * @property {string} line
+ * @property {number} [mark] The node's mark when the line first left. By it, the node knows whether it may have forgotten the id.
+ * @property {(mark: number) => void} [leaving] Is called before it first leaves.
+ * @property {(event: NodeEvent) => void} [understood] Gets the meaning of a typed line, ahead of the answer.
+ * @property {(event: NodeEvent) => void} resolve
+ * @property {(error: Failure) => void} reject
+ */
+
 const RETRY_MS = 500;
-/** Silence after which the page tests its connection, and the time for the answer. */
-const [SILENCE_MS, ANSWER_MS] = [5000, 10_000];
+/** Silence after which the page tests its connection. */
+const SILENCE_MS = 5000;
+/** The time for the answer. It doubles after a miss, since a long message may be ahead of it on a slow link. */
+const ANSWER_MS = 10_000;
+const ANSWER_MAX_MS = 160_000;
 /** The time for the answer when the browser says that the network may have changed. */
 const DOUBTED_MS = 4000;
-const LOST = { text: 'The connection was lost. Perhaps this was sent.' };
 /** The node closes the socket for a longer message, or for many more lines in a second. */
-const [MESSAGE_MAX, LINES_PER_SECOND] = [262144, 400];
+const MESSAGE_MAX = 262144;
+const LINES_PER_SECOND = 400;
 
-/** Lines that wait for a connection, and those that wait for their answer, by number. */
-const [waiting, asked] = [[], new Map()];
-let [socket, isIn, typed] = [null, false, 0];
-/** The last message about a file, and what to do with its answer. */
-let [turn, transfer] = [Promise.resolve(), null];
-/** When the present second began, and the number of lines in it. */
-let [second, lines] = [0, 0];
+/** @type {Line[]} */
+const unsent = [];
+/** @type {Map<number, Line>} The lines that wait for their answers, by their numbers on this socket. */
+const unanswered = new Map();
+/** Reports `lost` when a connection ends. */
+export const linkEvents = new EventTarget();
 
-/** When the node was last heard, and when it must be heard again, if it was asked. */
-let [heard, deadline] = [0, Infinity];
-let [handlers, retry] = [null, 0];
+/** @type {Handlers} */
+let handlers;
+/** @type {WebSocket | null} */
+let socket = null;
+let secret = '';
+/** The group at whose door the page is. */
+let door = '';
+let isIn = false;
+let lineCount = 0;
+let mark = 0;
+let second = { began: 0, lines: 0 };
+let heardAt = 0;
+let deadline = Infinity;
+let answerMs = ANSWER_MS;
+let retry = 0;
 /** The number of attempts in a row at which the node's files could be read, but no socket opened. */
 let blocked = 0;
 
@@ -30,150 +68,209 @@ export const isBlocked = () => blocked > 1;
 
 export const isConnected = () => isIn;
 
+/** Returns the secret that the node has accepted. */
+export const currentSecret = () => secret;
+
+export const newId = () => Array.from(crypto.getRandomValues(new Uint32Array(3)), (part) => part.toString(36)).join('');
+
 /**
- * Connects with the best secret that the browser has. `given` has `event(event)`, `outside(event)` for events before
- * `ready`, `open()`, and `closed(end, reason)`. `end` is `refused`, `denied` or `elsewhere` if no attempt follows.
+ * Connects with the best secret that the browser has.
+ * @param {Handlers} given
  */
 export function connect(given = handlers) {
   handlers = given;
   clearTimeout(retry);
   retry = 0;
   if (socket) return;
-  let secret = nextSecret();
-  if (!secret) return handlers.closed('refused');
-  let [isAccepted, group] = [false, ''];
-  socket = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
-  socket.binaryType = 'arraybuffer';
-  deadline = performance.now() + ANSWER_MS;
+  secret = nextSecret() ?? '';
+  if (!secret) return handlers.closed('refused', '');
+  const address = new URL('DecompressionStream' in window ? 'socket?lean&gzip' : 'socket?lean', location.href);
+  const own = new WebSocket(address.href.replace(/^http/, 'ws'));
   let hasOpened = false;
-  socket.onopen = () => {
+  let isAccepted = false;
+  socket = own;
+  deadline = performance.now() + ANSWER_MS;
+  own.binaryType = 'arraybuffer';
+  own.onopen = () => {
     hasOpened = true;
     blocked = 0;
-    socket.send(secret);
+    own.send(secret);
   };
-  socket.onmessage = ({ data }) => {
-    [heard, deadline, isAccepted] = [performance.now(), Infinity, true];
-    if (typeof data !== 'string') return transfer.resolve(new Uint8Array(data));
-    for (const event of data.trimEnd().split('\n').map((line) => JSON.parse(line))) {
-      if (event.event === 'denied') {
-        forgetSecret(secret);
-        return drop('denied');
-      }
-      if (event.event === 'door') {
-        group = event.group;
-        // The code is new, but this browser has been here.
-        if (!event.knocked && secretFor(group)) {
-          keepSecret(group, secretFor(group));
-          return drop();
-        }
-      }
-      if (event.event === 'knocked') keepSecret(group, secret = event.secret);
-      if (event.event === 'ready' && !isIn) {
-        [isIn, typed] = [true, 0];
-        if (event.visits) noteVisits(secret, event.visits);
-        handlers.open();
-      }
-      if (event.event !== 'pong') isIn ? receive(event, handlers) : handlers.outside(event);
+  own.onmessage = async ({ data }) => {
+    isAccepted = true;
+    heardAt = performance.now();
+    deadline = Infinity;
+    // Only updates are compressed, and no other one comes before this one is applied.
+    const text = typeof data === 'string' ? data : await decompress(data);
+    for (const line of text.trimEnd().split('\n')) {
+      if (socket === own) receive(JSON.parse(line));
     }
-    send();
   };
-  socket.onclose = ({ code, reason }) => {
+  own.onclose = ({ code, reason }) => {
     if (!hasOpened) probe();
     if (code === 1008 && !isAccepted) forgetSecret(secret);
-    drop(!nextSecret() ? 'refused' : code === 1000 && /elsewhere/.test(reason) ? 'elsewhere' : undefined, reason);
+    if (!nextSecret()) drop('refused', reason);
+    else drop(code === 1000 && reason ? 'elsewhere' : undefined, reason);
   };
+}
+
+/** @param {ArrayBuffer} bytes */
+const decompress = (bytes) => new Response(new Response(bytes).body?.pipeThrough(new DecompressionStream('gzip'))).text();
+
+/** @param {NodeEvent} event */
+function receive(event) {
+  switch (event.event) {
+    case 'pong':
+      answerMs = ANSWER_MS;
+      return;
+    case 'understood':
+      mark = event.mark;
+      return unanswered.get(event.re)?.understood?.(event);
+    case 'denied':
+      forgetSecret(secret);
+      return drop('denied');
+    case 'door': {
+      door = event.group;
+      const known = secretFor(door);
+      if (event.knocked || !known) break;
+      // The code is new, but this browser has been here.
+      keepSecret(door, known);
+      return drop();
+    }
+    case 'knocked':
+      secret = event.secret;
+      keepSecret(door, secret);
+      break;
+    case 'ready':
+      if (!isIn) enter(event);
+  }
+  if (!isIn) return handlers.outside(event);
+  const line = unanswered.get(event.re);
+  unanswered.delete(event.re);
+  handlers.event(event);
+  if (event.event === 'error') line?.reject(event);
+  else line?.resolve(event);
+}
+
+/** @param {NodeEvent} ready */
+function enter(ready) {
+  isIn = true;
+  lineCount = 0;
+  mark = ready.mark;
+  if (ready.visits) noteVisits(secret, ready.visits);
+  flush();
+  handlers.open();
 }
 
 /** A browser does not say why a socket has failed, so this tries plain HTTP. */
 async function probe() {
-  const answer = await fetch('icon.svg', { method: 'HEAD' }).catch(() => null);
+  const answer = await fetch('icon.svg', { method: 'HEAD', cache: 'no-store' }).catch(() => null);
   blocked = answer?.ok && !isIn ? blocked + 1 : 0;
 }
 
-/** Gives the socket up. A dead one would take minutes to report its end. */
+/**
+ * Gives the socket up. A dead one would take minutes to report its end.
+ * @param {End} [end]
+ */
 function drop(end, reason = '') {
+  if (!socket) return;
   socket.onopen = socket.onmessage = socket.onclose = null;
   socket.close();
-  [socket, isIn, deadline] = [null, false, Infinity];
-  [transfer, ...asked.values()].forEach((question) => question?.reject(LOST));
-  asked.clear();
+  socket = null;
+  isIn = false;
+  deadline = Infinity;
+  unsent.unshift(...unanswered.values());
+  unanswered.clear();
+  linkEvents.dispatchEvent(new Event('lost'));
   handlers.closed(end, reason);
-  if (!end) retry = setTimeout(connect, RETRY_MS);
+  if (!end) retry = setTimeout(() => connect(), RETRY_MS);
 }
 
-function ping(patience) {
-  if (socket.readyState === WebSocket.OPEN) socket.send('{}');
-  deadline = Math.min(deadline, performance.now() + patience);
+/** @param {number} timeout */
+function ping(timeout) {
+  if (socket?.readyState === WebSocket.OPEN) socket.send('{}');
+  deadline = Math.min(deadline, performance.now() + timeout);
 }
 
-let watched = 0;
+let watchedAt = 0;
 setInterval(() => {
   const now = performance.now();
   // If the page itself has not run, the answer may be here and unread.
-  const hasRun = now - watched < 2000 || document.hidden;
-  watched = now;
-  if (socket && now > deadline && hasRun) drop();
-  else if (socket && deadline === Infinity && now - heard > SILENCE_MS) ping(ANSWER_MS);
+  const hasRun = now - watchedAt < 2000 || document.hidden;
+  watchedAt = now;
+  if (!socket) return;
+  if (now > deadline && hasRun) {
+    if (isIn) answerMs = Math.min(2 * answerMs, ANSWER_MAX_MS);
+    drop();
+  } else if (deadline === Infinity && now - heardAt > SILENCE_MS) {
+    ping(answerMs);
+  }
 }, 1000);
 
 function doubt() {
   if (retry) connect();
   else if (socket && !document.hidden) ping(DOUBTED_MS);
 }
-['online', 'offline'].forEach((name) => window.addEventListener(name, doubt));
+window.addEventListener('online', doubt);
+window.addEventListener('offline', doubt);
 document.addEventListener('visibilitychange', doubt);
 
-/** Asks the host to let a visitor in. Returns whether there is a connection for that. */
+/**
+ * Asks the host to let a visitor in. Returns whether there is a connection for that.
+ * @param {string} name
+ */
 export function knock(name) {
-  const isOpen = socket?.readyState === WebSocket.OPEN && !isIn;
-  if (isOpen) socket.send(JSON.stringify({ knock: name }));
-  return isOpen;
+  if (socket?.readyState !== WebSocket.OPEN || isIn) return false;
+  socket.send(JSON.stringify({ knock: name }));
+  return true;
 }
 
-function receive(event, handlers) {
-  const answer = asked.get(event.re);
-  if (event.event === 'understood') return answer?.understood?.(event);
-  asked.delete(event.re);
-  handlers.event(event);
-  if (event.event === 'error') answer?.reject(event);
-  else answer?.resolve(event);
+/**
+ * Sends a request to the timeline. A subscription ends with its connection, so no request waits for the next one.
+ * @param {import('timeline').Request} timeline
+ */
+export function request(timeline) {
+  if (isIn) socket?.send(JSON.stringify({ timeline }));
 }
 
-function send() {
-  if (performance.now() - second >= 1000) [second, lines] = [performance.now(), 0];
-  for (; isIn && waiting.length && lines < LINES_PER_SECOND; asked.set(++typed, waiting.shift())) {
-    socket.send(waiting[0].line);
-    if (++lines === LINES_PER_SECOND) setTimeout(send, 1010);
+function flush() {
+  if (performance.now() - second.began >= 1000) second = { began: performance.now(), lines: 0 };
+  while (isIn && second.lines < LINES_PER_SECOND) {
+    const line = unsent.shift();
+    if (!line) return;
+    const message = JSON.stringify({ id: line.id, mark: line.mark, line: line.line });
+    if (line.mark === undefined) {
+      line.mark = mark;
+      line.leaving?.(mark);
+    }
+    unanswered.set(++lineCount, line);
+    socket?.send(message);
+    if (++second.lines === LINES_PER_SECOND) setTimeout(flush, 1010);
   }
+}
+
+/**
+ * Sends a line until the node answers it.
+ * @param {Line} line
+ */
+export function submit(line) {
+  if (new Blob([JSON.stringify(line.line)]).size > MESSAGE_MAX) {
+    queueMicrotask(() => line.reject({ code: 'too_long', text: 'longer than 65536 bytes; message not sent' }));
+    return;
+  }
+  unsent.push(line);
+  flush();
 }
 
 /**
  * Sends a line as a script would, and returns the first event that answers it. An `error` is thrown.
  * @param {string} line
- * @param {(event: object) => void} [understood] Gets the meaning of a typed line, ahead of the answer.
+ * @returns {Promise<NodeEvent>}
  */
-export function ask(line, understood) {
-  return new Promise((resolve, reject) => {
-    if (new Blob([line]).size > MESSAGE_MAX) return reject({ code: 'too_long', text: 'longer than 65536 bytes; message not sent' });
-    waiting.push({ line, understood, resolve, reject });
-    send();
-  });
-}
+export const ask = (line) => new Promise((resolve, reject) => submit({ id: newId(), line, resolve, reject }));
 
-/** Does the same, and returns nothing instead of an error. */
+/**
+ * Does the same, and returns an empty object instead of an error.
+ * @param {string} line
+ */
 export const query = (line) => ask(line).catch(() => ({}));
-
-/** Sends or requests a part of a file, one after the other. Returns the new position, and the part that was read. */
-export async function exchange(request, content = '') {
-  const answer = turn.then(() => new Promise((resolve, reject) => {
-    if (!isIn) throw LOST;
-    transfer = { resolve, reject };
-    socket.send(new Blob([JSON.stringify(request), '\n', content]));
-  }));
-  turn = answer.catch(() => {});
-  const bytes = await answer;
-  const end = bytes.indexOf(10);
-  const { at, error } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end)));
-  if (error) throw { text: error, isAnswer: true };
-  return { at, part: bytes.subarray(end + 1) };
-}
