@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { button, isAccessible, sees, world } from './steps.js';
+import { button, changingUpdates, isAccessible, sees, world } from './steps.js';
 
 const about = (page, text) => page.locator('header').getByText(text).waitFor();
 
@@ -16,12 +16,12 @@ test('people and open groups nearby are listed, and a click joins one', async ()
   const bob = await world.node('bob', '--join', 'camp');
   await bob.says(/"joined"/);
   // Discovery would leave this computer, so the list comes from here.
-  const nearby = { event: 'nearby', at: 1, users: ['bob'], groups: [{ name: 'camp', order: 'causal', members: 1, limit: 10, open: true }] };
-  const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
-    socket.connectToServer().onMessage((text) => {
-      socket.send(text);
-      if (text.includes('"event":"ready"')) socket.send(JSON.stringify(nearby));
-    });
+  let isAlone = true;
+  const person = (user) => ({ user, name: user, is_nearby: true, route: null });
+  const prepare = changingUpdates((update) => {
+    isAlone &&= !update.conversations.length;
+    update.people = [{ op: 'reset', values: ['ann', 'bob'].map(person) }];
+    update.nearby = [{ op: 'reset', values: isAlone ? [{ chat: '#camp', members: 1 }] : [] }];
   });
   const ann = await world.page(await world.node('ann'), { prepare, viewport: { width: 375, height: 700 } });
   await ann.locator('#people').getByText('bob').waitFor();

@@ -11,7 +11,7 @@ test('a killed member is named, and the conversation continues', async () => {
   await sees(ann, 'ann', 'bob', 'cid');
   await nodes[1].kill();
   await ann.getByRole('status').getByText('bob is cut off.').waitFor();
-  await ann.getByRole('log').getByText('bob is cut off').waitFor();
+  await ann.getByRole('log').getByText('bob lost the connection').waitFor();
   await sees(ann, 'ann', 'cid');
   await write(ann, 'Where is bob?');
   await says(ann, 'Where is bob?');
@@ -23,7 +23,7 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
   const [ann, eve] = await Promise.all([nodes[0], nodes[4]].map((node) => world.page(node)));
   await Promise.all([ann, eve].map((page) => sees(page, ...names)));
   nodes[4].types('!fault cut');
-  await ann.getByRole('log').getByText('eve is cut off, and gets all messages when back').waitFor();
+  await ann.getByRole('log').getByText('eve lost the connection').waitFor();
   await sees(ann, 'ann', 'bob', 'cid', 'dan');
   await button(ann, /^eve away/).waitFor();
   await write(ann, 'Where is eve?');
@@ -54,7 +54,7 @@ async function answerWaits(joiners, reason) {
   await bob.says(/"message".*"question"/);
   bob.types('answer');
   await Promise.all([
-    page.getByText(`A message from bob is waiting for ${reason}.`).waitFor(),
+    page.getByText(`1 message from bob is waiting for ${reason}.`).waitFor(),
     other.getByRole('img', { name: 'ann has received it, and it waits there' }).waitFor(),
   ]);
   await page.getByText('Why?').click();
@@ -67,10 +67,10 @@ async function answerWaits(joiners, reason) {
   assert.deepEqual(await log(page), ['question', 'answer']);
 }
 
-test('a message that waits is shown with the reason', () => answerWaits(['ann', 'bob', 'cid'], 'cid’s message 1'));
+test('a message that waits is shown with the reason', () => answerWaits(['ann', 'bob', 'cid'], "cid's message 1"));
 
 test('a newcomer sees the reason too, although it does not know how much was said before', () =>
-  answerWaits(['cid', 'bob', 'ann'], 'cid’s message 1 in this view'));
+  answerWaits(['cid', 'bob', 'ann'], "cid's message 1 in this view"));
 
 test('a chosen message shows what its author had read', async () => {
   const [[ann, bob], [page]] = await lobby('ann', 'bob');

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, isAccessible, lobby, log, says, sees, wholeLog, world, write } from './steps.js';
 
 test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
@@ -51,7 +51,7 @@ test('a command never reaches the group as text', async () => {
   await says(bob, 'my PIN is 1234\nand 5678');
 });
 
-test('a text that the node has not received is there after its restart', async () => {
+test('a text that the node has not received is sent after its restart', async () => {
   const node = await world.node('ann', '--join', 'lobby');
   const page = await world.page(node);
   await sees(page, 'ann');
@@ -65,15 +65,14 @@ test('a text that the node has not received is there after its restart', async (
   // Only the part behind the `#` differs.
   await page.evaluate((url) => { location.href = url; }, url);
   await sees(page, 'ann');
-  assert.equal(await page.locator('#line').inputValue(), 'one\ntwo');
-  await page.locator('#line').press('Enter');
-  await says(page, 'one\ntwo');
+  await says(page, 'two');
   await page.reload();
-  await says(page, 'one\ntwo');
+  await says(page, 'two');
+  assert.deepEqual(await log(page), ['one', 'two']);
   assert.equal(await page.locator('#line').inputValue(), '');
   await page.locator('#line').fill('three');
   await page.reload();
-  await says(page, 'one\ntwo');
+  await says(page, 'two');
   assert.equal(await page.locator('#line').inputValue(), 'three');
 });
 
@@ -227,7 +226,7 @@ test('after a lost connection nothing is missing and nothing is twice', async ()
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   const sockets = [];
   let isCut = false;
-  const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
+  const prepare = (page) => page.routeWebSocket('**/socket*', (socket) => {
     if (isCut) return socket.close();
     socket.connectToServer();
     sockets.push(socket);
@@ -260,11 +259,7 @@ test('a long history is read in parts, and what came meanwhile is counted', asyn
   const page = await world.page(nodes[0]);
   await says(page, 'line 250');
   assert.ok((await log(page)).length <= 150);
-  await page.waitForFunction(() => {
-    document.querySelector('#log').scrollTop = 0;
-    return document.querySelector('#log .text').textContent === 'line 1';
-  });
-  const lines = await log(page);
+  const lines = await wholeLog(page);
   assert.deepEqual(lines, Array.from({ length: 250 }, (_, index) => `line ${index + 1}`));
 });
 

@@ -92,7 +92,7 @@ test('a newcomer starts a group, and a friend joins with the invitation', async 
 });
 
 test('the page is accessible before the node has answered', async () => {
-  const prepare = (page) => page.routeWebSocket('**/socket', () => {});
+  const prepare = (page) => page.routeWebSocket('**/socket*', () => {});
   await isAccessible(await world.page(await world.node('ann'), { prepare }));
 });
 

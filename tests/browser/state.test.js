@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, changingUpdates, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
 
 test('all that came while no page was open is unread, until a tab shows it', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
@@ -79,14 +79,11 @@ test('each offer has its own state, which follows the disk', async () => {
 
 test('clocks that jump change no order, and days pass', async () => {
   const node = await world.node('ann', '--join', 'lobby');
-  // Each event seems a day older than the one before.
-  let days = 0;
-  const prepare = (page) => page.routeWebSocket('**/socket', (socket) => {
-    const earlier = (line) => {
-      const shift = /^\{"event":"(message|view)"/.test(line) ? 864e8 * (days++ % 3) : 0;
-      return line.replace(/("(?:written_)?at":)(\d+)/g, (_, name, at) => name + (at - shift));
-    };
-    socket.connectToServer().onMessage((text) => socket.send(text.split('\n').map(earlier).join('\n')));
+  // The clock is right only for the first and the last message.
+  const prepare = changingUpdates(({ items }) => {
+    for (const item of items.flatMap(({ value, values }) => value ?? values ?? [])) {
+      if (item.at) item.at -= 864e8 * ({ one: 0, two: 2, three: 0 }[item.content.value.text] ?? 1);
+    }
   });
   const page = await world.page(node, { prepare });
   await sees(page, 'ann');

@@ -24,8 +24,22 @@ export const log = (page) => page.locator('#log .text').allTextContents();
 
 export async function write(page, text) {
   await page.locator('#line').fill(text);
-  await page.keyboard.press('Enter');
+  if (await page.evaluate(() => matchMedia('(pointer: coarse)').matches)) await page.locator('#send').tap();
+  else await page.keyboard.press('Enter');
 }
+
+/** Scrolls from the end up to the start, and returns the texts of all messages. The page holds only some at a time. */
+export const wholeLog = (page) => page.locator('#log').evaluate(async (box) => {
+  const { shown } = await import(new URL('scene.js', document.querySelector('[type=module]').src));
+  let all = [];
+  for (;;) {
+    const rows = [...box.querySelectorAll('.msg')].map((row) => ({ key: row.dataset.key, text: row.querySelector('.text').textContent }));
+    all = [...rows.filter(({ key }) => !all.some((known) => known.key === key)), ...all];
+    if (shown()?.window.has_start) return all.map(({ text }) => text);
+    box.scrollTop = 0;
+    await new Promise(requestAnimationFrame);
+  }
+});
 
 /** Starts nodes that are in the lobby, and opens their pages. */
 export async function lobby(...names) {
@@ -43,3 +57,15 @@ export async function isAccessible(page) {
   assert.deepEqual(found, []);
   assert.deepEqual(page.errors, []);
 }
+
+/** Returns a `prepare` that lets `change` alter each update of the timeline on its way to the page. */
+export const changingUpdates = (change) => async (page) => {
+  // Then the node sends them uncompressed.
+  await page.addInitScript(() => delete window.DecompressionStream);
+  await page.routeWebSocket('**/socket*', (socket) => socket.connectToServer().onMessage((text) => {
+    for (const event of text.trim().split('\n').map((line) => JSON.parse(line))) {
+      if (event.event === 'timeline') change(event);
+      socket.send(JSON.stringify(event));
+    }
+  }));
+};

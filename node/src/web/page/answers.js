@@ -1,8 +1,9 @@
 // Shows the answers to typed commands that ask for something.
 
 import { showLink, showVisitors } from './invite.js';
-import { plain } from './markup.js';
+import { plainEvent } from './markup.js';
 import { named, visitorMark } from './names.js';
+import { personOf } from './scene.js';
 import { heading, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 
@@ -49,13 +50,13 @@ const flat = (fields) => Object.entries(fields).filter(([name, value]) => !/^(ev
 
 /** @type {Record<string, [title: string, list: string, row: (item: Answer) => string[]]>} */
 const LISTS = {
-  members: ['Members', 'members', (member) => [named(member.name), [member.reached === 'self' ? 'you' : reach(member, true), visitorMark(member.name)].filter(Boolean).join(' · ')]],
+  members: ['Members', 'members', (member) => [named(member.name), [member.reached === 'self' ? 'you' : reach(personOf(member.name), true), visitorMark(member.name)].filter(Boolean).join(' · ')]],
   groups: ['Groups', 'groups', ({ name, members, limit, order }) => [`#${name}`, `${members} of ${limit} · ${order} order`]],
   users: ['Users', 'users', ({ name, online }) => [named(name), online ? 'online' : 'away']],
   files: ['Files', 'files', ({ number, name, from, state }) => [`${number}. ${name}`, `from ${named(from)} · ${state}`]],
   held: ['Waiting messages', 'waiting', ({ from, for: what }) => [`from ${named(from)}`, `waits for ${what}`]],
   info: ['Who may lack the message', 'members', ({ name, state }) => [named(name), state]],
-  history: ['Messages', 'messages', (message) => [named(message.from), plain({ text: message.text, parts: message.parts })]],
+  history: ['Messages', 'messages', (message) => [named(message.from), plainEvent({ text: message.text, parts: message.parts })]],
 };
 
 /**

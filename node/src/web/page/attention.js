@@ -44,14 +44,17 @@ export async function switchNotifications() {
 
 /**
  * Notifies of a message, unless the user is here or reads it in another tab.
- * @param {{ title: string, body: string, key: string, onclick: () => void }} message `key` names its conversation.
+ * @param {{ title: string, body: string, key: string, onclick?: () => void }} message `key` names its conversation.
  * @returns {string | undefined} Why that has failed.
  */
 export function notify({ title, body, key, onclick }) {
   const other = recall('watched');
   if (isAttended() || notifications() !== 'on' || (other?.key === key && other.tab !== TAB)) return undefined;
   try {
-    new Notification(title, { body, tag: key }).onclick = onclick;
+    new Notification(title, { body, tag: key }).onclick = () => {
+      window.focus();
+      onclick?.();
+    };
     return undefined;
   } catch {
     // Browsers on phones grant the permission, and still refuse.

@@ -1,20 +1,23 @@
 // The details of a conversation: its title and members, and what can be done about them.
 
-import { make } from './dom.js';
+import { search } from './dialogs.js';
+import { $, make } from './dom.js';
 import { exportChat } from './download.js';
+import { invite } from './invite.js';
 import { ask } from './link.js';
-import { avatar, hosts, nameOf, named, visitorMark } from './names.js';
+import { avatar, nameOf, named, visitorMark } from './names.js';
 import { notice } from './notices.js';
+import { toggleOrder } from './order.js';
 import { READERS_THROUGH_VISITORS, readersOfVisitor } from './privacy.js';
+import { groupOf, isGroup, me, personOf } from './scene.js';
 import { action, closeSheet, command, confirmFirst, field, heading, paragraph, run, showSheet } from './sheet.js';
 import { reach } from './sidebar.js';
+import { open } from './view.js';
 
-/** @import { Chat, Model } from './model.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
-/** @typedef {{ open: (key: string) => void, search: () => void, invite: () => void, order: () => void }} Screen */
 
-/** @type {(model: Model, group: string) => string[]} */
-const ownVisitors = (model, group) => model.visitors.filter((one) => one.group === group).map(({ user }) => user);
+/** @param {string} user */
+const isOwnVisitor = (user) => personOf(user)?.host === me.user;
 
 /** @param {() => void} act */
 const outside = (act) => () => {
@@ -22,112 +25,84 @@ const outside = (act) => () => {
   act();
 };
 
-/**
- * @param {Model} model
- * @param {Chat} chat
- * @param {Screen} screen
- */
-export function showDetails(model, chat, screen) {
-  showSheet(chat.isGroup ? chat.key : nameOf(chat.name), () => [
-    ...(chat.isGroup ? aboutGroup(model, chat, screen) : [paragraph(`@${chat.name}`, 'soft')]),
-    action('Search', outside(screen.search)),
-    chat.isGroup && action('Order of messages', outside(screen.order)),
-    action('Export as text', () => exportChat(chat.key, 'text')),
-    chat.isGroup ? chat.members.length > 0 && action('Leave', () => leave(model, chat), 'danger') : blocking(model, chat.name),
-    model.visitor && paragraph(readersOfVisitor(named(model.visitor.host)), 'soft'),
+/** @param {string} chat */
+export function showDetails(chat) {
+  showSheet(isGroup(chat) ? chat : nameOf(chat.slice(1)), () => [
+    ...(isGroup(chat) ? aboutGroup(chat) : [paragraph(chat, 'soft')]),
+    action('Search', outside(search)),
+    isGroup(chat) && action('Order of messages', outside(toggleOrder)),
+    action('Export as text', () => exportChat(chat, 'text')),
+    isGroup(chat) ? Boolean(groupOf(chat)?.members.length) && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
+    Boolean(me.host) && paragraph(readersOfVisitor(named(me.host)), 'soft'),
   ]);
 }
 
-/**
- * @param {Model} model
- * @param {Chat} chat
- * @param {Screen} screen
- * @returns {MaybeItem[]}
- */
-function aboutGroup(model, chat, screen) {
-  if (!chat.members.length) return [];
-  const away = ownVisitors(model, chat.name);
+/** @type {(chat: string) => MaybeItem[]} */
+function aboutGroup(chat) {
+  const group = groupOf(chat);
+  if (!group?.members.length) return [];
   return [
-    field('Title', { value: chat.topic, placeholder: chat.name }, (title) => command(`!topic ${title}`, chat.key)),
-    heading(`${chat.members.length} of 10 members · ${chat.isOpen ? 'open to all' : 'by invitation'} · ${chat.order} order`),
-    ...[...new Set([...chat.members, ...away, ...chat.absent])].sort().map((user) => member(model, chat, user, screen)),
-    !model.visitor && chat.members.some((user) => hosts.has(user)) && paragraph(READERS_THROUGH_VISITORS, 'soft'),
-    !model.visitor && action('Invite', screen.invite),
+    field('Title', { value: group.title ?? '', placeholder: chat.slice(1) }, (title) => command(`!topic ${title}`, chat)),
+    heading(`${group.members.length} of 10 members · ${group.is_secret ? 'by invitation' : 'open to all'} · ${group.order} order`),
+    ...[...group.members, ...group.absent].sort().map((user) => member(chat, user)),
+    !me.host && group.members.some(visitorMark) && paragraph(READERS_THROUGH_VISITORS, 'soft'),
+    !me.host && action('Invite', () => invite(chat)),
   ];
 }
 
-/**
- * @param {Model} model
- * @param {Chat} chat
- * @param {string} user
- * @param {Screen} screen
- * @returns {Item}
- */
-function member(model, chat, user, screen) {
-  const isMe = user === model.me;
-  const about = [`@${user}`, isMe && 'you', ownVisitors(model, chat.name).includes(user) ? 'your visitor' : visitorMark(user), model.blocked.has(user) && 'blocked'].filter(Boolean).join(' · ');
-  const key = `member ${about} ${nameOf(user)}`;
-  const how = model.people.get(user);
-  // The button must stay while its figure changes.
-  document.querySelector(`[data-reach="${CSS.escape(user)}"]`)?.replaceChildren(how ? reach(how, true) : '');
-  return [key, () => make(
+/** @type {(chat: string, user: string) => Item} */
+function member(chat, user) {
+  const isMe = user === me.user;
+  const about = [`@${user}`, isMe && 'you', isOwnVisitor(user) ? 'your visitor' : visitorMark(user), personOf(user)?.is_blocked && 'blocked'].filter(Boolean).join(' · ');
+  const create = () => make(
     isMe ? 'div' : 'button',
-    { class: 'entry', onclick: isMe ? null : () => showPerson(model, chat, user, screen) },
+    { class: 'entry', onclick: isMe ? null : () => showPerson(chat, user) },
     avatar(user),
     make('span', { class: 'lines' }, make('bdi', {}, nameOf(user)), make('small', {}, about)),
-    make('small', { 'data-reach': user }, how && reach(how, true)),
-  )];
+    make('small', { class: 'reach' }),
+  );
+  return [`member ${about} ${nameOf(user)}`, create, (element) => $('.reach', element).replaceChildren(reach(personOf(user), true))];
 }
 
 /**
  * Shows what can be done about a member of a group.
- * @param {Model} model
- * @param {Chat} chat
- * @param {string} user
- * @param {Pick<Screen, 'open'>} screen
+ * @type {(chat: string, user: string) => void}
  */
-function showPerson(model, chat, user, { open }) {
-  const isOwnVisitor = ownVisitors(model, chat.name).includes(user);
+function showPerson(chat, user) {
   const sendAway = { title: `Send ${named(user)} away?`, text: 'The visit ends in all your groups, and this computer deletes the visitor’s data.', yes: 'Send away' };
   const removal = { title: `Remove ${named(user)}?`, text: 'This is for good. The others get a new key, and earlier invitations end.', yes: 'Remove' };
   showSheet(nameOf(user), () => [
     paragraph(`@${user}`, 'soft'),
     action('Message', outside(() => open(`@${user}`)), 'main'),
-    blocking(model, user),
-    isOwnVisitor && action('Send away', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
-    !isOwnVisitor && !model.visitor && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),
+    blocking(user),
+    isOwnVisitor(user) && action('Send away', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
+    !isOwnVisitor(user) && !me.host && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),
   ]);
 }
 
-/**
- * @param {Model} model
- * @param {string} user
- */
-function blocking(model, user) {
-  if (model.blocked.has(user)) return action('Unblock', () => run(`!unblock ${user}`));
+/** @param {string} user */
+function blocking(user) {
+  if (personOf(user)?.is_blocked) return action('Unblock', () => run(`!unblock ${user}`));
   const text = 'You will see no messages or files from this person, who is not told, and still reads your groups.';
   return action('Block', () => confirmFirst({ title: `Block ${named(user)}?`, text, yes: 'Block' }, () => run(`!block ${user}`)), 'danger');
 }
 
 /**
- * @param {Chat} chat
+ * @param {string} chat
  * @param {string} user
  */
-function remove({ key, isOpen }, user) {
-  return ask(`!remove ${user} ${key}`).catch((error) => {
+function remove(chat, user) {
+  return ask(`!remove ${user} ${chat}`).catch((error) => {
     if (error.code !== 'not_secret') return notice(error);
-    const why = isOpen ? 'Anyone can join this group under a new name' : 'This group has no known founder';
+    const why = groupOf(chat)?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
     const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all who are here get an invitation, except ${named(user)}.`;
-    confirmFirst({ title: `Make ${key} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, key));
+    confirmFirst({ title: `Make ${chat} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
   });
 }
 
-/**
- * @param {Model} model
- * @param {Chat} chat
- */
-function leave(model, { key, name }) {
-  const visitors = ownVisitors(model, name).length ? ' Your visitors leave with you.' : '';
-  const text = model.visitor ? 'Your visit to this group ends. With your last group, your copy of the messages is deleted.' : `The messages that you have stay on this computer.${visitors}`;
-  confirmFirst({ title: `Leave ${key}?`, text, yes: 'Leave' }, () => command(`!e ${key}`));
+/** @param {string} chat */
+function leave(chat) {
+  const visitors = groupOf(chat)?.members.some(isOwnVisitor) ? ' Your visitors leave with you.' : '';
+  const text = me.host ? 'Your visit to this group ends. With your last group, your copy of the messages is deleted.' : `The messages that you have stay on this computer.${visitors}`;
+  confirmFirst({ title: `Leave ${chat}?`, text, yes: 'Leave' }, () => command(`!e ${chat}`));
 }

@@ -1,6 +1,6 @@
 // Helpers for the screen. Text always becomes text nodes, so no message can become part of the page.
 
-export const $ = (selector) => document.querySelector(selector);
+export const $ = (selector, parent = /** @type {ParentNode} */ (document)) => parent.querySelector(selector);
 
 /** Creates an element with these attributes and children: elements, strings, or nothing. */
 export const make = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
@@ -18,18 +18,20 @@ function fill(element, attributes, children) {
 }
 
 /**
- * Makes the children of `parent` match `items`, each a key and a function that makes the element. Elements with a known
- * key stay as they are, so that a change costs as much as it changes.
+ * Makes the children of `parent` match `wanted`, each a key and a function that makes the element. Elements with a known
+ * key stay as they are, so that a change costs as much as it changes. A third entry may bring an element up to date.
  */
-export function update(parent, items) {
+export function update(parent, wanted) {
+  const items = wanted.filter(Boolean);
   const keys = new Set(items.map(([key]) => key));
   [...parent.childNodes].filter(({ key }) => !keys.has(key)).forEach((gone) => gone.remove());
   const known = new Map([...parent.childNodes].map((element) => [element.key, element]));
   let next = parent.firstChild;
-  for (const [key, make] of items) {
+  for (const [key, make, refresh] of items) {
     const element = known.get(key) ?? Object.assign(make(), { key });
     if (element === next) next = next.nextSibling;
     else parent.insertBefore(element, next);
+    refresh?.(element);
   }
 }
 

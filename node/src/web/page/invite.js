@@ -3,7 +3,7 @@
 import { copyButton } from './clipboard.js';
 import { make, shape } from './dom.js';
 import { isReadable } from './privacy.js';
-import { action, closeSheet, command, heading, paragraph, showSheet } from './sheet.js';
+import { action, closeSheet, command, heading, paragraph, run, showSheet } from './sheet.js';
 
 /** @import { Item } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
@@ -27,12 +27,15 @@ const qrCode = (rows) => ['code', () => {
   return shape('svg', { id: 'code', role: 'img', 'aria-label': 'QR code', 'shape-rendering': 'crispEdges', viewBox }, shape('path', { d: squares.join('') }));
 }];
 
+/** @param {string} chat */
+export const invite = (chat) => run(`!invite ${chat}`).then((answer) => answer && showInvitation(answer.text, chat));
+
 /**
  * Shows the answer to `!invite`.
- * @param {{ text: string }} invitation
+ * @param {string} text
  * @param {string} [key] The group, if it is known.
  */
-export function showInvitation({ text }, key) {
+export function showInvitation(text, key) {
   showSheet('Invite friends', () => [
     Boolean(key) && action('Phones and browsers', () => command('!visitors on', key).then((answer) => answer && showVisitors(answer)), 'main'),
     Boolean(key) && paragraph('People in your network scan a code and join through this computer. They install nothing.', 'soft'),

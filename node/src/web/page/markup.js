@@ -18,23 +18,26 @@ const STYLES = {
 
 /**
  * Returns the elements and strings of a message.
- * @param {{ text: string, parts?: Part[] }} message
+ * @param {import('timeline').Message} message
  * @returns {(Node | string)[]}
  */
 export function markup({ text, parts }) {
-  return parts?.map(([start, end, styles]) => {
-    const part = text.slice(start, end);
+  if (!parts.length) return [text];
+  return parts.map(([part, styles]) => {
     const wrap = (content, style) => {
       const [name, value] = style.split('=');
       return STYLES[name](content, value, part);
     };
     return styles.reduceRight(wrap, part);
-  }) ?? [text];
+  });
 }
 
+/** Returns a message's text without the delimiters of its markup. */
+export const plain = ({ text, parts }) => parts.map(([part]) => part).join('') || text;
+
 /**
- * Returns a message's text without the delimiters of its markup.
+ * Does the same for a message in an event.
  * @param {{ text: string, parts?: Part[] }} message
  * @returns {string}
  */
-export const plain = ({ text, parts }) => parts?.map(([start, end]) => text.slice(start, end)).join('') ?? text;
+export const plainEvent = ({ text, parts }) => parts?.map(([start, end]) => text.slice(start, end)).join('') ?? text;

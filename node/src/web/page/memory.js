@@ -4,7 +4,7 @@
 /**
  * @typedef {{
  *   watched: { tab: number, key: string }, notifies: boolean, showsOrder: boolean, theme: string, last: string,
- *   [seen: `seen ${string}`]: string, [draft: `draft ${string}`]: string,
+ *   [draft: `draft ${string}`]: string,
  * }} Facts
  */
 
@@ -25,8 +25,8 @@ export function rememberFor(user, { changed, refused }) {
   // Release 0.1 has one item for everything.
   const former = read(prefix);
   if (!former) return;
-  const { seen, drafts, ...settings } = former;
-  Object.entries(seen ?? {}).forEach(([key, id]) => remember(`seen ${key}`, id));
+  const { drafts, ...settings } = former;
+  delete settings.seen;
   Object.entries(drafts ?? {}).forEach(([key, text]) => remember(`draft ${key}`, text));
   Object.entries(settings).forEach(([name, value]) => remember(name, value));
   if (!unsaved.size) localStorage.removeItem(prefix);

@@ -1,16 +1,11 @@
-// What people are called, and their avatars.
+// What people and conversations are called, and their avatars.
 
 import { hue, make } from './dom.js';
+import { groupOf, isGroup, personOf } from './scene.js';
 import { isolated } from './words.js';
 
-/**
- * Display names by login name. One that looks like another user's has the login name behind it.
- * @type {Map<string, string>}
- */
-export const displayNames = new Map();
-
 /** @param {string} user */
-export const nameOf = (user) => displayNames.get(user) ?? user;
+export const nameOf = (user) => personOf(user)?.name ?? user;
 
 /**
  * Returns a name that cannot change the direction of the sentence around it.
@@ -18,18 +13,18 @@ export const nameOf = (user) => displayNames.get(user) ?? user;
  */
 export const named = (user) => isolated(nameOf(user));
 
-/**
- * The hosts of those members who are visitors.
- * @type {Map<string, string>}
- */
-export const hosts = new Map();
+/** @param {string} chat */
+export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
+
+/** @param {string} chat */
+export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat));
 
 /**
  * Says whose visitor a user is, if anyone's.
  * @param {string} user
  */
 export function visitorMark(user) {
-  const host = hosts.get(user);
+  const host = personOf(user)?.host;
   return host && `visitor of ${named(host)}`;
 }
 

@@ -4,6 +4,8 @@ import { isAttended } from './attention.js';
 import { $, make } from './dom.js';
 import { icon } from './icons.js';
 
+/** @typedef {{ event?: string, kind?: string, user?: string, state?: string, standing?: boolean, title?: string, text: string, choices?: any[] }} Notice */
+
 const SHOWN_S = 12;
 /** Kinds that stay until the user closes them, beside those that the node calls `standing`. */
 const STAYING = /^(link|question|unsent|browser|verify_code|page_address)$/;
@@ -11,12 +13,12 @@ const STAYING = /^(link|question|unsent|browser|verify_code|page_address)$/;
 const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits)$/;
 
 /**
- * Shows a notice. A newer one of the same kind about the same user replaces it. A `standing` one stays until the node says
- * that it is over. `choices` are pairs of a button's text and its action.
- * @param {{ event?: string, kind?: string, user?: string, group?: string, standing?: number, title?: string, text: string, choices?: any[] }} notice
+ * Shows a notice. A newer one of the same kind about the same user replaces it. A `standing` one stays until its `state`
+ * is over. `choices` are pairs of a button's text and its action.
+ * @param {Notice} notice
  */
-export function notice({ event = 'error', kind = event, user, group, standing, title, text, choices = [] }) {
-  close((other) => other.standing === standing && other.user === user && other.kind === kind);
+export function notice({ event = 'error', kind = event, user, state, standing, title, text, choices = [] }) {
+  close((other) => other.state === state && other.user === user && other.kind === kind);
   if (QUIET.test(kind)) return;
   const end = () => element.remove();
   // Names keep their small letters.
@@ -29,7 +31,7 @@ export function notice({ event = 'error', kind = event, user, group, standing, t
     make('p', {}, title && make('b', {}, `${title} `), sentence, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
     kind !== 'knock' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
   );
-  $('#notices').append(Object.assign(element, { kind, user, group, standing }));
+  $('#notices').append(Object.assign(element, { kind, user, state }));
   if (!standing && !STAYING.test(kind)) element.secondsLeft = SHOWN_S;
 }
 
@@ -43,5 +45,8 @@ document.querySelectorAll('dialog').forEach((dialog) => following.observe(dialog
 // Only the time counts in which the user could read a notice.
 setInterval(() => { if (isAttended()) close((element) => --element.secondsLeft <= 0); }, 1000);
 
-/** Removes notices that are over. Their elements have `kind` and `user`. */
+/**
+ * Removes notices that are over.
+ * @param {(notice: Notice) => boolean} isOver
+ */
 export const close = (isOver) => [...$('#notices')?.children ?? []].filter(isOver).forEach((element) => element.remove());

@@ -2,6 +2,9 @@
 
 import { $, hue, make, shape, update } from './dom.js';
 import { plain } from './markup.js';
+import { recall, remember } from './memory.js';
+import { groupOf, isGroup, messages as storedMessages } from './scene.js';
+import { draw, pick, view } from './view.js';
 import { excerpt, isolated } from './words.js';
 
 /** Size of the diagram: its width, the room for the names, and from one message to the next. */
@@ -13,14 +16,14 @@ const members = ({ clock }) => Object.keys(clock).sort().join();
 /**
  * Numbers the views of a conversation's messages. The same members may have a new view, in which all have read the earlier
  * messages. The node marks its first message, or an author's own count begins again.
- * @param {{ messages: object[] }} chat
+ * @param {object[]} messages
  * @returns {Map<object, number>}
  */
-function viewsOf({ messages }) {
+function viewsOf(messages) {
   let [view, names, counts] = [0, '', new Map()];
-  return new Map(messages.filter(({ clock, caught_up }) => clock && !caught_up).map((message) => {
-    const { from, clock, first_of_view } = message;
-    if (first_of_view || members(message) !== names || clock[from] <= counts.get(from)) [view, names, counts] = [view + 1, members(message), new Map()];
+  return new Map(messages.filter((message) => hasClock(message) && !isCaughtUp(message)).map((message) => {
+    const { author: from, clock, flags } = message;
+    if (flags.includes('first_of_view') || members(message) !== names || clock[from] <= counts.get(from)) [view, names, counts] = [view + 1, members(message), new Map()];
     counts.set(from, clock[from]);
     return [message, view];
   }));
@@ -29,35 +32,57 @@ function viewsOf({ messages }) {
 /** Whether the author of `later` had read `earlier`, which stands above it. */
 function hasRead(views, later, earlier) {
   // Members that were cut off from each other had read nothing of the other side.
-  if (members(later) !== members(earlier)) return !later.caught_up || earlier.caught_up || later.from in earlier.clock;
-  if (later.from === earlier.from || later.clock[earlier.from] >= earlier.clock[earlier.from]) return true;
+  if (members(later) !== members(earlier)) return !isCaughtUp(later) || isCaughtUp(earlier) || later.author in earlier.clock;
+  if (later.author === earlier.author || later.clock[earlier.author] >= earlier.clock[earlier.author]) return true;
   // The view of a message that was caught up on is unknown, and so is whether it crossed another one.
-  return later.caught_up || views.get(later) !== views.get(earlier);
+  return isCaughtUp(later) || views.get(later) !== views.get(earlier);
 }
 
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
-export function relate(chat, picked) {
-  const [place, views] = [chat.messages.indexOf(picked), viewsOf(chat)];
+export function relate(all, picked) {
+  const [place, views] = [all.indexOf(picked), viewsOf(all)];
   const isRead = (message, index) => (index < place ? hasRead(views, picked, message) : hasRead(views, message, picked));
-  const crossing = chat.messages.filter((message, index) => message.clock && !isRead(message, index));
-  return { past: chat.messages.slice(0, place).filter((message) => !crossing.includes(message)), crossing };
+  const crossing = all.filter((message, index) => hasClock(message) && !isRead(message, index));
+  return { past: all.slice(0, place).filter((message) => !crossing.includes(message)), crossing };
 }
 
-/** Draws the latest messages of a group. `pick` is called with the id of the one that the user chooses. */
-export function showOrder(chat, pick) {
-  const messages = chat.messages.filter(({ clock }) => clock).slice(-10);
-  const names = [...new Set([...chat.members, ...messages.map(({ from }) => from)])].sort();
-  const picked = chat.find(chat.picked);
+const hasClock = ({ clock }) => Object.keys(clock).length > 0;
+const isCaughtUp = ({ flags }) => flags.includes('caught_up');
+const isShown = () => isGroup(view.chat) && Boolean(recall('showsOrder'));
+
+/** Returns the keys of the messages that the author of the chosen one had read, while the diagram is shown. */
+export function pastOfPicked() {
+  const all = isShown() ? storedMessages() : [];
+  const picked = all.find((message) => message.key === view.picked && hasClock(message));
+  return picked ? relate(all, picked).past.map(({ key }) => key) : [];
+}
+
+export function toggleOrder() {
+  remember('showsOrder', !isShown());
+  draw();
+}
+$('#order').onclick = $('#hide-order').onclick = toggleOrder;
+
+/** Draws the latest messages of the open group, if the user wants that. */
+export function drawOrder() {
+  document.body.classList.toggle('order', isShown());
+  $('#order').hidden = !isGroup(view.chat);
+  $('#order').setAttribute('aria-pressed', isShown());
+  if (!isShown()) return;
+  const all = storedMessages();
+  const messages = all.filter(hasClock).slice(-10);
+  const names = [...new Set([...groupOf(view.chat)?.members ?? [], ...messages.map(({ author }) => author)])].sort();
+  const picked = all.find((message) => message.key === view.picked && hasClock(message));
   const focused = document.activeElement.dataset?.id;
   $('#diagram').setAttribute('viewBox', `0 0 ${WIDTH} ${TOP + messages.length * STEP + 4}`);
-  const shown = JSON.stringify([chat.key, names, messages.map(({ id, marks }) => [id, marks]), chat.picked, chat.notes.length]);
-  update($('#diagram'), [[shown, () => diagram(chat, messages, names, picked, pick)]]);
+  const shown = JSON.stringify([view.chat, names, messages, view.picked]);
+  update($('#diagram'), [[shown, () => diagram(all, messages, names, picked)]]);
   if (focused && document.activeElement === document.body) $(`[data-id="${focused}"]`)?.focus();
-  update($('#picked'), explain(chat, picked).map((line) => [line, () => make('p', {}, line)]));
+  update($('#picked'), explain(all, picked).map((line) => [line, () => make('p', {}, line)]));
 }
 
 /** Each person has a line, and time runs down. A message leads from its author to everyone who receives it. */
-function diagram(chat, messages, names, picked, pick) {
+function diagram(all, messages, names, picked) {
   const x = (name) => ((names.indexOf(name) + 0.5) * WIDTH) / names.length;
   const y = (row) => TOP + (row + 0.3) * STEP;
   const letters = Math.floor(WIDTH / names.length / 8);
@@ -65,15 +90,15 @@ function diagram(chat, messages, names, picked, pick) {
     shape('path', { class: 'life', d: `M${x(name)} ${TOP - 8}v${messages.length * STEP + 10}` }),
     shape('text', { x: x(name), y: 14, class: 'person', style: hue(name) }, name.slice(0, letters)),
   ]);
-  const related = picked?.clock && relate(chat, picked);
+  const related = picked && relate(all, picked);
   const shown = new Set(related ? [picked, ...related.past, ...related.crossing] : messages);
-  const views = viewsOf(chat);
+  const views = viewsOf(all);
   const ways = messages.map((message, row) => {
-    const { id, from, marks } = message;
+    const { key: id, author: from, receipts } = message;
     const arrivals = names.filter((name) => name !== from && name in message.clock).flatMap((name) => {
       // It arrived after whatever this person wrote without having read it.
-      const blind = messages.findLastIndex((other, index) => index > row && other.from === name && !hasRead(views, other, message));
-      const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), marks?.[name] ?? ''];
+      const blind = messages.findLastIndex((other, index) => index > row && other.author === name && !hasRead(views, other, message));
+      const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), receipts[name] ?? ''];
       return [
         shape('path', { class: `way ${state}`, d: `M${x(from)} ${y(row)}L${x(name)} ${end}` }),
         shape('circle', { class: `end ${state}`, cx: x(name), cy: end, r: state === 'held' ? 4 : 2.5 }),
@@ -94,17 +119,17 @@ function diagram(chat, messages, names, picked, pick) {
 }
 
 /** Returns sentences about the chosen message, or about the diagram. */
-function explain(chat, picked) {
-  if (chat.order === 'fifo') return ['In this group, messages do not show what their author had read.'];
-  if (!picked?.clock) return ['Time runs down. Each large dot is a message, and its lines lead to the people who get it.', 'Choose a message to see what its author had read.'];
-  const { crossing } = relate(chat, picked);
-  const names = [...new Set(crossing.map(({ from }) => from))].join(' and ');
+function explain(all, picked) {
+  if (groupOf(view.chat)?.order === 'fifo') return ['In this group, messages do not show what their author had read.'];
+  if (!picked) return ['Time runs down. Each large dot is a message, and its lines lead to the people who get it.', 'Choose a message to see what its author had read.'];
+  const { crossing } = relate(all, picked);
+  const names = [...new Set(crossing.map(({ author }) => author))].join(' and ');
   const what = crossing.length === 1 ? `a message from ${names}` : `${crossing.length} messages from ${names}`;
   return [
-    `${picked.from}: “${isolated(excerpt(plain(picked), 60))}”`,
+    `${picked.author}: “${isolated(excerpt(plain(picked), 60))}”`,
     crossing.length
       ? `It crossed ${what} on the way: neither author had read the other’s words.`
-      : picked.caught_up ? 'It was written while you were away, so what its author had read is not known here.'
-      : `${picked.from} had read everything above when writing this.`,
+      : isCaughtUp(picked) ? 'It was written while you were away, so what its author had read is not known here.'
+      : `${picked.author} had read everything above when writing this.`,
   ];
 }

@@ -1,6 +1,7 @@
 // Who could read along. Nodes always encrypt, so that depends on the way from a browser to its node.
 
-import { hosts, named, visitorMark } from './names.js';
+import { named, visitorMark } from './names.js';
+import { scene } from './scene.js';
 
 export const READERS_THROUGH_VISITORS = 'A visitor’s host can read all that the visitor gets. Unless the host uses HTTPS, so can its network.';
 
@@ -17,10 +18,10 @@ export function readersOfVisitor(host) {
 export function readersOfOwner(isLocal) {
   if (isReadable(location)) return 'Not encrypted: others in the network can read this page.';
   const way = isLocal ? 'Encrypted between the members’ computers.' : `Encrypted as far as ${location.hostname}, and between the members’ computers.`;
-  return hosts.size ? `${way} Visitors may use plain HTTP.` : way;
+  return scene.people.some(({ host }) => host) ? `${way} Visitors may use plain HTTP.` : way;
 }
 
 /** @param {string} user The other one in a private conversation. */
 export function readersOfPrivate(user) {
-  return hosts.has(user) ? `${named(user)} is a ${visitorMark(user)}. ${READERS_THROUGH_VISITORS}` : 'This conversation is private.';
+  return visitorMark(user) ? `${named(user)} is a ${visitorMark(user)}. ${READERS_THROUGH_VISITORS}` : 'This conversation is private.';
 }

@@ -2,70 +2,64 @@
 
 import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
+import { setContext } from './drafts.js';
 import { named } from './names.js';
+import { me } from './scene.js';
 import { command, confirmFirst, field, closeSheet, showSheet } from './sheet.js';
+import { pick, view } from './view.js';
 
-/** @import { Chat, Message } from './model.js' */
-/** @typedef {{ pick: (id: string | null) => void, reply: (message: Message) => void, edit: (message: Message) => void }} Screen */
+/** @import { KeyedMessage } from './scene.js' */
 
 const USUAL = ['❤️', '👍', '👎', '😂', '😮', '😢'];
 
 /**
  * Sets the user's reaction, or takes it back if it is this one already.
- * @param {Chat} chat
- * @param {Message} message
- * @param {{ me: string, emoji: string }} reaction
+ * @type {(chat: string, message: KeyedMessage, emoji: string) => unknown}
  */
-function react({ key }, { id, reactions = [] }, { me, emoji }) {
-  const isSet = reactions.some((other) => other.from === me && other.emoji === emoji);
+function react(chat, { key, reactions }, emoji) {
+  const isSet = reactions.some(([other, users]) => other === emoji && users.includes(me.user));
   // The row is drawn anew, which would drop the focus.
   $('#log').focus({ preventScroll: true });
-  return command(`!react ${id} ${isSet ? '-' : emoji}`, key);
+  return command(`!react ${key} ${isSet ? '-' : emoji}`, chat);
 }
 
 /**
  * Returns one button for each emoji that a message has got.
- * @param {Chat} chat
- * @param {Message} message
- * @param {string} me
+ * @param {KeyedMessage} message
  */
-export function reactionsTo(chat, message, me) {
-  const { reactions = [] } = message;
-  const chips = [...new Set(reactions.map(({ emoji }) => emoji))].map((emoji) => {
-    const users = reactions.filter((other) => other.emoji === emoji).map(({ from }) => from);
+export function reactionsTo(message) {
+  const chips = message.reactions.map(([emoji, users]) => {
     const words = `${emoji} from ${users.map(named).join(', ')}`;
     const chip = make('span', {}, make('bdi', {}, emoji), users.length > 1 && ` ${users.length}`);
-    return make('button', { title: words, 'aria-label': words, 'aria-pressed': users.includes(me), onclick: () => react(chat, message, { me, emoji }) }, chip);
+    return make('button', { title: words, 'aria-label': words, 'aria-pressed': users.includes(me.user), onclick: () => react(view.chat, message, emoji) }, chip);
   });
   return chips.length > 0 && make('div', { class: 'reactions' }, ...chips);
 }
 
 /**
  * Returns the rows of buttons for a chosen message.
- * @param {Chat} chat
- * @param {Message} message
- * @param {string} me
- * @param {Screen} screen
+ * @param {KeyedMessage} message
  */
-export function choicesFor(chat, message, me, { pick, reply, edit }) {
-  if (message.unsent) return [];
+export function choicesFor(message) {
+  const { chat } = view;
+  if (message.flags.includes('withdrawn')) return [];
   /** @type {(words: string, act: () => void, label?: string) => HTMLElement} */
   const button = (words, act, label) => make('button', { 'aria-label': label, onclick: () => { pick(null); act(); } }, words);
   const other = () => showSheet('React', () => [field('Any emoji', { value: '', placeholder: '🎉' }, (emoji) => {
     closeSheet();
-    react(chat, message, { me, emoji });
+    react(chat, message, emoji);
   })]);
   const question = { title: 'Withdraw this message?', text: 'Decury erases it for everyone. People may have read or copied it already.', yes: 'Withdraw' };
-  const isOwn = message.from === me;
+  const isOwn = message.author === me.user;
   return [
-    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, { me, emoji }), `React with ${emoji}`)), button('+', other, 'Another reaction')),
+    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), `React with ${emoji}`)), button('+', other, 'Another reaction')),
     make(
       'div',
       { class: 'choices' },
-      button('Reply', () => reply(message)),
+      button('Reply', () => setContext({ answers: message })),
       !message.file && copyButton(() => $('.picked .text')),
-      isOwn && !message.file && button('Edit', () => edit(message)),
-      isOwn && button('Withdraw', () => confirmFirst(question, () => command(`!unsend ${message.id}`, chat.key))),
+      isOwn && !message.file && button('Edit', () => setContext({ edits: message })),
+      isOwn && button('Withdraw', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
     ),
   ];
 }

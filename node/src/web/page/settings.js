@@ -6,12 +6,11 @@ import { make } from './dom.js';
 import { exportChat } from './download.js';
 import { showLink } from './invite.js';
 import { recall, remember } from './memory.js';
-import { displayNames, named } from './names.js';
-import { notice } from './notices.js';
+import { nameOf, named, titleOf } from './names.js';
+import { explain } from './news.js';
+import { me, scene } from './scene.js';
 import { action, command, drawSheet, field, heading, paragraph, run, showSheet } from './sheet.js';
-
-/** @import { Model } from './model.js' */
-/** @import { Item } from './sheet.js' */
+import { view } from './view.js';
 
 const THEMES = [['', 'As on this device'], ['light', 'Light'], ['dark', 'Dark']];
 
@@ -19,19 +18,19 @@ export function applyTheme() {
   document.documentElement.style.colorScheme = recall('theme') ?? '';
 }
 
-/** @param {Model} model */
-export function showSettings(model) {
+export function showSettings() {
+  const blocked = () => scene.people.filter(({ is_blocked }) => is_blocked);
   showSheet('Settings', () => [
-    field('Your name', { value: displayNames.get(model.me)?.replace(` (${model.me})`, '') ?? '', placeholder: model.me }, (name) => command(`!nick ${name}`)),
-    paragraph(`Others mention you as @${named(model.me)}.`, 'soft'),
+    field('Your name', { value: nameOf(me.user) === me.user ? '' : nameOf(me.user).replace(` (${me.user})`, ''), placeholder: me.user }, (name) => command(`!nick ${name}`)),
+    paragraph(`Others mention you as @${named(me.user)}.`, 'soft'),
     ['theme', theme],
     action(`Notifications: ${notifications()}`, toggleNotifications),
-    !model.visitor && action('Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))),
-    model.sorted('#').length + model.sorted('@').length > 0 && exporter(model),
+    !me.host && action('Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))),
+    scene.conversations.length > 0 && ['export', exporter],
     heading('Blocked people'),
-    !model.blocked.size && paragraph('No one is blocked.', 'soft'),
-    ...[...model.blocked].map((user) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
-    action('Help', () => command('!help').then((answer) => answer && showHelp(answer, Boolean(model.visitor)))),
+    !blocked().length && paragraph('No one is blocked.', 'soft'),
+    ...blocked().map(({ user }) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
+    action('Help', () => command('!help').then((answer) => answer && showHelp(answer, Boolean(me.host)))),
   ]);
 }
 
@@ -46,19 +45,14 @@ function theme() {
 }
 
 async function toggleNotifications() {
-  const text = await switchNotifications();
-  if (text) notice({ kind: 'browser', user: text, text });
+  explain(await switchNotifications());
   drawSheet();
 }
 
-/**
- * @param {Model} model
- * @returns {Item}
- */
-const exporter = (model) => ['export', () => {
-  const select = make('select', {}, ...[...model.sorted('#'), ...model.sorted('@')].map(({ key, title }) => make('option', { value: key }, title)));
-  select.selectedIndex = Math.max(0, [...select.options].findIndex(({ value }) => value === model.current?.key));
+function exporter() {
+  const select = make('select', {}, ...scene.conversations.map(({ chat }) => make('option', { value: chat }, titleOf(chat))));
+  select.selectedIndex = Math.max(0, [...select.options].findIndex(({ value }) => value === view.chat));
   const buttons = /** @type {const} */ ([['text', 'Text'], ['json', 'JSON']])
     .map(([format, words]) => make('button', { 'aria-label': `Export as ${words}`, onclick: () => exportChat(select.value, format) }, words));
   return make('div', { class: 'row' }, make('label', {}, 'Export a conversation', select), ...buttons);
-}];
+}

@@ -4,7 +4,7 @@ import { $, make, update } from './dom.js';
 import { ask } from './link.js';
 import { notice } from './notices.js';
 
-/** @typedef {[key: string, make: () => Element]} Item An element stays on the screen while its key does. */
+/** @typedef {[key: string, make: () => Element, refresh?: (element: Element) => void]} Item An element stays on the screen while its key does. */
 /** @typedef {Item | false | null | undefined} MaybeItem */
 
 /** @type {HTMLDialogElement} */
@@ -20,14 +20,14 @@ export function showSheet(title, items) {
   content = items;
   $('#sheet-title').textContent = title;
   $('#sheet-content').replaceChildren();
-  update($('#sheet-content'), content().filter(Boolean));
+  update($('#sheet-content'), content());
   if (!sheet.open) sheet.showModal();
   sheet.scrollTop = 0;
   ($('#sheet [autofocus]') ?? $('#sheet .cancel')).focus();
 }
 
 export function drawSheet() {
-  if (sheet.open) update($('#sheet-content'), content().filter(Boolean));
+  if (sheet.open) update($('#sheet-content'), content());
 }
 
 export const closeSheet = () => sheet.close();

@@ -1,68 +1,89 @@
 // The left side: the conversations, and who is in reach.
 
 import { $, make, update } from './dom.js';
-import { summary } from './log.js';
-import { counted, isKeep } from './model.js';
-import { avatar, nameOf, named } from './names.js';
+import { isConnected } from './link.js';
+import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner, readersOfVisitor } from './privacy.js';
+import { isGroup, me, scene } from './scene.js';
+import { run } from './sheet.js';
+import { open, view } from './view.js';
 
-export const badge = (unread) => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'));
+/** @import { Conversation, NearbyGroup, Person } from 'timeline' */
+/** @import { Item } from './sheet.js' */
 
-/** Returns the avatar of a conversation. */
-export const faceOf = ({ isGroup, key, name, title }) => avatar(isGroup ? key : name, title);
+/** @param {number} unread */
+export const counted = (unread) => (unread > 999 ? '999+' : `${unread}`);
 
-/** Shows the lists. `open` is called with the key of a conversation, and `enter` with the name of a group to join. */
-export function showSidebar(model, open, enter) {
-  const isAway = ([, { reached }]) => reached === 'no';
-  const nearby = model.nearby.users.filter((name) => !model.people.has(name)).map((name) => [name, { reached: 'nearby' }]);
-  const people = [...model.people, ...nearby].filter(([name]) => !model.blocked.has(name)).sort((one, other) => isAway(one) - isAway(other) || one[0].localeCompare(other[0]));
-  update($('#people ul'), people.map(([name, { reached, why }]) => (
-    item(`${name} ${nameOf(name)} ${reached}`, () => open(`@${name}`), () => [avatar(name), make('span', { class: 'lines' }, make('bdi', {}, nameOf(name))), make('small', { title: why })])
-  )));
-  // A button that the user is on must stay while its figure changes.
-  document.querySelectorAll('#people small').forEach((small, index) => { small.textContent = reach(people[index][1], document.body.matches('.order')); });
-  for (const [section, sign] of [['#groups', '#'], ['#private', '@']]) {
-    const chats = model.sorted(sign);
-    const content = (chat) => [faceOf(chat), make('span', { class: 'lines' }, make('bdi', {}, chat.title), make('small', { 'aria-hidden': 'true' })), make('span', {})];
-    update($(`${section} ul`), chats.map((chat) => item(`${chat.key} ${chat.title}`, () => open(chat.key), () => content(chat))));
-    // A new button in the middle of a click would lose the click.
-    document.querySelectorAll(`${section} li button`).forEach((button, index) => {
-      const { key, unread } = chats[index];
-      key === model.current?.key ? button.setAttribute('aria-current', 'page') : button.removeAttribute('aria-current');
-      button.querySelector('small').dataset.latest = latestIn(chats[index], model);
-      update(button.lastChild, unread ? [[unread, () => badge(unread)]] : []);
-    });
-  }
-  const others = model.nearby.groups.filter(({ name }) => !model.chats.get(`#${name}`)?.members.length);
-  update($('#nearby ul'), others.map(({ name, members }) => item(`${name} ${members}`, () => enter(name), () => [
-    avatar(`#${name}`), make('span', { class: 'lines' }, make('bdi', {}, `# ${name}`)), make('small', {}, `${members} here · join`),
-  ])));
-  update($('#me'), [[nameOf(model.me), () => make('span', { class: 'entry' }, avatar(model.me), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, nameOf(model.me))))]]);
-  $('#join').hidden = Boolean(model.visitor);
-  $('#protection').textContent = model.visitor ? readersOfVisitor(named(model.visitor.host)) : readersOfOwner(model.isLocal);
+/** @type {(unread: number) => Item[]} */
+export const badge = (unread) => (unread ? [[`${unread}`, () => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'))]] : []);
+
+export function drawSidebar() {
+  // Without the node, the page knows nothing about the others.
+  const people = scene.people.filter(({ user, route, is_nearby, is_blocked }) => isConnected() && user !== me.user && !is_blocked && (route || is_nearby));
+  people.sort((one, other) => Number(one.route?.kind === 'lost') - Number(other.route?.kind === 'lost'));
+  update($('#groups ul'), scene.conversations.filter(({ chat }) => isGroup(chat)).map(conversationEntry));
+  drawSection('#private', scene.conversations.filter(({ chat }) => !isGroup(chat)).map(conversationEntry));
+  drawSection('#nearby', isConnected() ? scene.nearby.map(nearbyEntry) : []);
+  drawSection('#people', people.map(personEntry));
+  const name = nameOf(me.user);
+  update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
+  $('#join').hidden = Boolean(me.host);
+  $('#protection').textContent = me.host ? readersOfVisitor(named(me.host)) : readersOfOwner(me.isLocal);
   $('#protection').classList.toggle('wrong', isReadable(location));
 }
 
-function latestIn({ messages, isWhole, isGroup }, { me, blocked }) {
-  const last = isWhole.after && messages.findLast((message) => !blocked.has(message.from) && !isKeep(message));
-  return last ? `${last.from === me ? 'You: ' : isGroup ? `${named(last.from)}: ` : ''}${summary(last)}` : '';
+/** @type {(selector: string, entries: Item[]) => void} */
+function drawSection(selector, entries) {
+  $(selector).hidden = !entries.length;
+  update($(`${selector} ul`), entries);
 }
 
-function item(key, onclick, content) {
-  return [key, () => make('li', {}, make('button', { class: 'entry', onclick }, ...content()))];
+/** @type {(chat: string, onclick: () => unknown, end: Element, below?: Element) => Element} */
+function entry(chat, onclick, end, below) {
+  const lines = make('span', { class: 'lines' }, make('bdi', {}, titleOf(chat)), below);
+  return make('li', {}, make('button', { class: 'entry', onclick }, faceOf(chat), lines, end));
+}
+
+/** @type {(conversation: Conversation) => Item} */
+function conversationEntry({ chat, unread, latest }) {
+  const [author, text = ''] = latest?.said ?? [];
+  const speaker = author === me.user ? 'You' : author && isGroup(chat) && named(author);
+  const create = () => entry(chat, () => open(chat), make('span', {}), make('small', { 'aria-hidden': 'true' }));
+  // A new button in the middle of a click would lose the click.
+  return [`${chat} ${titleOf(chat)}`, create, (element) => {
+    const button = $('button', element);
+    if (chat === view.chat) button.setAttribute('aria-current', 'page');
+    else button.removeAttribute('aria-current');
+    $('small', button).dataset.latest = speaker ? `${speaker}: ${text}` : text;
+    update(button.lastChild, badge(unread.count));
+  }];
+}
+
+/** @type {(group: NearbyGroup) => Item} */
+function nearbyEntry({ chat, members }) {
+  const enter = () => run(`!j ${chat.slice(1)}`).then((answer) => answer && open(chat));
+  return [`${chat} ${members}`, () => entry(chat, enter, make('small', {}, `${members} here · join`))];
+}
+
+/** @type {(person: Person) => Item} */
+function personEntry(person) {
+  const chat = `@${person.user}`;
+  return [`${chat} ${person.name}`, () => entry(chat, () => open(chat), make('small', {})), (element) => {
+    $('small', element).textContent = reach(person, document.body.matches('.order'));
+    $('small', element).title = (person.route?.kind === 'lost' && person.route.value) || '';
+  }];
 }
 
 /**
  * Says how a person is reached. The route and the round trip are details.
- * @param {{ reached?: string, rtt_us?: number }} how
- * @param {boolean} isDetailed
- * @returns {string}
+ * @type {(person: Person | undefined, isDetailed: boolean) => string}
  */
-export function reach({ reached, rtt_us: rtt }, isDetailed) {
-  if (reached === 'no') return 'away';
-  if (reached === 'nearby') return reached;
+export function reach(person, isDetailed) {
+  if (!person?.route) return person?.is_nearby ? 'nearby' : '';
+  const { route, rtt_us: rtt } = person;
+  if (route.kind === 'lost') return 'away';
   if (!isDetailed) return '';
-  if (reached === 'relay') return 'over the tracker';
-  if (reached !== 'direct') return reached;
-  return rtt == null ? '' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
+  if (route.kind === 'tracker') return 'over the tracker';
+  if (route.kind === 'via') return `via ${named(route.value)}`;
+  return rtt === null ? '' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
 }

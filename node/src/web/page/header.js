@@ -1,0 +1,90 @@
+// What describes the open conversation: the bar above it, the tab's title, and the words in an empty log.
+
+import { showDetails } from './details.js';
+import { askToJoin, search } from './dialogs.js';
+import { $, make, update } from './dom.js';
+import { invite } from './invite.js';
+import { isConnected } from './link.js';
+import { faceOf, named, titleOf, visitorMark } from './names.js';
+import { readersOfPrivate } from './privacy.js';
+import { groupOf, isGroup, me, personOf, scene, shown } from './scene.js';
+import { showSettings } from './settings.js';
+import { badge, counted } from './sidebar.js';
+import { draw, view } from './view.js';
+
+/** @import { Item } from './sheet.js' */
+
+export function drawHeader() {
+  const { chat } = view;
+  let all = 0;
+  let elsewhere = 0;
+  for (const conversation of scene.conversations) {
+    all += conversation.unread.count;
+    if (conversation.chat !== chat) elsewhere += conversation.unread.count;
+  }
+  document.title = `${all ? `(${counted(all)}) ` : ''}${groupOf(chat)?.title || chat || 'Decury'}`;
+  $('header').hidden = false;
+  update($('#elsewhere'), badge(elsewhere));
+  update($('#face'), chat ? [[chat + titleOf(chat), () => faceOf(chat)]] : []);
+  $('#title').textContent = chat ? titleOf(chat) : 'Decury';
+  $('#subtitle').textContent = chat && readersOf(chat);
+  $('#details').hidden = !chat;
+  $('#invite').hidden = !isGroup(chat) || Boolean(me.host);
+}
+
+/** @param {string} chat */
+function readersOf(chat) {
+  if (!isConnected()) return 'not connected';
+  if (!isGroup(chat)) {
+    const user = chat.slice(1);
+    if (personOf(user)?.is_blocked) return 'private · blocked';
+    if (user.includes('~')) return `private · has another key than the ${user.split('~')[0]} you know`;
+    return ['private', visitorMark(user)].filter(Boolean).join(' · ');
+  }
+  const group = groupOf(chat);
+  if (!group?.members.length) return isJoining(chat) ? 'joining …' : 'you are not in this group';
+  const readers = group.membership === 'invited' ? 'invitation pending' : [...group.members].sort().map(named).join(', ');
+  return `${readers} · ${group.is_secret ? 'by invitation' : 'open to all'}`;
+}
+
+/** @param {string} chat */
+const isJoining = (chat) => Boolean(me.host) || !shown() || groupOf(chat)?.membership === 'joining';
+
+/** @type {(title: string, text: string, button?: string, onclick?: () => unknown) => Item} */
+const empty = (title, text, button, onclick) => [
+  title + text,
+  () => make('div', { class: 'empty' }, make('h2', {}, title), make('p', {}, text), button && make('button', { class: 'main', onclick }, button)),
+];
+
+/** Returns what the log shows in place of messages. */
+export function welcome() {
+  const { chat, reason } = view;
+  const group = groupOf(chat);
+  const join = 'Join or start a group';
+  if (reason) return me.host ? empty(reason.title, 'Choose a conversation.') : empty(reason.title, reason.text, join, askToJoin);
+  if (!chat) {
+    const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or paste an invitation.';
+    return empty(`Welcome, ${named(me.user)}`, text, join, askToJoin);
+  }
+  if (!isGroup(chat)) {
+    const readers = me.host ? `Other members cannot read this, but the computer of ${named(me.host)} can.` : readersOfPrivate(chat.slice(1));
+    return empty(`You and ${named(chat.slice(1))}`, readers);
+  }
+  const access = `${group?.is_secret ? 'Only people with an invitation can join' : 'Anyone who reaches a member can join'}, and new members see recent messages.`;
+  if (group && group.members.length > 1) return empty(`This is ${titleOf(chat)}`, `Say hello. ${access}`);
+  if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
+  if (!group?.members.length) return empty(`You are not in ${chat}`, 'Join it to read and write here.', join, askToJoin);
+  if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
+  return empty('No one else is in reach', access, 'Invite', () => invite(view.chat));
+}
+
+$('#back').onclick = () => {
+  document.body.classList.add('list');
+  draw();
+};
+$('#join').onclick = askToJoin;
+$('#settings').onclick = showSettings;
+$('#search').onclick = search;
+$('#invite').onclick = () => invite(view.chat);
+$('#details').onclick = () => showDetails(view.chat);
+$('#heading').onclick = () => view.chat && showDetails(view.chat);

@@ -1,0 +1,130 @@
+// The row of one message.
+
+import { $, hue, make, update } from './dom.js';
+import { fileParts, isPicture } from './files.js';
+import { icon } from './icons.js';
+import { markup } from './markup.js';
+import { avatar, nameOf, named, visitorMark } from './names.js';
+import { choicesFor, reactionsTo } from './responses.js';
+import { groupOf, isGroup, me } from './scene.js';
+import { open, pick, view } from './view.js';
+import { direction, isolated } from './words.js';
+
+/** @import { Delivery, Receipt } from 'timeline' */
+/** @import { Entry } from './outbox.js' */
+/** @import { KeyedMessage } from './scene.js' */
+/** @import { Item } from './sheet.js' */
+
+/** @type {Record<Delivery, { glyph: string, words: string }>} */
+const MARKS = {
+  pending: { glyph: 'waiting', words: 'Sending' },
+  sent: { glyph: 'sent', words: 'Sent' },
+  stored: { glyph: 'sent', words: 'In their mailbox' },
+  delivered: { glyph: 'delivered', words: 'Delivered' },
+  failed: { glyph: 'failed', words: 'Not confirmed' },
+  unknown: { glyph: 'sent', words: 'Sent' },
+};
+/** @type {Record<Receipt, string>} */
+const RECEIPTS = {
+  sent: 'does not have it yet',
+  failed: 'has not confirmed it',
+  held: 'has received it, and it waits there',
+  stored: 'is away, and it is stored',
+  delivered: 'has it',
+};
+
+/** @type {(parts: unknown[]) => string} */
+const listed = (parts) => parts.filter(Boolean).join(' · ');
+
+/** @type {(glyph: string, title: string) => Element} */
+const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 'aria-label': title }, icon(glyph));
+
+/**
+ * @param {KeyedMessage} message
+ * @param {{ first: boolean, past: boolean }} place Whether it begins a block, and whether the chosen message follows it.
+ * @returns {Item}
+ */
+export function messageRow(message, place) {
+  const { key, at, author, text, quote, reactions, flags, delivery, file } = message;
+  const states = { ...place, own: author === me.user, picked: key === view.picked, sending: !at, mention: flags.includes('mention'), unsent: flags.includes('withdrawn') };
+  const classes = Object.entries(states).filter(([, isSo]) => isSo).map(([name]) => name);
+  const names = [author, quote?.said?.[0] ?? '', ...reactions.flatMap(([, users]) => users)].map(nameOf);
+  const looks = JSON.stringify([view.chat, key, classes, text, quote, reactions, flags, names, visitorMark(author), new Date().getTimezoneOffset()]);
+  // The row outlasts any progress, so that a screen reader does not read it again.
+  return [looks, () => row(message, classes), (element) => {
+    const words = deliveryInWords(message);
+    update($('.mark', element), delivery && !states.unsent ? [[words, () => mark(MARKS[delivery].glyph, words)]] : []);
+    if (states.picked) $('.spread', element).textContent = words;
+    if (file) update($('.file', element), fileParts(message, file));
+  }];
+}
+
+/** @param {KeyedMessage} message */
+function deliveryInWords({ at, delivery, receipts, clock, flags }) {
+  if (!isGroup(view.chat)) {
+    if (delivery === 'pending' && at) return 'Waiting until they are in reach';
+    return delivery ? MARKS[delivery].words : 'private';
+  }
+  const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}`));
+  if (delivery) return each ? `${MARKS[delivery].words}: ${each}` : MARKS[delivery].words;
+  // The clock names the members of its time. Nothing is known about those who came later.
+  const wereAllThere = !flags.includes('caught_up') && groupOf(view.chat)?.members.every((user) => user in clock);
+  return each || (wereAllThere ? 'everyone here has it' : '');
+}
+
+/** @type {(message: KeyedMessage, classes: string[]) => Element} */
+function row(message, classes) {
+  const { key, at, author, quote, flags, file } = message;
+  const isFirst = classes.includes('first');
+  const isIntroduced = isFirst && isGroup(view.chat) && author !== me.user;
+  const remarks = listed([visitorMark(author), flags.includes('caught_up') && 'written earlier']);
+  const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
+  const label = listed([flags.includes('edited') && 'edited', time, flags.includes('not_uniform') && 'others may lack this', flags.includes('unproven') && 'unproven']);
+  /** @param {MouseEvent} event */
+  const onclick = (event) => {
+    const isOnControl = event.composedPath().some((target) => target instanceof Element && target.matches('a, button'));
+    // Selecting text is no choice of a message.
+    if (at && !isOnControl && getSelection()?.isCollapsed) pick(key);
+  };
+  const bubble = make(
+    'div',
+    { class: isIntroduced || quote || file ? 'bubble stacked' : 'bubble' },
+    isIntroduced && make('div', { class: 'name person', style: hue(author) }, make('bdi', {}, nameOf(author)), remarks && make('small', {}, ` ${remarks}`)),
+    isFirst && !isIntroduced && make('span', { class: 'unseen' }, `${author === me.user ? 'You' : nameOf(author)}:`),
+    quote && make('q', { dir: 'ltr' }, quote.said ? `${named(quote.said[0])}: ${isolated(quote.said[1])}` : 'an earlier message'),
+    body(message),
+    file && make('div', { class: 'file', 'aria-live': 'off' }),
+    make('small', { class: 'meta' }, label, make('span', { class: 'mark', 'aria-live': 'off' })),
+  );
+  return make(
+    'div',
+    { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick },
+    isIntroduced && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author)),
+    bubble,
+    reactionsTo(message),
+    classes.includes('picked') && about(message),
+  );
+}
+
+/** @param {KeyedMessage} message */
+function body(message) {
+  const { text, flags, file } = message;
+  if (flags.includes('withdrawn')) return make('div', { class: 'text' }, 'This message was withdrawn.');
+  if (!file) return make('div', { class: 'text', dir: direction(text) }, ...markup(message));
+  return make('div', { class: isPicture(file) ? 'text caption' : 'text', dir: 'ltr' }, make('bdi', {}, file.name), text.slice(text.lastIndexOf(' (')));
+}
+
+/** @param {KeyedMessage} message */
+function about(message) {
+  const reactors = listed(message.reactions.map(([emoji, users]) => `${isolated(emoji)} ${users.map(named).join(', ')}`));
+  return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), reactors && make('p', { class: 'soft' }, reactors));
+}
+
+/**
+ * Returns the row of a line or a file that the node does not have yet.
+ * @type {(entry: Entry) => Item}
+ */
+export function waitingRow({ id, text }) {
+  const bubble = () => make('div', { class: 'bubble' }, make('div', { class: 'text', dir: direction(text) }, text), make('small', { class: 'meta mark' }, mark('waiting', 'Sending')));
+  return [`waiting ${id}`, () => make('div', { class: 'msg own sending' }, bubble())];
+}

@@ -1,0 +1,83 @@
+// Turns what the node reports into notices and notifications.
+
+import { notify } from './attention.js';
+import { plainEvent } from './markup.js';
+import { nameOf, named } from './names.js';
+import { close, notice } from './notices.js';
+import { groupOf, me, scene } from './scene.js';
+import { run } from './sheet.js';
+import { open } from './view.js';
+import { isolated } from './words.js';
+
+/** @import { Conversation, Standing } from 'timeline' */
+/** @import { Notice } from './notices.js' */
+
+/** The states that have had their notice. One that the user has dismissed stays away. */
+let known = new Set();
+
+/** @param {Conversation} [conversation] A group waits no longer once it has a new message or other members. */
+const stageOf = (conversation) => `${conversation?.latest?.key} ${conversation?.group?.members}`;
+
+/** @param {string | undefined} text What the browser cannot do. */
+export function explain(text) {
+  if (text) notice({ kind: 'browser', user: text, text });
+}
+
+/** Shows the scene's new notices, and removes those that are over. */
+export function showStanding() {
+  const all = scene.notices.map(standingNotice);
+  for (const { group } of scene.conversations) {
+    // A node that is left alone has one notice for that.
+    if (!group || group.members.length < 2) continue;
+    for (const user of group.absent) {
+      all.push({ state: user, kind: 'cut_off', title: `${named(user)} is cut off.`, text: 'Messages follow when the connection is back.' });
+    }
+  }
+  for (const one of all.filter(({ state }) => !known.has(state))) {
+    notice(one);
+    if (one.kind === 'knock') explain(notify({ title: one.title ?? '', body: one.text, key: `knock ${one.user}` }));
+  }
+  known = new Set([...all.map(({ state }) => state), ...scene.conversations.map(stageOf)]);
+  close(({ state }) => state !== undefined && !known.has(state));
+}
+
+/** @type {(standing: Standing) => Notice} */
+function standingNotice({ number, kind, text, chat, user, knock }) {
+  // The numbers begin anew when the node starts.
+  const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, text };
+  if (!knock) return common;
+  const [name, seat] = knock;
+  const again = `${chat}, and has the name of your visitor @${seat}. Admit gives that seat back, with its groups and private messages. Someone else joins as @${user}.`;
+  return {
+    ...common,
+    title: `${isolated(name)} wants to join`,
+    text: seat ? again : `${chat} as @${user}.`,
+    choices: [['Admit', () => run(`!admit ${seat ?? user}`)], seat && ['Someone else', () => run(`!admit ${user}`)], ['Deny', () => run(`!deny ${user}`)]],
+  };
+}
+
+/**
+ * Shows a notice, unless the scene has it.
+ * @param {Notice & { re?: number, group?: string, logged?: boolean }} event
+ */
+export function showPassing(event) {
+  const { kind, user = '', re, standing, logged } = event;
+  // A visitor's session sets the name from the door by itself.
+  if (!re && (standing || logged || kind === 'nick')) return;
+  if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
+  else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
+  else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${event.group}`)) });
+  else notice(event);
+}
+
+/**
+ * Notifies of a private message or a mention.
+ * @param {{ from: string, group?: string, mention?: boolean, text: string }} event
+ */
+export function announce(event) {
+  const { from, group, mention } = event;
+  if (from === me.user || (group && !mention)) return;
+  const key = group ? `#${group}` : `@${from}`;
+  const title = group ? `${named(from)} in ${groupOf(key)?.title ?? key}` : nameOf(from);
+  explain(notify({ title, body: plainEvent(event), key, onclick: () => open(key) }));
+}

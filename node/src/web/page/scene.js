@@ -1,0 +1,97 @@
+// The subscription to the node's timeline: the scene, and the part of a conversation that it shows.
+
+import { isConnected, request } from './link.js';
+
+/** @import { Diff, Item, Message, Position, Scene, Update, Window } from 'timeline' */
+/** @typedef {Message & Pick<Item, 'key' | 'at'>} KeyedMessage */
+
+/** Items on each side of the user's place. Each new connection brings them again, so only a tall screen gets more. */
+const REACH = Math.max(40, Math.ceil(screen.height / 24));
+/** @type {Scene} */
+const EMPTY = { conversations: [], people: [], nearby: [], notices: [], window: null, items: [] };
+
+/** Who uses the page. `host` is set for a visitor. `isLocal`: the connection begins on the node's computer. */
+export const me = { user: '', host: '', isLocal: true };
+/** The latest scene. It outlasts its connection. */
+export let scene = EMPTY;
+/** What the next update applies to. */
+let base = EMPTY;
+/** @type {Map<string, { window: Window, items: Item[] }>} The latest window of each conversation, to read while offline. */
+const windows = new Map();
+/** @type {Position | null} */
+export let position = null;
+let isWatching = false;
+
+/** Subscribes on a new connection, at the same place. */
+export function subscribe() {
+  base = EMPTY;
+  isWatching = false;
+  request({ open: position });
+  request('next');
+}
+
+/** @param {Update} update */
+export function apply(update) {
+  scene = {
+    conversations: patched(base.conversations, update.conversations),
+    people: patched(base.people, update.people),
+    nearby: patched(base.nearby, update.nearby),
+    notices: patched(base.notices, update.notices),
+    window: update.window,
+    items: patched(base.items, update.items),
+  };
+  base = scene;
+  if (scene.window) windows.set(scene.window.position.chat, { window: scene.window, items: scene.items });
+}
+
+/** @type {<T>(list: T[], diffs: Diff<T>[]) => T[]} */
+function patched(list, diffs) {
+  let result = [...list];
+  for (const diff of diffs) {
+    if (diff.op === 'reset') result = diff.values;
+    else if (diff.op === 'insert') result.splice(diff.index, 0, diff.value);
+    else if (diff.op === 'update') result[diff.index] = diff.value;
+    else result.splice(diff.index, 1);
+  }
+  return result;
+}
+
+/**
+ * Asks for the items around a stored one, or for the end. An empty `chat` asks for none.
+ * @type {(chat: string, around?: string | null) => void}
+ */
+export function look(chat, around = null) {
+  if (chat === position?.chat && around === position.around) return;
+  if (chat !== position?.chat) isWatching = false;
+  if (isConnected() && chat !== scene.window?.position.chat) windows.delete(chat);
+  position = chat ? { chat, around, reach: REACH } : null;
+  request({ open: position });
+}
+
+/** @param {boolean} isSeen Whether the user sees the end of the open conversation. */
+export function markRead(isSeen) {
+  if (isSeen !== isWatching) request({ watch: isSeen });
+  isWatching = isSeen;
+}
+
+export const hasScene = () => scene !== EMPTY;
+
+/** Returns the window of the open conversation, once there is one. */
+export const shown = () => windows.get(position?.chat ?? '');
+
+/** @returns {KeyedMessage[]} The stored messages in that window. */
+export function messages() {
+  return (shown()?.items ?? []).flatMap(({ key, at, content }) => (at && content.kind === 'message' ? { key, at, ...content.value } : []));
+}
+
+/** @param {string | null | undefined} key */
+export const findMessage = (key) => messages().find((message) => message.key === key);
+
+/** @param {string} chat */
+export const isGroup = (chat) => chat.startsWith('#');
+
+/** @param {string} chat */
+export const groupOf = (chat) => scene.conversations.find((conversation) => conversation.chat === chat)?.group;
+
+/** @param {string} user */
+export const personOf = (user) => scene.people.find((person) => person.user === user);

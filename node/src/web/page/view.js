@@ -1,0 +1,78 @@
+// What the user has chosen to see: a conversation, and a message in it.
+
+import { $ } from './dom.js';
+import { remember } from './memory.js';
+import { look } from './scene.js';
+
+/**
+ * Why no conversation is open.
+ * @typedef {object} Reason
+ * @property {string} title
+ * @property {string} text
+ * @property {string} [left] The group that the node has left.
+ * @property {boolean} [isTemporary] Whether the node returns to that group at its next start.
+ */
+
+export const narrow = matchMedia('(max-width: 680px)');
+
+export const view = {
+  /** `#GROUP`, `@USER`, or empty. */
+  chat: '',
+  reason: /** @type {Reason | null} */ (null),
+  /** The key of the chosen message. */
+  picked: /** @type {string | null} */ (null),
+  /** Where to scroll that message once it is drawn. */
+  reveal: /** @type {ScrollLogicalPosition | null} */ (null),
+};
+
+let timer = 0;
+
+export function draw() {
+  clearTimeout(timer);
+  timer = 0;
+  dispatchEvent(new Event('draw'));
+}
+
+/** Draws soon, once for many changes. */
+export function changed() {
+  timer ||= setTimeout(draw);
+}
+
+/**
+ * Opens a conversation at its end, or at a message.
+ * @type {(chat: string, key?: string | null) => void}
+ */
+export function open(chat, key = null) {
+  view.chat = chat;
+  view.picked = key;
+  view.reveal = key ? 'center' : null;
+  if (chat) {
+    view.reason = null;
+    remember('last', chat);
+  }
+  look(chat, key);
+  document.body.classList.remove('list');
+  draw();
+  if (!narrow.matches) $('#line').focus();
+}
+
+/**
+ * Closes the conversation without opening another one, so that no text reaches a group that the user did not mean.
+ * @param {Reason} reason
+ */
+export function shut(reason) {
+  view.reason = reason;
+  open('');
+}
+
+export function toEnd() {
+  look(view.chat);
+  draw();
+}
+
+/** @param {string | null} key */
+export function pick(key) {
+  view.picked = view.picked === key ? null : key;
+  view.reveal = view.picked ? 'nearest' : null;
+  draw();
+}
