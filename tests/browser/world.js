@@ -12,7 +12,7 @@ const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 /** `PROFILE=release` uses the optimised programs. */
 const PROGRAMS = join(PROJECT, 'target', process.env.PROFILE ?? 'debug');
 const BROWSER = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
-/** With `LIVE=1`, the browser gets the page's files from here, so that a change needs no new build. */
+/** With `LIVE=1`, the browser gets the page's scripts and styles from here, so that a change needs no new build. */
 const FILES = process.env.LIVE && join(PROJECT, 'node/src/web/page');
 const PATIENCE_MS = 30_000;
 
@@ -20,9 +20,9 @@ const PATIENCE_MS = 30_000;
 export function startBrowser() {
   if (!BROWSER) throw new Error('Chromium is missing; on Debian: apt-get install chromium');
   // The tests may run as root, where Chromium has no sandbox of its own.
-  // A page whose files do not come from the node counts as foreign to this computer.
   // The name `elsewhere.test` makes this computer look like another one.
-  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', ...(FILES ? ['--disable-features=LocalNetworkAccessChecks,LocalNetworkAccessChecksWebSockets'] : [])];
+  // A service worker needs a trusted certificate, and those of the tests are self-signed.
+  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', '--ignore-certificate-errors'];
   return chromium.launch({ executablePath: BROWSER, args });
 }
 
@@ -78,7 +78,7 @@ export class World {
     const page = await context.newPage();
     page.errors = [];
     page.on('pageerror', (error) => page.errors.push(error.stack));
-    if (FILES) await page.route(/:\d+\/[\w.]*$/, fromDisk);
+    if (FILES) await page.route(/\.(js|css)$/, fromDisk);
     await prepare?.(page);
     await page.goto(node.url);
     return page;
@@ -97,13 +97,7 @@ export class World {
   }
 }
 
-async function fromDisk(route) {
-  const file = join(FILES, new URL(route.request().url()).pathname.slice(1) || 'index.html');
-  // Only the browser knows the name `elsewhere.test`.
-  const url = new URL(route.request().url());
-  const response = await route.fetch({ url: url.href.replace('elsewhere.test', '127.0.0.1'), headers: { host: url.host } });
-  await route.fulfill({ response, status: 200, path: file });
-}
+const fromDisk = (route) => route.fulfill({ path: join(FILES, route.request().url().split('/').pop()) });
 
 class Running {
   #child;

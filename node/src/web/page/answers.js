@@ -13,7 +13,7 @@ const BASICS = [
   ['Tap a message', 'reply, react, edit, withdraw, or see who has it'],
   ['@name', 'mention a member'],
   ['*bold* _italic_ `code`', 'style your text'],
-  ['Shift+Enter', 'begin a new line'],
+  ['Shift+Enter', 'begin a new line; on a touch screen, Enter does'],
   ['Alt+↑, Alt+↓', 'switch conversations'],
   ['/', 'search'],
 ];

@@ -44,7 +44,7 @@ function aboutGroup(chat) {
   return [
     field('Title', { value: group.title ?? '', placeholder: chat.slice(1) }, (title) => command(`!topic ${title}`, chat)),
     heading(`${group.members.length} of 10 members · ${group.is_secret ? 'by invitation' : 'open to all'} · ${group.order} order`),
-    ...[...group.members, ...group.absent].sort().map((user) => member(chat, user)),
+    ...[...new Set([...group.members, ...group.absent])].sort().map((user) => member(chat, user)),
     !me.host && group.members.some(visitorMark) && paragraph(READERS_THROUGH_VISITORS, 'soft'),
     !me.host && action('Invite', () => invite(chat)),
   ];

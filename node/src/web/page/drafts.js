@@ -20,6 +20,9 @@ import { direction, excerpt } from './words.js';
  * @property {KeyedMessage} [edits] The message whose new text it is.
  */
 
+/** More characters than the line shows at its full height. */
+const GROWING_MAX = 4000;
+
 /** @type {HTMLTextAreaElement} */
 const line = $('#line');
 /** @type {Map<string, Draft>} */
@@ -57,7 +60,7 @@ function fill() {
   // Setting the value would end an input method's composition.
   if (line.value !== text) line.value = text;
   line.dir = direction(text);
-  if (!CSS.supports('field-sizing', 'content')) line.rows = text.split('\n').length;
+  $('#growing').dataset.text = text.slice(0, GROWING_MAX);
 }
 
 /**

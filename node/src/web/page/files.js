@@ -24,7 +24,9 @@ import { changed } from './view.js';
  * @property {boolean} [isGone] Whether it has left the node's disk.
  * @property {boolean} [isFetched] Whether it was fetched without a click.
  * @property {boolean} [isWanted] Whether it becomes a download once the node has it.
- * @property {Promise<string>} [image] The address of its picture.
+ * @property {Promise<Blob>} [image]
+ * @property {string} [address] That of the image.
+ * @property {{ done: number, stop: AbortController }} [reading] Its way from the node to this browser.
  */
 
 /** Images up to this size are shown. */
@@ -48,6 +50,9 @@ export const isPicture = ({ name, bytes }) => IMAGE.test(name) && bytes <= IMAGE
 /** @type {(words: string) => Item} */
 const text = (words) => [words, () => make('span', { class: 'soft' }, words)];
 
+/** @type {(name: string, done: number, bytes: number) => Item} */
+export const progressBar = (name, done, bytes) => ['progress', () => make('progress', { max: bytes, 'aria-label': name }), (bar) => bar.setAttribute('value', `${done}`)];
+
 /** @type {(message: KeyedMessage, file: File) => MaybeItem[]} */
 export function fileParts({ key, at, author }, file) {
   const [here, ...others] = file.transfers;
@@ -59,7 +64,7 @@ export function fileParts({ key, at, author }, file) {
   const receivers = others.map((other) => text(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
   if (here.state === 'cancelled') return [text('No longer offered'), ...receivers];
   if (here.state === 'failed') return [text(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
-  return [picture(copy), ...receivers];
+  return [picture(copy), ...(me.isLocal ? [] : downloadParts(copy)), ...receivers];
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */
@@ -68,7 +73,7 @@ function receivedParts(copy, here) {
   const isSmall = isPicture(file) && file.bytes <= SMALL_MAX;
   advance(copy, here, isSmall);
   if (here.state === 'running') {
-    return [[`${here.done}`, () => make('progress', { value: here.done, max: file.bytes, 'aria-label': file.name })], text(progress(file, here)), action('Cancel', () => cancel(copy))];
+    return [progressBar(file.name, here.done, file.bytes), text(progress(file, here)), action('Cancel', () => cancel(copy))];
   }
   // On the node's computer, the node saves a file itself, which works for any size.
   const isForBrowser = !me.isLocal || isSmall;
@@ -77,8 +82,15 @@ function receivedParts(copy, here) {
   if (here.state === 'offered') return [get];
   if (here.state === 'cancelled') return [text('Cancelled'), get];
   if (here.state === 'failed') return [text(here.why ? `Failed: ${here.why}` : 'Failed'), get];
-  if (isForBrowser) return [picture(copy), get];
+  if (isForBrowser) return [picture(copy), ...(copy.isGone ? [get] : downloadParts(copy))];
   return copy.isGone ? [text(`No longer at ${file.path}`), action('Get this file again', accept)] : [picture(copy), text(`Saved as ${file.path}`)];
+}
+
+/** @type {(copy: Copy) => Item[]} */
+function downloadParts(copy) {
+  const { file, reading } = copy;
+  if (!reading) return [action('Download', () => save(copy))];
+  return [progressBar(file.name, reading.done, file.bytes), action('Cancel', () => reading.stop.abort())];
 }
 
 /**
@@ -93,7 +105,7 @@ function advance(copy, { state }, isSmall) {
   copy.isFetched = isMissing;
   if (state !== 'complete') return;
   if (!copy.isChecked && (me.isLocal || copy.isGone)) check(copy);
-  if (copy.isWanted && !copy.isGone) save(copy).catch(notice);
+  if (copy.isWanted && !copy.isGone) save(copy);
 }
 
 /** @param {Copy} copy */
@@ -130,17 +142,31 @@ async function want(copy) {
 /** @param {Copy} copy */
 async function save(copy) {
   copy.isWanted = false;
-  download(await read(copy), copy.file.name);
+  try {
+    download(await (copy.image ?? read(copy)), copy.file.name);
+  } catch (error) {
+    const failure = /** @type {Failure} */ (error);
+    if (failure.code !== 'cancelled') notice(failure);
+  }
 }
 
 /** @type {(copy: Copy, type?: string) => Promise<Blob>} */
 async function read(copy, type) {
+  const reading = { done: 0, stop: new AbortController() };
+  /** @param {number} done */
+  const report = (done) => {
+    reading.done = done;
+    changed();
+  };
+  copy.reading = reading;
+  changed();
   try {
-    return await readFile(copy.number, { type });
+    return await readFile(copy.number, { type, progress: report, signal: reading.stop.signal });
   } catch (error) {
     copy.isGone = /** @type {Failure} */ (error).code === 'no_such_file';
     throw error;
   } finally {
+    copy.reading = undefined;
     changed();
   }
 }
@@ -164,8 +190,11 @@ const picture = (copy) => isPicture(copy.file) && !copy.isGone && ['picture', ()
   const image = make('img', { alt: copy.file.name, onerror: () => { button.hidden = true; } });
   const enlarge = () => image.classList.toggle('large');
   const button = make('button', { class: 'picture', onclick: () => (document.fullscreenEnabled ? image.requestFullscreen().catch(enlarge) : enlarge()) }, image);
-  copy.image ??= read(copy, imageType(copy.file.name)).then(URL.createObjectURL);
-  copy.image.then((address) => { image.src = address; }, () => {
+  copy.image ??= read(copy, imageType(copy.file.name));
+  copy.image.then((blob) => {
+    copy.address ??= URL.createObjectURL(blob);
+    image.src = copy.address;
+  }, () => {
     copy.image = undefined;
     button.hidden = true;
   });
@@ -175,9 +204,10 @@ const picture = (copy) => isPicture(copy.file) && !copy.isGone && ['picture', ()
 
 function releaseImages() {
   const unseen = [...copies].filter(([key, { image }]) => image && !$(`[data-key="${CSS.escape(key)}"]`));
-  for (const [key, { image }] of unseen.slice(0, -KEPT_IMAGES)) {
+  for (const [key, { reading, address }] of unseen.slice(0, -KEPT_IMAGES)) {
     copies.delete(key);
-    image?.then(URL.revokeObjectURL, () => {});
+    reading?.stop.abort();
+    if (address) URL.revokeObjectURL(address);
   }
 }
 

@@ -20,7 +20,7 @@ const GPS_VALUE_MAX = 1024;
 const XMP_NAME = String.raw`[\w-]{1,32}:(?:GPS\w{1,32}|Latitude|Longitude)`;
 const XMP_PROPERTY = new RegExp(String.raw`\s${XMP_NAME}\s*=\s*(?:"[^"<]*"|'[^'<]*')|<(${XMP_NAME})(?:\s[^<>]*)?>[^<]*</\1>`, 'gi');
 /** The position of the short video in a motion photo. */
-const VIDEO_POSITION = /(?<=\xa9xyz.{4})[+-][\d.]+[+-][\d.+-]+/gs;
+const VIDEO_POSITION = /\xa9xyz.{4}(?<position>[+-][\d.]+[+-][\d.+-]+)/gs;
 const SPACE = 0x20;
 
 /**
@@ -56,7 +56,8 @@ function erase(bytes) {
     if (eraseInExif(bytes.subarray(index))) isFound = true;
   }
   for (const match of [...text.matchAll(XMP_PROPERTY), ...text.matchAll(VIDEO_POSITION)]) {
-    bytes.fill(SPACE, match.index, match.index + match[0].length);
+    const end = match.index + match[0].length;
+    bytes.fill(SPACE, end - (match.groups?.position ?? match[0]).length, end);
     isFound = true;
   }
   return isFound;

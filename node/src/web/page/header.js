@@ -10,7 +10,7 @@ import { readersOfPrivate } from './privacy.js';
 import { groupOf, isGroup, me, personOf, scene, shown } from './scene.js';
 import { showSettings } from './settings.js';
 import { badge, counted } from './sidebar.js';
-import { draw, view } from './view.js';
+import { view } from './view.js';
 
 /** @import { Item } from './sheet.js' */
 
@@ -78,10 +78,6 @@ export function welcome() {
   return empty('No one else is in reach', access, 'Invite', () => invite(view.chat));
 }
 
-$('#back').onclick = () => {
-  document.body.classList.add('list');
-  draw();
-};
 $('#join').onclick = askToJoin;
 $('#settings').onclick = showSettings;
 $('#search').onclick = search;

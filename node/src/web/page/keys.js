@@ -7,6 +7,8 @@ import { me, messages, scene } from './scene.js';
 import { open, pick, view } from './view.js';
 
 const STEPS = { ArrowUp: -1, ArrowDown: 1 };
+/** A keyboard on the screen has no Shift+Enter, so there Enter begins a line. */
+const touch = matchMedia('(pointer: coarse)');
 const [line, log] = [$('#line'), $('#log')];
 
 /** Whether a key belongs to an input method. Safari reports the Enter that ends a composition after its end. */
@@ -17,7 +19,7 @@ function action({ key, altKey, shiftKey, target }) {
   const [chat, step] = [view.chat, STEPS[key]];
   if (key === '/' && !(target === line && line.value)) return () => $('#search').click();
   if (key === 'Escape') return () => (!$('#context').hidden ? setContext({}) : view.picked ? pick(null) : close(({ kind }) => !/^(link|knock)$/.test(kind)));
-  if (target === line && key === 'Enter' && !shiftKey) return () => $('#write').requestSubmit();
+  if (target === line && key === 'Enter' && !shiftKey && !touch.matches) return () => $('#send').click();
   if (step && altKey) {
     const all = scene.conversations.map((conversation) => conversation.chat);
     return all.length ? () => open(all[(all.indexOf(chat) + step + all.length) % all.length]) : null;
@@ -46,6 +48,7 @@ function action({ key, altKey, shiftKey, target }) {
 }
 
 document.onkeydown = (event) => {
+  if (event.target === line && event.key === 'Enter' && (event.ctrlKey || event.metaKey)) $('#send').click();
   if ($('dialog[open], .outside') || event.ctrlKey || event.metaKey || isComposing(event)) return;
   const act = action(event);
   if (!act) return;

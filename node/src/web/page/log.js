@@ -4,7 +4,6 @@ import { $, make, update } from './dom.js';
 import { welcome } from './header.js';
 import { isConnected } from './link.js';
 import { messageRow, waitingRow } from './message.js';
-import { named } from './names.js';
 import { pastOfPicked } from './order.js';
 import { waiting } from './outbox.js';
 import { groupOf, isGroup, look, me, position, shown } from './scene.js';
@@ -72,10 +71,11 @@ function followScroll() {
 /** Shows a dashed row for each message that has arrived and waits. */
 function drawHeld() {
   const group = isConnected() ? groupOf(view.chat) : null;
-  update($('#held'), group?.held.map(([author, awaited]) => [`${author} ${awaited}`, () => {
-    const sentence = make('span', {}, 'A message from ', make('b', {}, named(author)), ` is waiting for ${awaited.replace("'", '’')}.`);
-    return make('details', {}, make('summary', {}, sentence, make('u', {}, 'Why?')), `In this group, ${RULES[group.order]}.`);
-  }]) ?? []);
+  update($('#held'), group?.held.map(([, words], index) => [
+    `${index} ${group.order}`,
+    () => make('details', {}, make('summary', {}, make('span', {}), make('u', {}, 'Why?')), `In this group, ${RULES[group.order]}.`),
+    (/** @type {Element} */ element) => $('span', element).replaceChildren(`${words}.`),
+  ]) ?? []);
 }
 
 function content() {
@@ -133,5 +133,9 @@ function dayName(date) {
   return ['Today', 'Yesterday'][days] ?? date.toLocaleDateString(undefined, { weekday: 'long', day: 'numeric', month: 'long', year });
 }
 
+// A growing line or a phone's keyboard must not cover the latest message.
+new ResizeObserver(() => {
+  if (!position?.around) box.scrollTop = box.scrollHeight;
+}).observe(box);
 box.onscroll = followScroll;
 $('#latest').onclick = toEnd;

@@ -7,6 +7,7 @@ import { drawDraft, typedElsewhere } from './drafts.js';
 import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import './keys.js';
+import './layers.js';
 import { connect, isBlocked, request } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';

@@ -1,12 +1,15 @@
 // The row of one message.
 
 import { $, hue, make, update } from './dom.js';
-import { fileParts, isPicture } from './files.js';
+import { fileParts, isPicture, progressBar } from './files.js';
 import { icon } from './icons.js';
+import { isConnected } from './link.js';
 import { markup } from './markup.js';
 import { avatar, nameOf, named, visitorMark } from './names.js';
+import { discard, resend } from './outbox.js';
 import { choicesFor, reactionsTo } from './responses.js';
 import { groupOf, isGroup, me } from './scene.js';
+import { action, paragraph } from './sheet.js';
 import { open, pick, view } from './view.js';
 import { direction, isolated } from './words.js';
 
@@ -124,7 +127,21 @@ function about(message) {
  * Returns the row of a line or a file that the node does not have yet.
  * @type {(entry: Entry) => Item}
  */
-export function waitingRow({ id, text }) {
-  const bubble = () => make('div', { class: 'bubble' }, make('div', { class: 'text', dir: direction(text) }, text), make('small', { class: 'meta mark' }, mark('waiting', 'Sending')));
-  return [`waiting ${id}`, () => make('div', { class: 'msg own sending' }, bubble())];
+export function waitingRow({ id, text, file, state }) {
+  const isUnsure = state === 'unsure';
+  const isStuck = isUnsure || !isConnected();
+  const why = isUnsure ? 'Decury has restarted, and may not have sent this.' : 'Waiting for the connection';
+  const create = () => make('div', { class: 'msg own sending' }, make(
+    'div',
+    { class: file || isStuck ? 'bubble stacked' : 'bubble' },
+    make('div', { class: 'text', dir: direction(text) }, text),
+    make('div', { class: 'file', 'aria-live': 'off' }),
+    make('small', { class: 'meta mark' }, isUnsure ? mark('failed', 'Not confirmed') : mark('waiting', 'Sending')),
+  ));
+  return [`waiting ${id} ${isStuck} ${isUnsure}`, create, (element) => update($('.file', element), [
+    file && !isUnsure && progressBar(text, file.done, file.bytes),
+    isStuck && paragraph(why, 'soft'),
+    isUnsure && action('Send again', () => resend(id)),
+    (file || isStuck) && state !== 'sending' && action(isUnsure ? 'Discard' : 'Cancel', () => discard(id)),
+  ])];
 }

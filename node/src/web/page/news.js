@@ -6,7 +6,6 @@ import { nameOf, named } from './names.js';
 import { close, notice } from './notices.js';
 import { groupOf, me, scene } from './scene.js';
 import { run } from './sheet.js';
-import { open } from './view.js';
 import { isolated } from './words.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
@@ -35,7 +34,7 @@ export function showStanding() {
   }
   for (const one of all.filter(({ state }) => !known.has(state))) {
     notice(one);
-    if (one.kind === 'knock') explain(notify({ title: one.title ?? '', body: one.text, key: `knock ${one.user}` }));
+    if (one.kind === 'knock') notify({ title: one.title ?? '', body: one.text, key: `knock ${one.user}` }).then(explain);
   }
   known = new Set([...all.map(({ state }) => state), ...scene.conversations.map(stageOf)]);
   close(({ state }) => state !== undefined && !known.has(state));
@@ -79,5 +78,5 @@ export function announce(event) {
   if (from === me.user || (group && !mention)) return;
   const key = group ? `#${group}` : `@${from}`;
   const title = group ? `${named(from)} in ${groupOf(key)?.title ?? key}` : nameOf(from);
-  explain(notify({ title, body: plainEvent(event), key, onclick: () => open(key) }));
+  notify({ title, body: plainEvent(event), key }).then(explain);
 }

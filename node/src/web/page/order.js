@@ -97,7 +97,7 @@ function diagram(all, messages, names, picked) {
     const { key: id, author: from, receipts } = message;
     const arrivals = names.filter((name) => name !== from && name in message.clock).flatMap((name) => {
       // It arrived after whatever this person wrote without having read it.
-      const blind = messages.findLastIndex((other, index) => index > row && other.author === name && !hasRead(views, other, message));
+      const blind = messages.map((other, index) => index > row && other.author === name && !hasRead(views, other, message)).lastIndexOf(true);
       const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), receipts[name] ?? ''];
       return [
         shape('path', { class: `way ${state}`, d: `M${x(from)} ${y(row)}L${x(name)} ${end}` }),

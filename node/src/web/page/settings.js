@@ -15,7 +15,7 @@ import { view } from './view.js';
 const THEMES = [['', 'As on this device'], ['light', 'Light'], ['dark', 'Dark']];
 
 export function applyTheme() {
-  document.documentElement.style.colorScheme = recall('theme') ?? '';
+  document.documentElement.dataset.theme = recall('theme') ?? '';
 }
 
 export function showSettings() {
@@ -25,6 +25,7 @@ export function showSettings() {
     paragraph(`Others mention you as @${named(me.user)}.`, 'soft'),
     ['theme', theme],
     action(`Notifications: ${notifications()}`, toggleNotifications),
+    paragraph('A closed page gets no notifications, and a phone may pause one that is not on its screen.', 'soft'),
     !me.host && action('Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))),
     scene.conversations.length > 0 && ['export', exporter],
     heading('Blocked people'),
