@@ -11,6 +11,7 @@ static FILES: &[(&str, &[u8])] = &[
     ("main.js", include_bytes!("page/main.js")),
     ("columns.js", include_bytes!("page/columns.js")),
     ("diagram.js", include_bytes!("page/diagram.js")),
+    ("supported.js", include_bytes!("../page/supported.js")),
 ];
 
 pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES));
