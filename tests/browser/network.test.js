@@ -1,30 +1,11 @@
 // Phones reach a host in many kinds of network. The tests build these in a network namespace of their own.
 
-import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
 import { afterEach, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { ip, isolate } from './namespace.js';
 
-const ISOLATE = ['--net', '--map-root-user'];
-
-if (process.argv.includes('--isolated')) {
-  await inNamespace();
-} else {
-  const skip = spawnSync('unshare', [...ISOLATE, 'ip', 'link', 'add', 'type', 'veth']).status !== 0 && 'needs network namespaces';
-  test('phones reach the host', { skip }, () => {
-    const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
-    const { status, stdout, stderr } = spawnSync('unshare', [...ISOLATE, process.execPath, fileURLToPath(import.meta.url), '--isolated'], { env });
-    assert.equal(status, 0, `${stdout}${stderr}`);
-  });
-}
-
-/** @param {string[]} commands */
-function ip(...commands) {
-  execFileSync('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` });
-}
+await isolate('phones reach the host', import.meta.url, inNamespace);
 
 async function inNamespace() {
-  ip('link set lo up');
   const { knock } = await import('./phone.js');
   const steps = await import('./steps.js');
   /** @type {string[]} */

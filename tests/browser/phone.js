@@ -1,6 +1,7 @@
 // A host, and phones that reach it under a foreign name, through a network that a test can take away.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { button, isAccessible, sees, world } from './steps.js';
 
@@ -10,17 +11,22 @@ export const PHONE = { viewport: { width: 375, height: 667 }, hasTouch: true, is
 
 /**
  * Starts ann with her page. `network.lose()` silences all connections without closing them, as a lost radio link does.
+ * `deafen()` does so only towards the phone, and `cut()` closes them. No new one gets through until `restore()`.
  * @param {import('node:test').TestContext} t
  * @param {string[]} options
  */
 export async function host(t, ...options) {
   let [target, isLost] = [0, false];
   const sockets = new Set();
+  const keptAlive = new Set();
   const proxy = createServer((outer) => {
     sockets.add(outer.on('error', () => {}));
     if (isLost) return outer.destroy();
     const inner = connect(target, '127.0.0.1');
     sockets.add(inner);
+    outer.once('data', (request) => {
+      if (!request.includes('/socket')) keptAlive.add(outer);
+    });
     for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to);
   });
   t.after(() => {
@@ -40,7 +46,21 @@ export async function host(t, ...options) {
       isLost = true;
       sockets.forEach((socket) => socket.unpipe().pause());
     },
-    restore() { isLost = false; },
+    deafen() {
+      isLost = true;
+      for (const socket of sockets) {
+        if (socket.remotePort === target) socket.unpipe().pause();
+      }
+    },
+    cut() {
+      isLost = true;
+      for (const socket of sockets) socket.destroy();
+    },
+    restore() {
+      isLost = false;
+      // A real network would carry or reset the browser's next request.
+      for (const socket of keptAlive) socket.destroy();
+    },
   };
   return { node, page, network, start };
 }
@@ -78,6 +98,27 @@ export async function visitor(page) {
   await page.keyboard.press('Escape');
   await sees(phone, 'ann', 'Pia');
   return phone;
+}
+
+/**
+ * Sends files as a user does.
+ * @param {Page} page
+ * @param {{ name: string, buffer: Buffer }[]} files
+ */
+export async function attach(page, ...files) {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
+  await chooser.setFiles(files.map((file) => ({ ...file, mimeType: 'application/octet-stream' })));
+}
+
+/**
+ * Downloads an offered file, and returns its content.
+ * @param {Page} page
+ * @param {string} name
+ */
+export async function downloaded(page, name) {
+  const row = page.locator('#log .msg:not(.sending)', { hasText: name });
+  const [download] = await Promise.all([page.waitForEvent('download'), button(row, 'Download').click()]);
+  return readFileSync(await download.path());
 }
 
 /**

@@ -52,6 +52,8 @@ let socket = null;
 let secret = '';
 /** The group at whose door the page is. */
 let door = '';
+/** The name in a knock that has no answer yet. */
+let knocking = '';
 let isIn = false;
 let lineCount = 0;
 let mark = 0;
@@ -132,12 +134,17 @@ function receive(event) {
     case 'door': {
       door = event.group;
       const known = secretFor(door);
+      if (knocking && !event.knocked && !known) knock(knocking);
       if (event.knocked || !known) break;
       // The code is new, but this browser has been here.
       keepSecret(door, known);
       return drop();
     }
+    case 'error':
+      knocking = '';
+      break;
     case 'knocked':
+      knocking = '';
       secret = event.secret;
       keepSecret(door, secret);
       break;
@@ -177,6 +184,7 @@ function drop(end, reason = '') {
   socket.onopen = socket.onmessage = socket.onclose = null;
   socket.close();
   socket = null;
+  door = '';
   isIn = false;
   deadline = Infinity;
   unsent.unshift(...unanswered.values());
@@ -216,12 +224,13 @@ window.addEventListener('offline', doubt);
 document.addEventListener('visibilitychange', doubt);
 
 /**
- * Asks the host to let a visitor in. Returns whether there is a connection for that.
+ * Asks the host to let a visitor in. Returns whether there is a connection; otherwise the next one carries the knock.
  * @param {string} name
  */
 export function knock(name) {
-  if (socket?.readyState !== WebSocket.OPEN || isIn) return false;
-  socket.send(JSON.stringify({ knock: name }));
+  knocking = name;
+  if (!door || isIn) return false;
+  socket?.send(JSON.stringify({ knock: name }));
   return true;
 }
 
