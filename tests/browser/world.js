@@ -16,14 +16,14 @@ const BROWSER = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/goo
 const FILES = process.env.LIVE && join(PROJECT, 'node/src/web/page');
 const PATIENCE_MS = 30_000;
 
-/** Starts the browser that all tests share. */
-export function startBrowser() {
+/** Starts the browser that all tests share. `wrap` may return another program that runs it. */
+export function startBrowser(wrap = (path) => path) {
   if (!BROWSER) throw new Error('Chromium is missing; on Debian: apt-get install chromium');
   // The tests may run as root, where Chromium has no sandbox of its own.
   // The name `elsewhere.test` makes this computer look like another one.
   // A service worker needs a trusted certificate, and those of the tests are self-signed.
   const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', '--ignore-certificate-errors'];
-  return chromium.launch({ executablePath: BROWSER, args });
+  return chromium.launch({ executablePath: wrap(BROWSER), args });
 }
 
 export class World {

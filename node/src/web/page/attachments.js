@@ -1,6 +1,7 @@
 // Sends the files that the user chooses, drops or pastes.
 
 import { $, make } from './dom.js';
+import { keepUpload } from './files.js';
 import { withoutPosition } from './geotag.js';
 import { titleOf } from './names.js';
 import { notice } from './notices.js';
@@ -11,8 +12,8 @@ import { toEnd, view } from './view.js';
 
 /** @import { Entry } from './outbox.js' */
 
-/** @type {WeakMap<Entry, { original: File, sent: File[] }>} Photos that lost their position. Those of one choice share `sent`. */
-const cleaned = new WeakMap();
+/** @type {WeakMap<Entry, { file: File, original: File, sent: File[] }>} The files of one choice share `sent`, the photos that lost their position. */
+const posted = new WeakMap();
 /** @type {HTMLInputElement} It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
 
@@ -26,8 +27,7 @@ async function send(files, chat = view.chat) {
     const about = { kind: 'file', user: original.name };
     try {
       const file = await withoutPosition(original);
-      const entry = postFile(chat, file);
-      if (file !== original) cleaned.set(entry, { original, sent });
+      posted.set(postFile(chat, file), { file, original, sent });
     } catch (error) {
       const choices = [['Send the original', () => postFile(chat, original)]];
       if (error instanceof DOMException) notice({ ...about, text: `${original.name}: ${UNREADABLE}` });
@@ -38,15 +38,17 @@ async function send(files, chat = view.chat) {
 
 /**
  * Offers to send the originals of photos that the node has taken.
- * @param {Entry} entry
+ * @type {(entry: Entry, number: number) => void}
  */
-export function fileSent(entry) {
-  const photo = cleaned.get(entry);
+export function fileSent(entry, number) {
+  const photo = posted.get(entry);
   if (!photo) return;
-  const { original, sent } = photo;
+  const { file, original, sent } = photo;
+  keepUpload(number, file);
+  if (file === original) return;
   sent.push(original);
   const sendOriginals = () => {
-    for (const file of sent.splice(0)) postFile(entry.chat, file);
+    for (const each of sent.splice(0)) postFile(entry.chat, each);
   };
   if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without its GPS position.', choices: [['Send the original', sendOriginals]] });
   else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions.', choices: [['Send the originals', sendOriginals]] });

@@ -51,7 +51,7 @@ function nameForm() {
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : 'there is no connection; try again in a moment' });
+    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : 'waiting for the connection' });
   };
   return make('form', { onsubmit }, make('label', {}, 'Your name', name), make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, 'Ask to join'));
 }

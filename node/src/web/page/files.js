@@ -40,11 +40,18 @@ const IMAGE = /\.(png|jpe?g|gif|webp|avif)$/i;
 
 /** @type {Map<string, Copy>} By the key of the offer. */
 const copies = new Map();
+/** @type {Map<number, Blob>} Pictures from this browser that are not drawn yet. They need not travel back. */
+const uploads = new Map();
+
+/** @type {(number: number, file: globalThis.File) => void} */
+export function keepUpload(number, file) {
+  if (isPicture({ name: file.name, bytes: file.size })) uploads.set(number, file);
+}
 
 /** @param {string} name */
 export const imageType = (name) => name.match(IMAGE)?.[1].toLowerCase().replace('jpg', 'jpeg').replace(/^/, 'image/');
 
-/** @param {File} file */
+/** @param {Pick<File, 'name' | 'bytes'>} file */
 export const isPicture = ({ name, bytes }) => IMAGE.test(name) && bytes <= IMAGE_MAX;
 
 /** @type {(words: string) => Item} */
@@ -152,6 +159,9 @@ async function save(copy) {
 
 /** @type {(copy: Copy, type?: string) => Promise<Blob>} */
 async function read(copy, type) {
+  const upload = uploads.get(copy.number);
+  uploads.delete(copy.number);
+  if (upload?.size === copy.file.bytes) return new Blob([upload], { type });
   const reading = { done: 0, stop: new AbortController() };
   /** @param {number} done */
   const report = (done) => {

@@ -58,7 +58,7 @@ export function understood(entry, meaning) {
 
 /** @type {(entry: Entry, answer: Answer) => void} */
 export function answered(entry, answer) {
-  if (entry.file) fileSent(entry);
+  if (entry.file) fileSent(entry, answer.number);
   else if (entry.as === 'change') arrive(answer);
   else if (entry.as === 'command') show(entry, answer);
 }
