@@ -122,7 +122,7 @@ impl Groups {
     /// Returns the groups that a screen lists.
     pub(crate) fn memberships(&self) -> impl Iterator<Item = (GroupName, Membership)> {
         self.states.iter().filter(|(group, _)| !self.is_leaving(**group)).map(|(&group, state)| match state {
-            GroupState::Member { .. } if self.pending.contains(&group) => (group, Membership::Invited),
+            _ if self.pending.contains(&group) => (group, Membership::Invited),
             GroupState::Member { .. } => (group, Membership::Member),
             _ => (group, Membership::Joining),
         })
