@@ -36,6 +36,8 @@ pub(super) enum HttpAnswer {
 pub(super) struct SocketOptions {
     /// The page draws the timeline, and needs no events that repeat it.
     pub(super) is_lean: bool,
+    /// The page reads compressed updates.
+    pub(super) takes_gzip: bool,
 }
 
 /// A request up to the end of its headers.
@@ -151,9 +153,14 @@ fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
     let tag = format!("W/\"{}\"", site.version);
     let is_cached = head.lists("if-none-match", &tag);
     let status = if is_cached { "304 Not Modified" } else { "200 OK" };
-    let mut response = HttpResponse::new(status, file.media_type(), file.content.clone());
+    let mut response = if head.lists("accept-encoding", "gzip") {
+        HttpResponse::new(status, file.media_type(), file.compressed().to_vec())
+            .header("Content-Encoding", "gzip")
+    } else {
+        HttpResponse::new(status, file.media_type(), file.content.clone())
+    };
     response.is_head = is_cached;
-    response.header("ETag", tag)
+    response.header("ETag", tag).header("Vary", "Accept-Encoding")
 }
 
 /// Adds the rules for the page and its service worker: the browser must load nothing from elsewhere, run no script inside
@@ -175,7 +182,7 @@ fn upgrade(bytes: &[u8]) -> HttpAnswer {
     };
     let Ok(Some((request_len, request))) = Request::try_parse(bytes) else { return other() };
     let has = |word| request.uri().query().is_some_and(|query| query.split('&').any(|it| it == word));
-    let options = SocketOptions { is_lean: has("lean") };
+    let options = SocketOptions { is_lean: has("lean"), takes_gzip: has("gzip") };
     let mut response = Vec::new();
     match create_response(&request).and_then(|accepted| write_response(&mut response, &accepted)) {
         Ok(()) => HttpAnswer::Socket { response, request_len, options },

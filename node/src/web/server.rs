@@ -31,6 +31,7 @@ use super::page_lines::Envelope;
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent, PageLine};
+use super::site::gzip;
 use super::snapshot::Snapshot;
 use crate::model::{InputLine, SessionEvent};
 use crate::timeline::{Request, ScreenId, Update};
@@ -58,6 +59,8 @@ const FILE_TASKS_MAX: usize = CONNECTIONS_MAX / 2;
 const SWEEP_EVERY: Duration = Duration::from_secs(30 * 60);
 /// Stands for the connection of a task that no one waits for. Accepted ones have odd numbers.
 const NO_STREAM: StreamId = StreamId(0);
+/// The size from which an update is worth compressing.
+const COMPRESS_FROM: usize = 1_024;
 
 /// The server of the page.
 #[derive(Debug)]
@@ -240,7 +243,13 @@ impl PageServer {
     pub(super) fn handle_update(&mut self, seat: SeatId, screen: ScreenId, update: &Update) {
         let mut pages = self.connections.values_mut().filter_map(Connection::as_page);
         if let Some(page) = pages.find(|page| page.seat == seat && page.number == screen) {
-            page.unsent.extend(page_json::update(update));
+            let line = page_json::update(update);
+            if page.socket.options.takes_gzip && !page.is_local && line.len() >= COMPRESS_FROM {
+                page.flush();
+                page.socket.send_bytes(gzip(&line));
+            } else {
+                page.unsent.extend(line);
+            }
         }
     }
 

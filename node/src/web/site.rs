@@ -1,6 +1,11 @@
-//! A page's own files, prepared for slow links: at addresses that a browser may cache for ever.
+//! A page's own files, prepared for slow links: compressed, and at addresses that a browser may cache for ever.
+
+use std::io::Write as _;
+use std::sync::OnceLock;
 
 use data_encoding::{BASE64, HEXLOWER};
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use ring::digest::{Context, SHA256, digest};
 
 pub(super) const INDEX: &str = "index.html";
@@ -21,6 +26,7 @@ pub(super) struct Site {
 pub(super) struct SiteFile {
     pub(super) name: &'static str,
     pub(super) content: Vec<u8>,
+    compressed: OnceLock<Vec<u8>>,
 }
 
 impl Site {
@@ -35,7 +41,7 @@ impl Site {
         let mut files = Vec::new();
         for &(name, source) in sources {
             let content = if name == INDEX { index(source, sources, &version) } else { source.to_vec() };
-            files.push(SiteFile { name, content });
+            files.push(SiteFile { name, content, compressed: OnceLock::new() });
         }
         Site { files, version, loader_hash: BASE64.encode(digest(&SHA256, LOADER.as_bytes()).as_ref()) }
     }
@@ -78,4 +84,14 @@ impl SiteFile {
             _ => "application/octet-stream",
         }
     }
+
+    pub(super) fn compressed(&self) -> &[u8] {
+        self.compressed.get_or_init(|| gzip(&self.content))
+    }
+}
+
+pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    // Writing into memory cannot fail.
+    encoder.write_all(bytes).and_then(|()| encoder.finish()).unwrap_or_default()
 }

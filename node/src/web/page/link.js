@@ -112,7 +112,7 @@ export function connect(given = handlers) {
     if (!hasOpened) probe();
     if (code === 1008 && !isAccepted) forgetSecret(secret);
     if (!nextSecret()) drop('refused', reason);
-    else drop(code === 1000 && reason ? 'elsewhere' : undefined, reason);
+    else drop(code === 1000 && reason.includes('elsewhere') ? 'elsewhere' : undefined, reason);
   };
 }
 
