@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
+import { attach, downloaded } from './phone.js';
 import { says, sees, world, write } from './steps.js';
 
 const NGINX = ['/usr/sbin/nginx', '/usr/bin/nginx'].find(existsSync);
@@ -38,6 +40,9 @@ test('the documented configuration serves the page', { skip }, async () => {
   await sees(page, 'ann');
   await write(page, 'hello');
   await says(page, 'hello');
+  const buffer = randomBytes(2_000_000);
+  await attach(page, { name: 'notes.bin', buffer });
+  assert.ok((await downloaded(page, 'notes.bin')).equals(buffer));
 });
 
 test('behind a plain proxy_pass, the page names WebSockets', { skip }, async () => {
