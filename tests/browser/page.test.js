@@ -16,7 +16,7 @@ test('a private message arrives, is counted, and is confirmed', async () => {
   await conversation.click();
   await says(bob, 'psst');
   await says(bob, '1 new');
-  assert.doesNotMatch(await bob.title(), /^\(/);
+  await bob.waitForFunction(() => document.title === '@ann');
 });
 
 test('a click on a conversation counts although a message arrives meanwhile', async () => {
@@ -86,7 +86,9 @@ test('text from others never becomes a part of the page', async () => {
 });
 
 test('markup looks as in the terminal, and a message has several lines', async () => {
-  const [[node], [ann, bob]] = await lobby('ann', 'bob');
+  const [[node], [ann]] = await lobby('ann');
+  // A screen that holds all examples.
+  const bob = await world.page(await world.node('bob', '--join', 'lobby'), { viewport: { width: 800, height: 3000 } });
   await write(ann, '*one*\n_two_');
   await bob.locator('#log b').getByText('one', { exact: true }).waitFor();
   assert.deepEqual(await log(bob), ['one\ntwo']);

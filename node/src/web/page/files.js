@@ -71,7 +71,9 @@ export function fileParts({ key, at, author }, file) {
   const receivers = others.map((other) => text(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
   if (here.state === 'cancelled') return [text('No longer offered'), ...receivers];
   if (here.state === 'failed') return [text(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
-  return [picture(copy), ...(me.isLocal ? [] : downloadParts(copy)), ...receivers];
+  // A visitor's own files come from the same device.
+  const isLinked = !me.isLocal && !me.host;
+  return [picture(copy), ...(isLinked ? downloadParts(copy) : []), ...receivers];
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */

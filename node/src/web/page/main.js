@@ -8,14 +8,14 @@ import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import './keys.js';
 import './layers.js';
-import { connect, isBlocked, request } from './link.js';
+import { connect, isBlocked } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';
-import { announce, explain, showPassing, showStanding } from './news.js';
+import { announce, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
-import { apply, groupOf, hasScene, isGroup, markRead, me, position, scene, subscribe } from './scene.js';
+import { apply, confirmAfter, groupOf, hasScene, isGroup, markRead, me, position, scene, subscribe } from './scene.js';
 import { isScanned, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
 import { drawSheet } from './sheet.js';
@@ -28,6 +28,8 @@ const NO_STORAGE = 'The browser stores nothing for this page, perhaps because co
 const { classList } = document.body;
 /** The group to which a visitor was admitted last. */
 let visited = '';
+/** The connections that have ended or failed in a row. */
+let failures = 0;
 
 /** @type {Record<string, (event: any) => void>} */
 const INSIDE = {
@@ -52,7 +54,7 @@ const INSIDE = {
     if (first) open(first);
     else draw();
     // In a flood of messages, most of the time is left for the user.
-    setTimeout(() => request('next'), 3 * (performance.now() - began));
+    confirmAfter(3 * (performance.now() - began));
   },
   left({ group }) {
     // A visitor's session also leaves when the host ends, and comes back by itself.
@@ -93,11 +95,18 @@ function changedElsewhere(name) {
   changed();
 }
 
+function connected() {
+  failures = 0;
+  close(({ kind }) => kind === 'link');
+}
+
 /** @type {(end?: string, reason?: string) => void} */
 function closed(end, reason) {
   changed();
+  // A short break shows only in the header.
+  if (!end && ++failures < 2) return;
   if (!end) return notice({ kind: 'link', text: connectionAdvice(reason) });
-  close(() => true);
+  closeAll();
   if (end === 'denied') showDenied(Boolean(me.user));
   else if (end === 'elsewhere') showElsewhere(() => connect());
   else showRefused();
@@ -105,7 +114,7 @@ function closed(end, reason) {
 
 function connectionAdvice(reason = '') {
   if (isBlocked()) return 'Decury answers, but its WebSocket does not get through. A proxy must pass WebSockets on, and --web-url must name this address.';
-  if (/too many pages/.test(reason)) return 'Connecting to Decury … Too many pages are open. Close one.';
+  if (reason) return `Connecting to Decury … It answers: ${reason}.`;
   if (me.user && me.isLocal) return 'Connecting to Decury … Is it running?';
   return `Connecting to Decury … Is its computer on, and in your network?${isScanned ? ' If its address has changed, scan a new code.' : ''}`;
 }
@@ -133,7 +142,6 @@ addEventListener('hashchange', () => location.reload());
 setInterval(changed, 10_000);
 
 drawIcons();
-const connected = () => close(({ kind }) => kind === 'link');
 connect({
   event: (event) => INSIDE[event.event]?.(event),
   outside(event) {

@@ -22,6 +22,11 @@ export function explain(text) {
   if (text) notice({ kind: 'browser', user: text, text });
 }
 
+export function closeAll() {
+  known.clear();
+  close(() => true);
+}
+
 /** Shows the scene's new notices, and removes those that are over. */
 export function showStanding() {
   const all = scene.notices.map(standingNotice);

@@ -21,9 +21,12 @@ const windows = new Map();
 /** @type {Position | null} */
 export let position = null;
 let isWatching = false;
+let pause = 0;
 
 /** Subscribes on a new connection, at the same place. */
 export function subscribe() {
+  clearTimeout(pause);
+  pause = 0;
   base = EMPTY;
   isWatching = false;
   request({ open: position });
@@ -44,6 +47,18 @@ export function apply(update) {
   if (scene.window) windows.set(scene.window.position.chat, { window: scene.window, items: scene.items });
 }
 
+/** @param {number} ms The time until the page confirms an update, and so asks for the next one. */
+export function confirmAfter(ms) {
+  pause = setTimeout(confirm, ms);
+}
+
+/** Only a confirmed update counts as read, so this precedes each request that looks away. */
+function confirm() {
+  if (pause) request('next');
+  clearTimeout(pause);
+  pause = 0;
+}
+
 /** @type {<T>(list: T[], diffs: Diff<T>[]) => T[]} */
 function patched(list, diffs) {
   let result = [...list];
@@ -62,6 +77,7 @@ function patched(list, diffs) {
  */
 export function look(chat, around = null) {
   if (chat === position?.chat && around === position.around) return;
+  confirm();
   if (chat !== position?.chat) isWatching = false;
   if (isConnected() && chat !== scene.window?.position.chat) windows.delete(chat);
   position = chat ? { chat, around, reach: REACH } : null;
@@ -70,7 +86,9 @@ export function look(chat, around = null) {
 
 /** @param {boolean} isSeen Whether the user sees the end of the open conversation. */
 export function markRead(isSeen) {
-  if (isSeen !== isWatching) request({ watch: isSeen });
+  if (isSeen === isWatching) return;
+  confirm();
+  request({ watch: isSeen });
   isWatching = isSeen;
 }
 
