@@ -50,6 +50,7 @@ pub mod report;
 pub mod run;
 #[cfg(test)]
 mod saboteur;
+mod screens;
 #[cfg(test)]
 mod scripted_history;
 pub mod scripted_world;

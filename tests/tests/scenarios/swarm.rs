@@ -51,7 +51,17 @@ fn people_amend_messages_and_remove_each_other_under_faults() {
         assert!(outcome.violation.is_none(), "{outcome:?}\n{replay}");
         reached.extend(more);
     }
-    for situation in ["texts after a removal", "removals resisted", "amendments", "withdrawn texts"] {
+    for situation in [
+        "texts after a removal",
+        "removals resisted",
+        "amendments",
+        "withdrawn texts",
+        "screens compared while scrolled back",
+        "screens compared in private",
+        "screens compared with unread messages",
+        "screens compared with a block",
+        "marks that have arrived",
+    ] {
         assert!(reached.contains_key(situation), "no run has {situation}");
     }
 }

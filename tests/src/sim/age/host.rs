@@ -16,6 +16,7 @@ use decury_node::ui::line_reader::InputText;
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
+use crate::sim::screens::{Ledger, Screens};
 use crate::sim::{HostId, session};
 
 /// What a user has read, over all runs of the program. Each text is its serial number.
@@ -33,6 +34,7 @@ pub(super) struct Reader {
 #[derive(Clone)]
 pub(super) struct AgeingHost {
     session: Session,
+    screens: Screens,
     disk: NodeDisk,
     reader: Rc<RefCell<Reader>>,
     typed: VecDeque<Bytes>,
@@ -42,16 +44,31 @@ pub(super) struct AgeingHost {
 }
 
 impl AgeingHost {
-    pub(super) fn new(boot: &Boot, setup: Setup, reader: Rc<RefCell<Reader>>) -> AgeingHost {
+    pub(super) fn new(
+        boot: &Boot,
+        setup: Setup,
+        reader: Rc<RefCell<Reader>>,
+        ledger: Rc<RefCell<Ledger>>,
+    ) -> AgeingHost {
         let mut disk = NodeDisk::of(boot);
         let peers: Vec<_> =
             (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
         let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
+        let screens = Screens::new(&config, ledger);
         let mut session = Session::new(config, disk.restart(), boot.now);
         session.limit_capabilities(boot.capabilities);
         session.set_bounds(setup.bounds, PRIVATE_SENDERS);
         reader.borrow_mut().view = None;
-        AgeingHost { session, disk, reader, typed: VecDeque::new(), lines: 0, reported: 0, committed: 0 }
+        AgeingHost {
+            session,
+            screens,
+            disk,
+            reader,
+            typed: VecDeque::new(),
+            lines: 0,
+            reported: 0,
+            committed: 0,
+        }
     }
 
     fn read(&self, event: SessionEvent) {
@@ -87,6 +104,7 @@ impl HostProgram for AgeingHost {
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
         match command {
             UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
+            UserCommand::List => self.screens.compare_soon(),
             UserCommand::Quit => self.session.quit(context.now),
             _ => {}
         }
@@ -109,9 +127,13 @@ impl HostProgram for AgeingHost {
             self.lines += 1;
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
         }
-        let tasks: Vec<_> = std::iter::from_fn(|| self.session.poll_task()).collect();
+        self.screens.attend(&mut self.session, &self.disk, [], context);
+        let tasks: Vec<_> = std::iter::from_fn(|| self.session.poll_task())
+            .inspect(|task| self.screens.note_task(task))
+            .collect();
         if !tasks.is_empty() {
             self.committed += 1;
+            self.screens.note_commit(&tasks);
             for reply in self.disk.run(context.now, tasks) {
                 self.session.handle_store_reply(context.now, reply);
             }

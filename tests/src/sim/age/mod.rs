@@ -20,6 +20,7 @@ use super::host::Habits;
 use super::network::NetworkRule;
 use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
+use super::screens::{self, Ledger};
 use super::{HostId, World};
 use host::{AgeingHost, Reader};
 
@@ -69,6 +70,7 @@ struct AgeRun<'a> {
     rng: Rng,
     setup: Setup,
     readers: Vec<Rc<RefCell<Reader>>>,
+    ledger: Rc<RefCell<Ledger>>,
     /// For each user who has joined, the first text that must arrive.
     floors: Vec<usize>,
     /// The number of texts to the group so far, and of private ones.
@@ -88,13 +90,16 @@ impl AgeRun<'_> {
         };
         world.is_sealed = rng.chance(1, 2);
         let readers: Vec<Rc<RefCell<Reader>>> = (0..setup.users).map(|_| Rc::default()).collect();
+        let ledger = Rc::<RefCell<Ledger>>::default();
         for reader in &readers {
+            let ledger = Rc::clone(&ledger);
             let reader = Rc::clone(reader);
-            let starter = move |boot| Box::new(AgeingHost::new(&boot, setup, reader.clone())) as _;
+            let starter =
+                move |boot| Box::new(AgeingHost::new(&boot, setup, reader.clone(), ledger.clone())) as _;
             world.add_host(Habits::default(), Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(rng.below(6) as u32, 100))));
-        AgeRun { world, rng, setup, readers, floors: vec![0; setup.users - 1], texts: 0, private: 0 }
+        AgeRun { world, rng, setup, readers, ledger, floors: vec![0; setup.users - 1], texts: 0, private: 0 }
     }
 
     fn all(&mut self) -> Verdict {
@@ -106,6 +111,9 @@ impl AgeRun<'_> {
         if old_texts != first_texts {
             return Err(("history for newcomers", format!("{newcomer} gets older texts after joining")));
         }
+        let members = self.members();
+        self.meet(&members)?;
+        screens::await_marks(self.world, &self.ledger, &members)?;
         self.stay_away()
     }
 

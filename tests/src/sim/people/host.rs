@@ -28,6 +28,7 @@ use crate::sim::checks::Violation;
 use crate::sim::limits::COMMIT_WITHIN;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
+use crate::sim::screens::Screens;
 
 #[derive(Clone)]
 pub(super) struct PersonHost {
@@ -36,6 +37,7 @@ pub(super) struct PersonHost {
     host: HostId,
     rng: Rng,
     session: Session,
+    screens: Screens,
     disk: NodeDisk,
     /// The tasks that are not committed yet, and when they will be.
     writing: Vec<StoreTask>,
@@ -111,8 +113,10 @@ impl PersonHost {
                 !journal.users[&FOUNDER].removed.contains(&visit.host)
             }
         });
+        let config = config(&boot, &setup);
+        let screens = Screens::new(&config, journal.ledger.clone());
         drop(journal);
-        let mut session = Session::new(config(&boot, &setup), restored, boot.now);
+        let mut session = Session::new(config, restored, boot.now);
         if let Some(visit) = visit {
             session.confine(secret(visit.host).key());
         }
@@ -123,6 +127,7 @@ impl PersonHost {
             host,
             rng,
             session,
+            screens,
             disk,
             writing: Vec::new(),
             commit_at: None,
@@ -149,6 +154,7 @@ impl PersonHost {
             {
                 self.journal.borrow_mut().before_card.insert(message.id);
             }
+            self.screens.note_task(&task);
             self.tasks.push_back(task);
         }
         (!self.is_stopped).then_some(&mut self.session)
@@ -180,6 +186,7 @@ impl PersonHost {
             return false;
         }
         let tasks = std::mem::take(&mut self.writing);
+        self.screens.note_commit(&tasks);
         for task in &tasks {
             if let StoreTask::Append(record) = task
                 && let Some(key) = record.message()
@@ -296,6 +303,7 @@ impl HostProgram for PersonHost {
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
         match command {
             UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
+            UserCommand::List => self.screens.compare_soon(),
             UserCommand::Quit => self.session.quit(context.now),
             _ => {}
         }
@@ -321,6 +329,14 @@ impl HostProgram for PersonHost {
             self.lines += 1;
             self.journal.borrow_mut().note_typed(self.host, context.world_now, &line);
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
+        }
+        if self.running().is_some() {
+            self.screens.attend(
+                &mut self.session,
+                &self.disk,
+                self.writing.iter().chain(&self.tasks),
+                context,
+            );
         }
         self.store(context) || before != (self.reported, self.lines)
     }

@@ -1,6 +1,8 @@
 //! What the users have typed, seen and stored, and the promises that each record must keep.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName, ViewId};
@@ -13,6 +15,7 @@ use decury_node::model::{Change, Chat, Invitation, Text};
 use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name};
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
+use crate::sim::screens::Ledger;
 
 /// The microseconds for which a burst of messages shares the sending time of its first one.
 const BURST: u64 = 1_000;
@@ -125,6 +128,7 @@ pub(super) struct Journal {
     /// The texts that all members had erased before the newcomer came.
     pub(super) erased: BTreeSet<u64>,
     pub(super) reached: Reached,
+    pub(super) ledger: Rc<RefCell<Ledger>>,
 }
 
 impl Journal {

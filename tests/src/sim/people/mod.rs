@@ -22,7 +22,7 @@ use super::host::Habits;
 use super::host_clock::HostClock;
 use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
-use super::{HostId, World, tracker};
+use super::{HostId, World, screens, tracker};
 use host::PersonHost;
 use journal::Journal;
 
@@ -45,7 +45,8 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
         world.trace(0, true);
     }
     let (outcome, _) = conduct_with(world, |world| PeopleRun::new(seed, world, Rc::clone(&journal)).all());
-    let journal = journal.take();
+    let mut journal = journal.take();
+    journal.reached.extend(journal.ledger.take().reached);
     let delivered = journal.users.values().map(|user| user.copies.len() as u64).sum();
     (RunOutcome { delivered, ..outcome }, journal.reached)
 }
@@ -161,7 +162,12 @@ impl PeopleRun<'_> {
     fn all(mut self) {
         let result = self.gather().and_then(|()| {
             self.suffer();
-            self.converge()
+            self.converge()?;
+            let members = checks::members(&self.setup, &self.journal.borrow());
+            let ledger = self.journal.borrow().ledger.clone();
+            screens::await_marks(self.world, &ledger, &members)?;
+            self.block_each_other();
+            Ok(())
         });
         if let Err((promise, what)) = result {
             let what = format!("{what}; {:?}\n{}", self.setup, self.world.statuses());

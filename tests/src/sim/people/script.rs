@@ -10,6 +10,7 @@ use super::journal::marker;
 use super::{ADMIN, FOUNDER, PeopleRun, name};
 use crate::sim::HostId;
 use crate::sim::network::{Hosts, NetworkRule};
+use crate::sim::program::UserCommand;
 
 impl PeopleRun<'_> {
     pub(super) fn suffer(&mut self) {
@@ -28,6 +29,25 @@ impl PeopleRun<'_> {
             }
             let lines = self.rng.below(8);
             self.chat(lines);
+        }
+    }
+
+    /// Users quote, block and unblock each other. This comes last, since members then differ in what they show.
+    pub(super) fn block_each_other(&mut self) {
+        let host = self.pick();
+        let other = self.pick_except(&[host]);
+        if let Some(id) = self.target(other, true) {
+            let line = format!("!re {id} {}", self.text());
+            self.type_lines(host, [line]);
+        }
+        for command in ["!block", "!unblock"] {
+            self.type_lines(host, [format!("{command} {other}")]);
+            self.world.command(host, UserCommand::List);
+            let lines = [format!("@{host} {}", self.text()), format!("!p {host} {}", self.text())];
+            self.type_lines(other, lines);
+            self.disturb();
+            self.chat(4);
+            self.world.command(other, UserCommand::List);
         }
     }
 

@@ -1,0 +1,138 @@
+//! Which node has which message, and what the authors' screens say about that.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::{MessageId, UserName};
+use decury_node::model::rows::{Key, Receipt};
+use decury_node::model::{Chat, JournalRecord, StoreTask};
+use decury_node::timeline::{Content, Delivery, Scene};
+
+use super::Verdict;
+
+/// A message at a user, and its conversation there.
+type MessageCopy = (UserName, Chat, MessageId);
+
+/// The records of all hosts in a run.
+#[derive(Debug, Default)]
+pub(crate) struct Ledger {
+    /// The messages that sessions have given to their stores.
+    received: BTreeSet<MessageCopy>,
+    durable: BTreeSet<MessageCopy>,
+    /// The users who have ever blocked a correspondent. They confirm private messages that they drop, to hide that.
+    blocks: BTreeSet<(UserName, Chat)>,
+    /// The receipts that each author has seen last.
+    marks: BTreeMap<MessageCopy, BTreeMap<UserName, Receipt>>,
+    /// How often the checks have met each situation.
+    pub(crate) reached: BTreeMap<&'static str, u64>,
+}
+
+fn copy_in(user: UserName, task: &StoreTask) -> Option<MessageCopy> {
+    let StoreTask::Append(record) = task else { return None };
+    record.message().map(|(chat, id)| (user, chat, id))
+}
+
+/// Returns the copy that a receiver would have of an author's.
+fn copy_at(receiver: UserName, (author, chat, id): MessageCopy) -> MessageCopy {
+    (receiver, if chat == Chat::User(receiver) { Chat::User(author) } else { chat }, id)
+}
+
+impl Ledger {
+    pub(super) fn note_task(&mut self, user: UserName, task: &StoreTask) {
+        if let StoreTask::Append(JournalRecord::Person(person)) = task
+            && person.is_blocked
+        {
+            self.blocks.insert((user, Chat::User(person.name)));
+        }
+        self.received.extend(copy_in(user, task));
+    }
+
+    pub(super) fn note_commit(&mut self, user: UserName, tasks: &[StoreTask]) {
+        self.durable.extend(tasks.iter().filter_map(|task| copy_in(user, task)));
+    }
+
+    pub(super) fn note_compared(&mut self, scene: &Scene) {
+        let has_mail = |content: &Content| matches!(content, Content::Message(message) if message.receipts.values().any(|it| *it == Receipt::Stored));
+        for (situation, is_so) in [
+            ("screens compared", true),
+            ("screens compared while scrolled back", scene.window.is_some_and(|window| !window.has_end)),
+            (
+                "screens compared in private",
+                scene.window.is_some_and(|it| matches!(it.position.chat, Chat::User(_))),
+            ),
+            (
+                "screens compared with unread messages",
+                scene.conversations.iter().any(|it| it.unread.count > 0),
+            ),
+            ("screens compared with a block", scene.people.iter().any(|person| person.is_blocked)),
+            (
+                "screens compared with messages in mailboxes",
+                scene.items.iter().any(|item| has_mail(&item.content)),
+            ),
+        ] {
+            if is_so {
+                *self.reached.entry(situation).or_default() += 1;
+            }
+        }
+    }
+
+    /// Checks that each receiver has what a scene shows as delivered.
+    ///
+    /// A private message must be on the disk. In a group, a node acknowledges before that, and catches up after a crash.
+    pub(super) fn check(&mut self, user: UserName, scene: &Scene) -> Verdict {
+        let Some(chat) = scene.window.map(|window| window.position.chat) else { return Ok(()) };
+        let copies = if matches!(chat, Chat::User(_)) { &self.durable } else { &self.received };
+        for item in &scene.items {
+            let (Key::Message(id), Content::Message(message)) = (item.key, &item.content) else { continue };
+            let is_for_all = message.delivery == Some(Delivery::Delivered);
+            if is_for_all && message.receipts.is_empty() {
+                return Err(("marks are true", format!("{id} is delivered, but to no one")));
+            }
+            for (&receiver, &receipt) in &message.receipts {
+                let copy @ (_, there, _) = copy_at(receiver, (user, chat, id));
+                if (is_for_all || receipt == Receipt::Delivered)
+                    && !copies.contains(&copy)
+                    && !self.blocks.contains(&(receiver, there))
+                {
+                    return Err((
+                        "marks are true",
+                        format!("{receiver} lacks {id} of {chat:?}: {message:?}"),
+                    ));
+                }
+            }
+            if message.author == user {
+                self.marks.insert((user, chat, id), message.receipts.clone());
+            }
+        }
+        Ok(())
+    }
+
+    /// Forgets the marks, so that only those count which screens show from now on.
+    pub(crate) fn forget_marks(&mut self) {
+        self.marks.clear();
+    }
+
+    /// Checks that these users show each of their messages as delivered to all among them who have it.
+    pub(crate) fn all_marked(&mut self, users: &[UserName]) -> Verdict {
+        let mut count = 0;
+        for (&own @ (author, chat, id), receipts) in
+            self.marks.iter().filter(|(own, _)| users.contains(&own.0))
+        {
+            for &receiver in
+                users.iter().filter(|&&it| it != author && self.durable.contains(&copy_at(it, own)))
+            {
+                if receipts.get(&receiver) != Some(&Receipt::Delivered) {
+                    return Err((
+                        "marks arrive",
+                        format!("{receiver} has {id} of {chat:?}, but {author} shows {receipts:?}"),
+                    ));
+                }
+                count += 1;
+            }
+        }
+        if count == 0 && users.len() > 1 {
+            return Err(("marks arrive", "no screen shows a delivered message".to_owned()));
+        }
+        *self.reached.entry("marks that have arrived").or_default() += count;
+        Ok(())
+    }
+}

@@ -1,0 +1,131 @@
+//! Compares a session's screens with fresh ones, and with those after a restart. It works on copies, so the run goes on
+//! undisturbed.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury_node::model::rows::{Key, Position, Receipt, Unread};
+use decury_node::model::{Chat, StoreTask};
+use decury_node::session::{Session, SessionConfig};
+use decury_node::timeline::{Content, Item, Request, Scene, ScreenId};
+
+use super::{Ledger, Screen, Verdict};
+use crate::sim::node_disk::NodeDisk;
+
+/// The longest pause of the timeline.
+const PAUSE: Duration = Duration::from_millis(500);
+/// The number of refreshes within which screens come to rest.
+const ROUNDS: usize = 10;
+
+/// A copy of a node without a network.
+pub(super) struct Probe {
+    pub(super) session: Session,
+    pub(super) disk: NodeDisk,
+    pub(super) tasks: Vec<StoreTask>,
+    pub(super) screens: Vec<Screen>,
+    pub(super) now: Instant,
+}
+
+impl Probe {
+    pub(super) fn check(mut self, config: &SessionConfig, ledger: &mut Ledger) -> Verdict {
+        let followed = self.settle()?;
+        if self.session.is_over() {
+            return Ok(());
+        }
+        let whole = followed[0]
+            .conversations
+            .iter()
+            .map(|it| Some(Position { chat: it.chat, around: None, reach: 300 }));
+        let positions: Vec<_> = self.screens.iter().map(|screen| screen.position).chain(whole).collect();
+        let fresh = self.open(&positions)?;
+        for (followed, fresh) in followed.iter().zip(&fresh) {
+            same("screens follow", &followed.items, &fresh.items)?;
+            same("screens follow", &followed.conversations, &fresh.conversations)?;
+            same("screens follow", &[followed], &[fresh])?;
+            ledger.note_compared(fresh);
+        }
+        self.session = Session::new(config.clone(), self.disk.restart(), self.now);
+        let restarted = self.open(&positions)?;
+        for (before, after) in fresh.iter().zip(&restarted) {
+            ledger.check(config.name, before)?;
+            same("screens survive a restart", &stored_items(before), &stored_items(after))?;
+            same("screens survive a restart", &unread(before), &unread(after))?;
+        }
+        Ok(())
+    }
+
+    /// Closes all screens, so that the timeline forgets what it has read, and opens new ones.
+    fn open(&mut self, positions: &[Option<Position>]) -> Result<Vec<Scene>, (&'static str, String)> {
+        for (id, _) in (0..).zip(self.screens.drain(..)) {
+            self.session.handle_request(self.now, id, Request::Close);
+        }
+        for (id, &position) in (0..).zip(positions) {
+            self.session.handle_request(self.now, id, Request::Open(position));
+            self.screens.push(Screen { scene: Scene::default(), position, next_at: Some(self.now) });
+        }
+        self.settle()
+    }
+
+    /// Lets store and screens work until nothing changes. Returns the scenes without their unread markers.
+    fn settle(&mut self) -> Result<Vec<Scene>, (&'static str, String)> {
+        for round in 0..ROUNDS {
+            if !self.refresh() && round > 0 {
+                let mut scenes: Vec<Scene> = self.screens.iter().map(|screen| screen.scene.clone()).collect();
+                for scene in &mut scenes {
+                    scene.items.retain(|item| item.key != Key::Unread);
+                }
+                return Ok(scenes);
+            }
+        }
+        Err(("screens follow", "the screens never come to rest".to_owned()))
+    }
+
+    /// Returns whether anything has happened.
+    fn refresh(&mut self) -> bool {
+        for (id, screen) in (0..).zip(&mut self.screens) {
+            if screen.next_at.take().is_some() {
+                self.session.handle_request(self.now, id, Request::Next);
+            }
+        }
+        // This request only tells the time. A timeout would make the node suspect its peers.
+        self.now += PAUSE;
+        self.session.handle_request(self.now, ScreenId::MAX, Request::Close);
+        self.tasks.extend(std::iter::from_fn(|| self.session.poll_task()));
+        let mut is_busy = !self.tasks.is_empty();
+        for reply in self.disk.run(self.now, self.tasks.drain(..)) {
+            self.session.handle_store_reply(self.now, reply);
+        }
+        while let Some((id, update)) = self.session.poll_update() {
+            let screen = &mut self.screens[id as usize];
+            screen.scene.apply(update);
+            screen.next_at = Some(self.now);
+            is_busy = true;
+        }
+        is_busy
+    }
+}
+
+/// Returns the stored items, without what only the current view knows: who still waits for a message.
+fn stored_items(scene: &Scene) -> Vec<Item> {
+    let mut items: Vec<Item> = scene.items.iter().filter(|item| item.at.is_some()).cloned().collect();
+    for item in &mut items {
+        if let Content::Message(message) = &mut item.content {
+            message.receipts.retain(|_, receipt| !matches!(receipt, Receipt::Sent | Receipt::Held));
+        }
+    }
+    items
+}
+
+fn unread(scene: &Scene) -> Vec<(Chat, Unread)> {
+    scene.conversations.iter().filter(|it| it.unread.count > 0).map(|it| (it.chat, it.unread)).collect()
+}
+
+fn same<T: PartialEq + Debug>(promise: &'static str, old: &[T], new: &[T]) -> Verdict {
+    match (0..old.len().max(new.len())).find(|&index| old.get(index) != new.get(index)) {
+        Some(index) => {
+            Err((promise, format!("a screen has {:?}, but a new one {:?}", old.get(index), new.get(index))))
+        }
+        None => Ok(()),
+    }
+}
