@@ -10,7 +10,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 
 use super::database::Database;
 use super::unsaved::{self, is_request, trouble};
-use crate::model::{JournalRecord, StoreReply, StoreTask};
+use crate::model::{Chat, JournalRecord, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
 
 /// Largest number of tasks in one transaction.
@@ -153,17 +153,28 @@ impl Worker {
         self.reply(StoreReply::Waiting(self.database.records + self.waiting.len() as u64));
         let bytes: usize = self.waiting.iter().map(|task| size(&task.1)).sum();
         if self.waiting.len() > WAITING_MAX || bytes > WAITING_BYTES {
-            let (before, half) = (self.waiting.len(), self.waiting.len() / 2);
-            let mut place = 0;
-            self.waiting.retain(|task| {
-                place += 1;
-                place > half || !matches!(task.1, StoreTask::Append(JournalRecord::Delivered { .. }))
-            });
-            let dropped = (before - self.waiting.len()) as u64;
-            self.database.records += dropped;
-            if let Some(failed) = &mut self.failed {
-                failed.lost += dropped;
+            self.drop_oldest();
+        }
+    }
+
+    fn drop_oldest(&mut self) {
+        let half = self.waiting.len() / 2;
+        for (place, task) in std::mem::take(&mut self.waiting).into_iter().enumerate() {
+            match task.1 {
+                StoreTask::Append(JournalRecord::Delivered { .. }) if place < half => {
+                    if let Some(failed) = &mut self.failed {
+                        failed.lost += 1;
+                    }
+                }
+                StoreTask::Append(JournalRecord::Line { .. }) if place < half => {}
+                // All go, because a part of a message's receivers would pass for all of them.
+                StoreTask::Append(JournalRecord::Receipt { chat: Chat::Group(_), .. }) => {}
+                _ => {
+                    self.waiting.push(task);
+                    continue;
+                }
             }
+            self.database.records += 1;
         }
     }
 
@@ -198,7 +209,7 @@ mod tests {
 
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
-    use crate::model::Chat;
+    use crate::model::rows::{MessageRange, Receipt, SystemLine};
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
@@ -223,6 +234,16 @@ mod tests {
         worker.waiting = (1..).zip([private].into_iter().chain(messages).map(StoreTask::Append)).collect();
         worker.write();
         assert!(worker.failed.as_ref().is_some_and(|failed| failed.lost > 0));
+        let group = "lobby".parse().unwrap();
+        let range = MessageRange::of(id(1, 0, 1));
+        let receipt =
+            JournalRecord::Receipt { chat: Chat::Group(group), user: from, range, receipt: Receipt::Sent };
+        for record in [receipt, JournalRecord::Line { group, line: SystemLine::Gap }] {
+            worker.waiting.extend(vec![(0, StoreTask::Append(record)); WAITING_MAX]);
+            worker.hold();
+            assert!(worker.waiting.len() <= WAITING_MAX);
+        }
+        worker.waiting.truncate(1);
         worker.database.set_full(false);
         worker.write();
         assert_eq!(texts(&history(&mut worker.database, Chat::User(from), 9)), ["psst"]);
