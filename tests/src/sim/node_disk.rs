@@ -10,27 +10,21 @@
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
 
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
 use decury_node::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
 use decury_node::model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 use decury_node::store::Database;
 
-use crate::sim::program::{Boot, Disk};
-
 /// A node's committed records. Clones share one database until one of them writes.
 #[derive(Clone, Debug)]
 pub struct NodeDisk(Rc<RefCell<Database>>);
 
 impl NodeDisk {
-    /// Returns the disk that the former program has left, or an empty one.
-    pub(super) fn of(boot: &Boot) -> NodeDisk {
-        if let Some(Disk::Node(disk)) = &boot.disk {
-            return disk.clone();
-        }
-        let user = UserSecret::from_bytes(&[boot.host.0 as u8; 32]);
-        let (database, _) = Database::in_memory(boot.name, u64::MAX, &user).expect("a new database");
+    /// Creates an empty disk.
+    pub(super) fn new(name: UserName, user: &UserSecret) -> NodeDisk {
+        let (database, _) = Database::in_memory(name, u64::MAX, user).expect("a new database");
         NodeDisk(Rc::new(RefCell::new(database)))
     }
 

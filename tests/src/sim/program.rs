@@ -202,6 +202,14 @@ pub struct Boot {
 }
 
 impl Boot {
+    /// Returns the disk that the former node has left, or an empty one.
+    pub(super) fn node_disk(&self) -> NodeDisk {
+        match &self.disk {
+            Some(Disk::Node(disk)) => disk.clone(),
+            _ => NodeDisk::new(self.name, &UserSecret::from_bytes(&[self.host.0 as u8; 32])),
+        }
+    }
+
     /// Returns the protection of a new program on this host, which `number` and `seed` make unique.
     pub fn protection(host: HostId, name: UserName, is_sealed: bool, [number, seed]: [u64; 2]) -> Protection {
         if !is_sealed {

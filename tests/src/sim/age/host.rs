@@ -50,13 +50,15 @@ impl AgeingHost {
         reader: Rc<RefCell<Reader>>,
         ledger: Rc<RefCell<Ledger>>,
     ) -> AgeingHost {
-        let mut disk = NodeDisk::of(boot);
+        let mut disk = boot.node_disk();
         let peers: Vec<_> =
             (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
         let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
         let screens = Screens::new(&config, ledger);
         let mut session = Session::new(config, disk.restart(), boot.now);
         session.limit_capabilities(boot.capabilities);
+        // Without a time of day, a node has no card, and is not told who has its messages.
+        session.set_epoch(boot.now, 1_800_000_000_000_000);
         session.set_bounds(setup.bounds, PRIVATE_SENDERS);
         reader.borrow_mut().view = None;
         AgeingHost {

@@ -111,9 +111,12 @@ impl AgeRun<'_> {
         if old_texts != first_texts {
             return Err(("history for newcomers", format!("{newcomer} gets older texts after joining")));
         }
-        let members = self.members();
-        self.meet(&members)?;
-        screens::await_marks(self.world, &self.ledger, &members)?;
+        // Reports of stored messages need a capability, which only a handshake shows.
+        if self.world.is_sealed {
+            let members = self.members();
+            self.meet(&members)?;
+            screens::await_marks(self.world, &self.ledger, &members)?;
+        }
         self.stay_away()
     }
 

@@ -11,7 +11,6 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, StoredMessage};
-use decury::identity::UserSecret;
 use decury::machine::{Machine, Wakeup};
 use decury_node::model::{
     Chat, HostName, InputLine, JournalRecord, Notice, PeopleNotice, SessionEvent, StoreReply, StoreTask,
@@ -22,7 +21,7 @@ use decury_node::ui::line_reader::InputText;
 use decury_tracker::stream_machine::StreamMachine;
 
 use super::journal::{Journal, Removal, Revision, StoredCopy, serial};
-use super::{FOUNDER, Setup, host_of, name};
+use super::{FOUNDER, Setup, host_of, name, secret};
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::limits::COMMIT_WITHIN;
@@ -54,10 +53,6 @@ pub(super) struct PersonHost {
     is_stopped: bool,
 }
 
-fn secret(host: HostId) -> UserSecret {
-    UserSecret::from_bytes(&[host.0 as u8; 32])
-}
-
 fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
     let peers = setup.users().filter(|peer| *peer != boot.host && setup.tracker.is_none());
     SessionConfig {
@@ -84,7 +79,7 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
 impl PersonHost {
     pub(super) fn new(boot: Boot, setup: Rc<Setup>, shared: Rc<RefCell<Journal>>) -> PersonHost {
         let (host, mut rng) = (boot.host, Rng::from_seed(boot.seed));
-        let mut disk = NodeDisk::of(&boot);
+        let mut disk = boot.node_disk();
         let (mut restored, mut journal) = (disk.restart(), shared.borrow_mut());
         if std::mem::take(&mut journal.user(host).has_resisted) {
             journal.user(host).has_dropped_charter = true;

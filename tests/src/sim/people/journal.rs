@@ -12,7 +12,7 @@ use decury_node::model::charter::Charter;
 use decury_node::model::payload::extra::Extra;
 use decury_node::model::{Change, Chat, Invitation, Text};
 
-use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name};
+use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name, secret};
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::screens::Ledger;
@@ -148,9 +148,7 @@ impl Journal {
     /// removed that admin without knowing of it.
     pub(super) fn gone(&self, setup: &Setup) -> BTreeSet<HostId> {
         let gone = self.charter(setup, FOUNDER).map(|charter| charter.gone()).unwrap_or_default();
-        let is_gone =
-            |user: &User| user.disk.as_ref().is_some_and(|it| gone.contains(&it.restored().user.key()));
-        let removed = self.users.iter().filter(|(_, user)| is_gone(user)).map(|(host, _)| *host);
+        let removed = setup.users().filter(|host| gone.contains(&secret(*host).key()));
         removed.flat_map(|host| [Some(host), setup.visitor_of(host)]).flatten().collect()
     }
 

@@ -16,6 +16,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury::identity::UserSecret;
 
 use super::checks::Violation;
 use super::host::Habits;
@@ -115,6 +116,10 @@ impl Setup {
 
 fn name(host: HostId) -> UserName {
     host.to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
+}
+
+fn secret(host: HostId) -> UserSecret {
+    UserSecret::from_bytes(&[host.0 as u8; 32])
 }
 
 fn host_of(user: UserName) -> HostId {

@@ -71,6 +71,8 @@ pub(super) struct Screens {
     ledger: Rc<RefCell<Ledger>>,
     rng: Rng,
     screens: [Screen; 2],
+    /// Most sessions run without screens, as in line mode. Their copies still open some.
+    are_open: bool,
     moves_at: Instant,
     must_compare: bool,
 }
@@ -78,10 +80,12 @@ pub(super) struct Screens {
 impl Screens {
     pub(super) fn new(config: &SessionConfig, ledger: Rc<RefCell<Ledger>>) -> Screens {
         let screen = Screen { next_at: Some(Instant::ZERO), ..Screen::default() };
+        let mut rng = Rng::from_seed(!config.seed);
         Screens {
             config: config.clone(),
             ledger,
-            rng: Rng::from_seed(!config.seed),
+            are_open: rng.chance(1, 3),
+            rng,
             screens: [screen.clone(), screen],
             moves_at: Instant::ZERO,
             must_compare: false,
@@ -115,7 +119,8 @@ impl Screens {
         writing: impl IntoIterator<Item = &'a StoreTask>,
         context: &mut HostContext<'_>,
     ) {
-        let mut verdict = self.follow(session, context.now);
+        self.ledger.borrow_mut().note_held(self.user(), session.endpoint());
+        let mut verdict = if self.are_open { self.follow(session, context.now) } else { Ok(()) };
         if verdict.is_ok() && std::mem::take(&mut self.must_compare) && !session.is_over() {
             let probe = Probe {
                 session: session.clone(),

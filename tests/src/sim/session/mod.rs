@@ -122,7 +122,7 @@ enum TypedLine {
 impl SessionHost {
     fn new(boot: Boot, known: StartKnowledge) -> SessionHost {
         let rng = Rng::from_seed(boot.seed);
-        let mut disk = NodeDisk::of(&boot);
+        let mut disk = boot.node_disk();
         SessionHost {
             session: start(&boot, &mut disk, &known),
             intents: intents(&disk),
