@@ -69,7 +69,7 @@ struct Screen {
     scene: Scene,
     wants_update: bool,
     is_watching: bool,
-    /// The message below the unread marker, which stays until the user misses newer ones.
+    /// The message below the unread marker, which stays until the user writes or misses newer ones.
     marker: Option<Key>,
     /// The last message of the scene, if it is unread.
     unread: Option<(Chat, MessageId)>,
@@ -104,11 +104,21 @@ impl Timeline {
     pub(crate) fn handle_event(&mut self, event: &SessionEvent) {
         self.is_stale = true;
         self.reported.apply(event);
-        if let SessionEvent::Notice {
-            notice: Notice::StoreTrouble { .. } | Notice::StoreBack { .. }, ..
-        } = event
+        match *event {
+            SessionEvent::Notice {
+                notice: Notice::StoreTrouble { .. } | Notice::StoreBack { .. }, ..
+            } => self.reader = None,
+            SessionEvent::Sent { group, .. } => self.drop_markers(Chat::Group(group)),
+            SessionEvent::PrivateSent { to, .. } => self.drop_markers(Chat::User(to)),
+            _ => {}
+        }
+    }
+
+    fn drop_markers(&mut self, chat: Chat) {
+        for screen in
+            self.screens.values_mut().filter(|screen| screen.position.is_some_and(|it| it.chat == chat))
         {
-            self.reader = None;
+            screen.marker = None;
         }
     }
 
