@@ -10,7 +10,7 @@ import { notice } from './notices.js';
 import { toggleOrder } from './order.js';
 import { READERS_THROUGH_VISITORS, readersOfVisitor } from './privacy.js';
 import { groupOf, isGroup, me, personOf } from './scene.js';
-import { action, closeSheet, command, confirmFirst, field, heading, paragraph, run, showSheet } from './sheet.js';
+import { action, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet } from './sheet.js';
 import { reach } from './sidebar.js';
 import { open } from './view.js';
 
@@ -19,18 +19,12 @@ import { open } from './view.js';
 /** @param {string} user */
 const isOwnVisitor = (user) => personOf(user)?.host === me.user;
 
-/** @param {() => void} act */
-const outside = (act) => () => {
-  closeSheet();
-  act();
-};
-
 /** @param {string} chat */
 export function showDetails(chat) {
   showSheet(isGroup(chat) ? chat : nameOf(chat.slice(1)), () => [
     ...(isGroup(chat) ? aboutGroup(chat) : [paragraph(chat, 'soft')]),
-    action('Search', outside(search)),
-    isGroup(chat) && action('Order of messages', outside(toggleOrder)),
+    action('Search', afterClosing(search)),
+    isGroup(chat) && action('Order of messages', afterClosing(toggleOrder)),
     action('Export as text', () => exportChat(chat, 'text')),
     isGroup(chat) ? Boolean(groupOf(chat)?.members.length) && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
     Boolean(me.host) && paragraph(readersOfVisitor(named(me.host)), 'soft'),
@@ -73,7 +67,7 @@ function showPerson(chat, user) {
   const removal = { title: `Remove ${named(user)}?`, text: 'This is for good. The others get a new key, and earlier invitations end.', yes: 'Remove' };
   showSheet(nameOf(user), () => [
     paragraph(`@${user}`, 'soft'),
-    action('Message', outside(() => open(`@${user}`)), 'main'),
+    action('Message', afterClosing(() => open(`@${user}`)), 'main'),
     blocking(user),
     isOwnVisitor(user) && action('Send away', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
     !isOwnVisitor(user) && !me.host && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),

@@ -6,7 +6,7 @@ import { ask } from './link.js';
 import { named } from './names.js';
 import { notice } from './notices.js';
 import { me } from './scene.js';
-import { action } from './sheet.js';
+import { action, paragraph } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
 import { changed } from './view.js';
 
@@ -54,23 +54,20 @@ export const imageType = (name) => name.match(IMAGE)?.[1].toLowerCase().replace(
 /** @param {Pick<File, 'name' | 'bytes'>} file */
 export const isPicture = ({ name, bytes }) => IMAGE.test(name) && bytes <= IMAGE_MAX;
 
-/** @type {(words: string) => Item} */
-const text = (words) => [words, () => make('span', { class: 'soft' }, words)];
-
 /** @type {(name: string, done: number, bytes: number) => Item} */
 export const progressBar = (name, done, bytes) => ['progress', () => make('progress', { max: bytes, 'aria-label': name }), (bar) => bar.setAttribute('value', `${done}`)];
 
 /** @type {(message: KeyedMessage, file: File) => MaybeItem[]} */
 export function fileParts({ key, at, author }, file) {
   const [here, ...others] = file.transfers;
-  if (file.number === null || !here) return at ? [text('Not available here')] : [];
+  if (file.number === null || !here) return at ? [paragraph('Not available here')] : [];
   const copy = copies.get(key) ?? { file, number: file.number };
   copies.set(key, copy);
   if (copy.file !== file) Object.assign(copy, { file, number: file.number, isChecked: false });
   if (author !== me.user) return receivedParts(copy, here);
-  const receivers = others.map((other) => text(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
-  if (here.state === 'cancelled') return [text('No longer offered'), ...receivers];
-  if (here.state === 'failed') return [text(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
+  const receivers = others.map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
+  if (here.state === 'cancelled') return [paragraph('No longer offered'), ...receivers];
+  if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
   // A visitor's own files come from the same device.
   const isLinked = !me.isLocal && !me.host;
   return [picture(copy), ...(isLinked ? downloadParts(copy) : []), ...receivers];
@@ -82,17 +79,17 @@ function receivedParts(copy, here) {
   const isSmall = isPicture(file) && file.bytes <= SMALL_MAX;
   advance(copy, here, isSmall);
   if (here.state === 'running') {
-    return [progressBar(file.name, here.done, file.bytes), text(progress(file, here)), action('Cancel', () => cancel(copy))];
+    return [progressBar(file.name, here.done, file.bytes), paragraph(progress(file, here)), action('Cancel', () => cancel(copy))];
   }
   // On the node's computer, the node saves a file itself, which works for any size.
   const isForBrowser = !me.isLocal || isSmall;
   const accept = () => fetchToNode(copy, `!accept ${copy.number}`).catch(notice);
   const get = isForBrowser ? action('Download', () => want(copy).catch(notice)) : action('Get this file', accept);
   if (here.state === 'offered') return [get];
-  if (here.state === 'cancelled') return [text('Cancelled'), get];
-  if (here.state === 'failed') return [text(here.why ? `Failed: ${here.why}` : 'Failed'), get];
+  if (here.state === 'cancelled') return [paragraph('Cancelled'), get];
+  if (here.state === 'failed') return [paragraph(here.why ? `Failed: ${here.why}` : 'Failed'), get];
   if (isForBrowser) return [picture(copy), ...(copy.isGone ? [get] : downloadParts(copy))];
-  return copy.isGone ? [text(`No longer at ${file.path}`), action('Get this file again', accept)] : [picture(copy), text(`Saved as ${file.path}`)];
+  return copy.isGone ? [paragraph(`No longer at ${file.path}`), action('Get this file again', accept)] : [picture(copy), paragraph(`Saved as ${file.path}`)];
 }
 
 /** @type {(copy: Copy) => Item[]} */

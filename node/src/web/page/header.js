@@ -70,12 +70,11 @@ export function welcome() {
     const readers = me.host ? `Other members cannot read this, but the computer of ${named(me.host)} can.` : readersOfPrivate(chat.slice(1));
     return empty(`You and ${named(chat.slice(1))}`, readers);
   }
-  const access = `${group?.is_secret ? 'Only people with an invitation can join' : 'Anyone who reaches a member can join'}, and new members see recent messages.`;
-  if (group && group.members.length > 1) return empty(`This is ${titleOf(chat)}`, `Say hello. ${access}`);
+  if (group && group.members.length > 1) return empty(`This is ${titleOf(chat)}`, 'Say hello.');
   if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
   if (!group?.members.length) return empty(`You are not in ${chat}`, 'Join it to read and write here.', join, askToJoin);
   if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
-  return empty('No one else is in reach', access, 'Invite', () => invite(view.chat));
+  return empty('No one else is in reach', 'Invite your friends, or write something for them to find.', 'Invite', () => invite(view.chat));
 }
 
 $('#join').onclick = askToJoin;

@@ -140,7 +140,7 @@ export function waitingRow({ id, text, file, state }) {
   ));
   return [`waiting ${id} ${isStuck} ${isUnsure}`, create, (element) => update($('.file', element), [
     file && !isUnsure && progressBar(text, file.done, file.bytes),
-    isStuck && paragraph(why, 'soft'),
+    isStuck && paragraph(why),
     isUnsure && action('Send again', () => resend(id)),
     (file || isStuck) && state !== 'sending' && action(isUnsure ? 'Discard' : 'Cancel', () => discard(id)),
   ])];

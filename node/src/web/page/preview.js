@@ -2,7 +2,7 @@
 
 import { $, make } from './dom.js';
 import { imageType } from './files.js';
-import { closeSheet, paragraph, showSheet } from './sheet.js';
+import { paragraph, showSheet, yesOrCancel } from './sheet.js';
 
 /** @import { Item } from './sheet.js' */
 
@@ -22,10 +22,6 @@ export function preview(files, title, send) {
       return make('img', { class: 'preview', src, alt: file.name });
     }];
   };
-  const onclick = () => {
-    closeSheet();
-    send();
-  };
-  const buttons = () => make('footer', {}, make('button', { onclick: closeSheet }, 'Cancel'), make('button', { class: 'main', autofocus: '', onclick }, 'Send'));
-  showSheet(`Send to ${title}?`, () => [...files.map(shown), ['buttons', buttons]]);
+  showSheet(`Send to ${title}?`, () => [...files.map(shown), yesOrCancel('Send', send)]);
+  $('#sheet .main').focus();
 }

@@ -23,7 +23,7 @@ export function showSheet(title, items) {
   update($('#sheet-content'), content());
   if (!sheet.open) sheet.showModal();
   sheet.scrollTop = 0;
-  ($('#sheet [autofocus]') ?? $('#sheet .cancel')).focus();
+  $('#sheet .cancel').focus();
 }
 
 export function drawSheet() {
@@ -31,6 +31,12 @@ export function drawSheet() {
 }
 
 export const closeSheet = () => sheet.close();
+
+/** @param {() => unknown} act */
+export const afterClosing = (act) => () => {
+  closeSheet();
+  act();
+};
 
 /** @type {(text: string, style?: string) => Item} */
 export const paragraph = (text, style) => [text, () => make('p', { class: style }, text)];
@@ -68,18 +74,16 @@ export const field = (label, { value, placeholder }, save) => [`${label} ${value
   return make('form', { class: 'row', onsubmit }, make('label', {}, label, input), make('button', {}, 'Save'));
 }];
 
+/** @type {(yes: string, act: () => unknown) => Item} */
+export const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, 'Cancel'), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
+
 /**
  * Asks before something that cannot be taken back.
  * @param {{ title: string, text: string, yes: string }} question
  * @param {() => unknown} act
  */
 export function confirmFirst({ title, text, yes }, act) {
-  const onclick = () => {
-    closeSheet();
-    act();
-  };
-  const buttons = () => make('footer', {}, make('button', { onclick: closeSheet }, 'Cancel'), make('button', { class: 'main', onclick }, yes));
-  showSheet(title, () => [paragraph(text), ['buttons', buttons]]);
+  showSheet(title, () => [paragraph(text), yesOrCancel(yes, act)]);
 }
 
 /**
