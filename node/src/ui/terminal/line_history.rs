@@ -105,67 +105,49 @@ mod tests {
 
     use super::*;
 
-    /// A directory for one test, which is deleted afterwards.
-    struct HistoryDir(PathBuf);
-
-    impl HistoryDir {
-        fn new(name: &str) -> HistoryDir {
-            let path = std::env::temp_dir().join(format!("decury-recall-{name}-{}", std::process::id()));
-            fs::create_dir_all(&path).unwrap();
-            HistoryDir(path)
-        }
-
-        fn file(&self) -> PathBuf {
-            self.0.join("input-history")
-        }
-    }
-
-    impl Drop for HistoryDir {
-        fn drop(&mut self) {
-            fs::remove_dir_all(&self.0).unwrap();
-        }
-    }
-
     #[test]
     fn typed_lines_are_restored_and_only_the_owner_can_read_the_file() {
-        let scratch = HistoryDir::new("again");
-        let (mut history, lines) = LineHistory::open(scratch.file());
+        let scratch = tempfile::tempdir().unwrap();
+        let file = scratch.path().join("input-history");
+        let (mut history, lines) = LineHistory::open(file.clone());
         assert_eq!(lines, [""; 0]);
         history.add("one");
         history.add("grüße");
         history.add(&"x".repeat(LINE_MAX + 1));
         history.add("two\nlines");
-        assert_eq!(scratch.file().metadata().unwrap().permissions().mode() & 0o777, 0o600);
-        let (mut history, lines) = LineHistory::open(scratch.file());
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+        let (mut history, lines) = LineHistory::open(file.clone());
         assert_eq!(lines, ["one", "grüße"]);
         history.add("three");
-        assert_eq!(LineHistory::open(scratch.file()).1, ["one", "grüße", "three"]);
+        assert_eq!(LineHistory::open(file.clone()).1, ["one", "grüße", "three"]);
     }
 
     #[test]
     fn a_file_that_has_grown_keeps_its_last_lines() {
-        let scratch = HistoryDir::new("grown");
+        let scratch = tempfile::tempdir().unwrap();
+        let file = scratch.path().join("input-history");
         for lines in [2 * LINES_MAX + 1, 100_000] {
             let text: String = (1..=lines).map(|number| format!("line {number}\n")).collect();
-            fs::write(scratch.file(), text).unwrap();
-            let (mut history, kept) = LineHistory::open(scratch.file());
+            fs::write(&file, text).unwrap();
+            let (mut history, kept) = LineHistory::open(file.clone());
             assert_eq!((kept.len(), kept.last().unwrap()), (LINES_MAX, &format!("line {lines}")));
             history.add("more");
-            assert!(scratch.file().metadata().unwrap().len() < 20_000);
-            assert_eq!(LineHistory::open(scratch.file()).1.last().unwrap(), "more");
+            assert!(file.metadata().unwrap().len() < 20_000);
+            assert_eq!(LineHistory::open(file.clone()).1.last().unwrap(), "more");
         }
     }
 
     #[test]
     fn a_damaged_or_hostile_file_does_no_harm() {
-        let scratch = HistoryDir::new("hostile");
-        fs::write(scratch.file(), b"\xff\xfe\nfine\n\x1b[2J\nunfinished").unwrap();
-        assert_eq!(LineHistory::open(scratch.file()).1, ["fine", "\u{fffd}[2J", "unfinished"]);
-        File::create(scratch.file()).unwrap().set_len(1 << 30).unwrap();
-        assert_eq!(LineHistory::open(scratch.file()).1, [""; 0]);
-        fs::remove_file(scratch.file()).unwrap();
-        fs::create_dir(scratch.file()).unwrap();
-        let (mut history, lines) = LineHistory::open(scratch.file());
+        let scratch = tempfile::tempdir().unwrap();
+        let file = scratch.path().join("input-history");
+        fs::write(&file, b"\xff\xfe\nfine\n\x1b[2J\nunfinished").unwrap();
+        assert_eq!(LineHistory::open(file.clone()).1, ["fine", "\u{fffd}[2J", "unfinished"]);
+        File::create(&file).unwrap().set_len(1 << 30).unwrap();
+        assert_eq!(LineHistory::open(file.clone()).1, [""; 0]);
+        fs::remove_file(&file).unwrap();
+        fs::create_dir(&file).unwrap();
+        let (mut history, lines) = LineHistory::open(file.clone());
         history.add("nowhere");
         assert_eq!(lines, [""; 0]);
     }
