@@ -121,7 +121,8 @@ pub(crate) fn start(
         let settings =
             tui::Settings { lines: settings, zone: TimeZone::system(), list, downloads: download_dir };
         let (file, typed) = typed_before(data);
-        let app = tui::App::new(settings, restored, group.map(Chat::Group), typed);
+        let open = group.or(restored.groups.last().map(|place| place.group));
+        let app = tui::App::new(settings, open.map(Chat::Group), typed);
         let (screen, output, input) = FullScreen::start(app, file, driver.waker())?;
         let notes = screen.clone();
         status::divert(move |line| notes.note(line));

@@ -37,7 +37,10 @@ impl FileLines {
                     return None;
                 }
                 let who = by.map_or(String::new(), |by| format!(" for {by}"));
-                return Some(format!("{name}{who}: {}", progress(file)));
+                return Some(format!(
+                    "{name}{who}: {}",
+                    progress(file.done, file.offer.bytes, file.bytes_per_s)
+                ));
             }
             (FileState::Offered, _) if is_mine => {
                 // A group and a user may have the same name.
@@ -81,7 +84,7 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
         let from = if me == Some(file.from) { "you".to_owned() } else { names.of(file.from) };
         let state = match (file.state, &file.path) {
             (FileState::Offered, _) => "offered".to_owned(),
-            (FileState::Running, _) => progress(file),
+            (FileState::Running, _) => progress(file.done, file.offer.bytes, file.bytes_per_s),
             (FileState::Complete, Some(path)) => path.display().to_string(),
             (FileState::Complete, None) => "complete".to_owned(),
             (FileState::Cancelled, _) => "cancelled".to_owned(),
@@ -93,10 +96,9 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
 }
 
 /// Formats how far a file has come, as in `45 % (12.3 MB/s, 3 s left)`.
-pub(super) fn progress(file: &FileReport) -> String {
-    let (done, bytes) = (file.done, file.offer.bytes.max(1));
-    let percent = (done as f64 / bytes as f64 * 100.0) as u64;
-    match file.bytes_per_s {
+pub(super) fn progress(done: u64, bytes: u64, bytes_per_s: Option<u64>) -> String {
+    let percent = (done as f64 / bytes.max(1) as f64 * 100.0) as u64;
+    match bytes_per_s {
         Some(speed) if speed > 0 => {
             format!("{percent} % ({}/s, {} left)", size(speed), time(bytes.saturating_sub(done) / speed))
         }

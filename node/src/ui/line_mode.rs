@@ -10,13 +10,13 @@ use unicode_bidi::Direction;
 
 use super::model::{Model, SharedModel};
 use super::print_notice::print_line;
-use super::quotes::Quotes;
 pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, marks, place};
 use super::{FrontEnd, colour, people_lines};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::rings;
-use crate::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text, markup};
+use crate::model::rows::Quote;
+use crate::model::{Change, Chat, SessionEvent, Text, markup};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]
@@ -27,7 +27,6 @@ pub struct LineMode<M, T> {
     model: Arc<SharedModel>,
     /// The user's own messages that were typed in another front end, until they are delivered.
     typed_elsewhere: BTreeSet<MessageId>,
-    quotes: Quotes,
 }
 
 impl<M: Write, T: Write> LineMode<M, T> {
@@ -36,14 +35,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// It updates `model`, which other threads read.
     pub fn new(messages: M, status: T, settings: LineSettings, model: Arc<SharedModel>) -> LineMode<M, T> {
         let lines = StatusLines::new(settings);
-        LineMode {
-            messages,
-            status,
-            lines,
-            model,
-            typed_elsewhere: BTreeSet::new(),
-            quotes: Quotes::default(),
-        }
+        LineMode { messages, status, lines, model, typed_elsewhere: BTreeSet::new() }
     }
 
     fn me(&self) -> Option<UserName> {
@@ -77,7 +69,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
 
     /// Formats a message's text behind what it answers.
     fn answer(&self, text: &Text) -> String {
-        match text.reply_to().map(|id| self.quotes.of(id)) {
+        match text.reply_to().map(|_| self.quote(text.quote.as_deref())) {
             Some(quote) => format!("(to {quote}) {}", self.text(text)),
             None => self.text(text),
         }
@@ -119,8 +111,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
                     (self.time(at, *again || *stored, text), if *again { " (earlier)" } else { "" });
                 Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
             }
-            SessionEvent::Amended { chat, id, from, change, .. } => {
-                Some(self.amended(*chat, *id, *from, change))
+            SessionEvent::Amended { chat, from, change, quote, .. } => {
+                Some(self.amended(*chat, quote, *from, change))
             }
             SessionEvent::History { chat, messages, .. } => {
                 self.history(messages.iter().map(|past| (*chat, past)))
@@ -143,8 +135,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
         format!("{} ", if colours { colour::dimmed(&shown) } else { shown })
     }
 
-    fn amended(&self, chat: Chat, id: MessageId, from: UserName, change: &Change) -> String {
-        let quote = self.quotes.of(id);
+    fn amended(&self, chat: Chat, quote: &Quote, from: UserName, change: &Change) -> String {
+        let quote = self.quote(Some(quote));
         let what = match change {
             Change::React(Some(emoji)) => format!("reacts with {emoji} to {quote}"),
             Change::React(None) => format!("no longer reacts to {quote}"),
@@ -154,8 +146,11 @@ impl<M: Write, T: Write> LineMode<M, T> {
         format!("{} * {} {what}", self.place(chat), self.speaker(from))
     }
 
-    fn quote(&mut self, id: MessageId, from: UserName, text: &Text) {
-        self.quotes.add(id, from, &self.model.read(|model| model.name(from)), text);
+    fn quote(&self, quote: Option<&Quote>) -> String {
+        let Some((author, text)) = quote.and_then(|quote| quote.said.clone()) else {
+            return "an earlier message".to_owned();
+        };
+        format!("{}: {}", self.model.read(|model| model.name(author)), Text::plain(text.into()).excerpt())
     }
 
     /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order.
@@ -170,24 +165,10 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
     fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
         let (summary, words) = self.model.update(|model| self.lines.apply(model, at, event));
         summary.iter().chain(&words).try_for_each(|line| self.write_status(line))?;
-        if let SessionEvent::History { messages, .. } = event {
-            messages.iter().for_each(|past| self.quote(past.id, past.from, &past.text));
-        }
         let message = self.message(at, event);
         match event {
             SessionEvent::Sent { re: None, id, .. } => _ = self.typed_elsewhere.insert(*id),
-            SessionEvent::Message { message: Message { id, from, .. }, text, .. } => {
-                self.typed_elsewhere.remove(id);
-                self.quote(*id, *from, text);
-            }
-            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Blocked(user, true)), .. } => {
-                self.quotes.remove_user(*user)
-            }
-            SessionEvent::Private { id, from, text, .. } => self.quote(*id, *from, text),
-            SessionEvent::Amended { id, change: Change::Unsend, .. } => self.quotes.remove(*id),
-            SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
-                self.quote(*id, *from, &Text::plain(text.clone()));
-            }
+            SessionEvent::Message { message, .. } => _ = self.typed_elsewhere.remove(&message.id),
             _ => {}
         }
         let Some(message) = message else { return Ok(()) };

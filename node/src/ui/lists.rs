@@ -1,10 +1,12 @@
 //! Formats the lists with which line mode answers commands.
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
+use decury::endpoint::{HeldMessage, Reached, Spread};
 
 use super::model::Model;
+use crate::model::rows::Receipt;
 use crate::model::{FaultRule, GroupSummary, MemberSummary};
+use crate::timeline::lines;
 
 pub(super) fn groups_listed(groups: &[GroupSummary]) -> String {
     if groups.is_empty() {
@@ -60,46 +62,25 @@ pub(super) fn held_listed(group: GroupName, waiting: &[HeldMessage], model: &Mod
         return format!("no messages are waiting in #{group}");
     }
     let runs = waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for));
-    let lines: Vec<String> = runs.map(|run| held_in_words(run, model)).collect();
+    let lines: Vec<String> = runs.map(|run| lines::held(run, model.names())).collect();
     lines.join("\n")
 }
 
 pub(super) fn spread_listed(members: &[(UserName, Spread)], model: &Model) -> String {
     if members.is_empty() {
-        return "no member is known to lack this message".to_owned();
+        return "it is not known who has this message".to_owned();
     }
-    let line = |&(user, spread): &(UserName, Spread)| {
-        let name = model.short_name(user);
-        match spread {
-            Spread::Sent => format!("{name} does not have it yet"),
-            Spread::Stored => format!("{name} is away, and it is stored"),
-            Spread::Held => format!("{name} has received it, and it waits there"),
-            Spread::Delivered => format!("{name} has it"),
-        }
-    };
-    members.iter().map(line).collect::<Vec<_>>().join("\n")
+    let lines = members.iter().map(|&(user, spread)| receipt_line(&model.short_name(user), spread.into()));
+    lines.collect::<Vec<_>>().join("\n")
 }
 
-pub(super) fn held_in_words(run: &[HeldMessage], model: &Model) -> String {
-    let Some(first) = run.first() else { return String::new() };
-    let held = match run.len() {
-        1 => format!("1 message from {} is", model.short_name(first.from)),
-        n => format!("{n} messages from {} are", model.short_name(first.from)),
-    };
-    match first.waits_for {
-        WaitsFor::Message(of, MissingNumber::Count(count)) => {
-            format!("{held} waiting for {}'s message {count}", model.short_name(of))
-        }
-        WaitsFor::View => format!("{held} waiting for the members to agree who is in the group"),
-        WaitsFor::Past => format!("{held} waiting for earlier messages"),
-        WaitsFor::Message(of, MissingNumber::InView(index)) => {
-            format!("{held} waiting for {}'s message {index} in this view", model.short_name(of))
-        }
-        WaitsFor::Proposal(of) => format!("{held} waiting for {}'s proposal", model.short_name(of)),
-        WaitsFor::Decision(of) => format!("{held} waiting for {}'s decision", model.short_name(of)),
-        WaitsFor::Acknowledgement(of) => {
-            format!("{held} waiting for {}'s acknowledgement", model.short_name(of))
-        }
+pub(super) fn receipt_line(name: &str, receipt: Receipt) -> String {
+    match receipt {
+        Receipt::Sent => format!("{name} does not have it yet"),
+        Receipt::Failed => format!("{name} has not confirmed it, and it is not sent again"),
+        Receipt::Stored => format!("{name} is away, and it is stored"),
+        Receipt::Held => format!("{name} has received it, and it waits there"),
+        Receipt::Delivered => format!("{name} has it"),
     }
 }
 

@@ -22,7 +22,6 @@ mod nearby_lines;
 mod people_lines;
 mod print_notice;
 mod qr_code;
-mod quotes;
 mod sleep_summary;
 mod status_lines;
 mod suggest;

@@ -5,6 +5,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::recent::Recent;
 use decury::order::Order;
 
 use super::naming;
@@ -24,8 +25,8 @@ pub struct Model {
     current_user: Option<UserName>,
     names: Names,
     groups: BTreeMap<GroupName, ModelGroup>,
-    heard_of_groups: BTreeSet<GroupName>,
-    known_users: BTreeSet<UserName>,
+    heard_of_groups: Remembered<GroupName>,
+    known_users: Remembered<UserName>,
     /// The groups whose invitations no member has answered.
     pending: BTreeSet<GroupName>,
     answered: u64,
@@ -48,7 +49,7 @@ pub struct ModelGroup {
     /// The members by rank, this node's user included.
     pub members: Vec<UserName>,
     /// The members of former views.
-    pub former: BTreeSet<UserName>,
+    former: Remembered<UserName>,
     /// Members of this view that have stopped responding in it. They may respond again.
     pub silent: BTreeSet<UserName>,
 }
@@ -95,24 +96,29 @@ impl Model {
                 }
             }
             SessionEvent::Groups { groups, .. } => {
-                groups.iter().for_each(|group| remember(&mut self.heard_of_groups, group.name));
+                self.heard_of_groups.remember(groups.iter().map(|group| group.name));
             }
             SessionEvent::Nearby { users, groups } => {
-                users.iter().for_each(|user| remember(&mut self.known_users, *user));
-                groups.iter().for_each(|group| remember(&mut self.heard_of_groups, group.name));
+                self.known_users.remember(users.iter().copied());
+                self.heard_of_groups.remember(groups.iter().map(|group| group.name));
             }
             SessionEvent::Notice { notice: Notice::InvitationPending { group }, .. } => {
                 _ = self.pending.insert(*group)
             }
             SessionEvent::Users { users, .. } => {
-                users.iter().for_each(|user| remember(&mut self.known_users, user.name));
+                self.known_users.remember(users.iter().map(|user| user.name));
             }
             SessionEvent::Notice { notice: Notice::PeerSuspected { group, user }, .. } => {
                 self.groups.get_mut(group).into_iter().for_each(|group| _ = group.silent.insert(*user));
             }
-            SessionEvent::Private { from, .. } => remember(&mut self.known_users, *from),
+            SessionEvent::Private { from, .. } => self.known_users.remember([*from]),
             _ => {}
         }
+    }
+
+    /// Notes that these users exist, so that no display name can stand in for one of them.
+    pub fn meet(&mut self, users: impl IntoIterator<Item = UserName>) {
+        self.names.meet(users);
     }
 
     /// Makes a group current because the line `re` asks for that. The next lines go there, unless that one is refused.
@@ -165,6 +171,11 @@ impl Model {
         self.groups.get(&group)
     }
 
+    /// Whether a user was in a former view of a group.
+    pub fn was_member(&self, group: GroupName, user: UserName) -> bool {
+        self.group(group).is_some_and(|group| group.former.0.contains(&user))
+    }
+
     /// Whether no member has answered the invitation to a group yet.
     pub fn is_pending(&self, group: GroupName) -> bool {
         self.pending.contains(&group)
@@ -177,12 +188,12 @@ impl Model {
 
     /// Returns all known groups, sorted by name.
     pub fn heard_of_groups(&self) -> impl Iterator<Item = GroupName> {
-        self.heard_of_groups.iter().copied()
+        self.heard_of_groups.0.keys().copied()
     }
 
     /// Returns all known users except this node's, sorted by name.
     pub fn known_users(&self) -> impl Iterator<Item = UserName> {
-        self.known_users.iter().copied().filter(|name| self.me != Some(*name))
+        self.known_users.0.keys().copied().filter(|name| self.me != Some(*name))
     }
 
     /// Returns the number of the last answered line that could change the current group.
@@ -192,15 +203,17 @@ impl Model {
 
     fn set(&mut self, group: GroupName, view: &decury::endpoint::ViewInfo) {
         let members: Vec<UserName> = view.names().collect();
-        members.iter().for_each(|name| remember(&mut self.known_users, *name));
-        remember(&mut self.heard_of_groups, group);
+        self.known_users.remember(view.names());
+        self.heard_of_groups.remember([group]);
         if members.len() > 1 {
             self.pending.remove(&group);
         }
-        let (mut former, mut silent) = (BTreeSet::new(), BTreeSet::new());
+        let mut former = Remembered::default();
+        let mut silent = BTreeSet::new();
         if let Some(before) = self.groups.remove(&group) {
-            (former, silent) = (before.former, before.silent);
-            before.members.into_iter().for_each(|name| remember(&mut former, name));
+            former = before.former;
+            former.remember(before.members);
+            silent = before.silent;
             silent.retain(|name| members.contains(name));
         }
         self.groups.insert(group, ModelGroup { order: view.order, members, former, silent });
@@ -241,9 +254,21 @@ impl SharedModel {
     }
 }
 
-fn remember<T: Ord>(names: &mut BTreeSet<T>, name: T) {
-    if names.len() < NAMES_MAX {
-        names.insert(name);
+/// The names that were heard last.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Remembered<T>(Recent<T, ()>);
+
+impl<T: Ord + Copy> Default for Remembered<T> {
+    fn default() -> Self {
+        Remembered(Recent::new(NAMES_MAX))
+    }
+}
+
+impl<T: Ord + Copy> Remembered<T> {
+    fn remember(&mut self, names: impl IntoIterator<Item = T>) {
+        for name in names {
+            self.0.insert(name, ());
+        }
     }
 }
 
@@ -294,6 +319,14 @@ mod tests {
         assert_eq!(model.group(a), None);
         model.apply(&SessionEvent::Left { re: None, group: b });
         assert_eq!(model.current(), None);
+    }
+
+    #[test]
+    fn a_full_model_forgets_the_oldest_name() {
+        let users: Vec<UserName> = (0..=NAMES_MAX).map(|n| format!("u{n:04}").parse().unwrap()).collect();
+        let mut model = Model::default();
+        model.apply(&SessionEvent::Nearby { users: users.clone(), groups: Vec::new() });
+        assert_eq!(Vec::from_iter(model.known_users()), users[1..]);
     }
 
     #[test]

@@ -14,6 +14,7 @@ use super::print_notice::{error_line, is_about_presence, notice_line};
 use super::sleep_summary::AbsenceSummary;
 use super::{colour, figures, people_lines, qr_code};
 use crate::model::{Alerts, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
+use crate::timeline::lines;
 
 /// The settings of a front end for people.
 #[derive(Clone, Debug)]
@@ -93,6 +94,13 @@ impl StatusLines {
         let summary = self.absence.take_if(|_| is_awake).and_then(|it| it.summary(model));
         let dims = self.settings.dims && is_about_presence(event);
         (summary, self.words(model, at, event).map(|words| if dims { colour::dimmed(&words) } else { words }))
+    }
+
+    /// Whether an event, which is not applied yet, shows that members have followed a group to its new key.
+    #[cfg(feature = "io")]
+    pub(super) fn is_about_new_key(&self, event: &SessionEvent) -> bool {
+        let SessionEvent::View { group, joined, .. } = event else { return false };
+        self.following.get(group).is_some_and(|users| users.iter().any(|user| joined.contains(user)))
     }
 
     fn farewell(&self, figures: &Figures, why: Option<&str>) -> String {
@@ -200,9 +208,7 @@ impl StatusLines {
         left: &[UserName],
         cause: Cause,
     ) -> String {
-        let was_here = |name: &UserName| {
-            cause == Cause::Merge && model.group(group).is_some_and(|group| group.former.contains(name))
-        };
+        let was_here = |name: &UserName| cause == Cause::Merge && model.was_member(group, *name);
         let following = self.following.entry(group).or_default();
         let followed: Vec<UserName> = following.extract_if(.., |user| joined.contains(user)).collect();
         let joined = joined.iter().filter(|user| !followed.contains(user));
@@ -296,8 +302,7 @@ fn talking_to(model: &Model, group: GroupName) -> String {
 
 /// Says where the user is, and who can come there.
 fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> String {
-    let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
-    let access = format!("#{group} is {access}; new members see recent messages");
+    let access = lines::access(group, is_open);
     match is_current {
         true => format!("{access}\n{}", talking_to(model, group)),
         false if model.is_pending(group) => access,

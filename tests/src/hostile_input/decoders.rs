@@ -5,11 +5,12 @@
 use std::fmt::{Debug, Display};
 use std::io::Cursor;
 use std::str::FromStr;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::payloads::Payloads;
+use decury::base::time::Instant;
 use decury::endpoint::{StoredMessage, VectorClock};
 use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
@@ -121,7 +122,7 @@ pub(super) fn typed_lines(bytes: &[u8]) {
 /// Reads bytes as the full screen does. Whatever they were, a key works again after a pause.
 fn keys(bytes: &[u8]) {
     let mut keyboard = Keyboard::default();
-    let mut now = Instant::now();
+    let mut now = Instant::ZERO;
     for read in bytes.chunks(bytes.first().map_or(1, |&first| usize::from(first) + 1)) {
         now += Duration::from_millis(u64::from(read[0] % 32));
         keyboard.handle_bytes(now, read);

@@ -31,7 +31,7 @@ fn pair(
 #[test]
 fn two_people_talk_react_and_exchange_a_file() {
     let world = TestWorld::new();
-    let (tracker, downloads, file) = (world.tracker(), world.data("downloads"), world.data("map.txt"));
+    let (tracker, downloads, file) = (world.tracker(), world.data("downloads"), world.data("_map_ 2.txt"));
     let home = world.data("home");
     std::fs::create_dir(&home).unwrap();
     let variables = [("HOME", home.to_str().unwrap()), ("XDG_DOWNLOAD_DIR", downloads.to_str().unwrap())];
@@ -50,7 +50,9 @@ fn two_people_talk_react_and_exchange_a_file() {
     ann.shows("Enter: get");
     ann.press("\t\r\r");
     ann.shows("saved as");
-    assert_eq!(std::fs::read_to_string(downloads.join("map.txt")).unwrap(), "north");
+    assert_eq!(std::fs::read_to_string(downloads.join("_map_ 2.txt")).unwrap(), "north");
+    ann.press("\r\rthanks\r");
+    ann.shows("╭ bob: file: _map_ 2.txt");
     ann.press(F2);
     ann.shows("bob-");
 
@@ -229,4 +231,120 @@ fn a_link_reaches_the_terminal_as_one() {
     assert!(
         ann.bytes().matches(&format!("\x1b]8;id=decury;https://example.org/%C3%BC{path}\x1b\\")).count() > 1
     );
+}
+
+/// Waits until the row with a text ends in this mark.
+fn has_mark(terminal: &PseudoTerminal, text: &str, mark: &str) {
+    let is_it = |row: &str| row.split_once(text).is_some_and(|(_, rest)| rest.trim() == mark);
+    terminal.until_screen(&format!("{text} {mark}"), |screen| screen.contents().lines().any(is_it));
+}
+
+#[test]
+fn a_message_that_no_one_has_got_has_one_tick_and_is_quoted_from_far_above() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut alone] = world.lobby(&tracker, "causal", ["ann"]);
+    alone.types("anyone there?");
+    alone.counts(1..=450);
+    alone.hears("lobby", "ann", "ann 450");
+    alone.types("!q");
+    alone.ended();
+
+    let mut ann = screen_of(&world, &tracker, &[]);
+    has_mark(&ann, "ann 450", "✓");
+    ann.shows("#lobby · 1 here");
+    let _bob = world.node("bob", &["--tracker", &tracker.address, "--join", "lobby"]);
+    ann.shows("bob joined");
+    ann.press("welcome\r");
+    has_mark(&ann, "welcome", "✓✓");
+    ann.press("!find anyone\r");
+    ann.shows("ann: anyone there?");
+    ann.press("\r");
+    has_mark(&ann, "▸ann  anyone there?", "✓");
+    ann.press("\rs\r");
+    ann.shows("no one has confirmed it");
+    ann.press("\r\r\ryes\r");
+    has_mark(&ann, " yes", "✓✓");
+    ann.shows("╭ ann: anyone there?");
+}
+
+#[test]
+fn joins_removals_and_ticks_outlast_a_restart() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = screen_of(&world, &tracker, &[]);
+    ann.shows("#lobby · 1 here");
+    let mut bob = world.node("bob", &["--tracker", &tracker.address, "--join", "lobby"]);
+    ann.shows("bob joined");
+    bob.types("!nick Bobby");
+    ann.shows("Bobby joined");
+    ann.press("hello\r");
+    has_mark(&ann, "hello", "✓✓");
+    ann.press("!secret\r");
+    let invitation = bob.event("her invitation", |event| event["event"] == "private");
+    let leaving = bob.types("!e lobby");
+    bob.answer(leaving);
+    bob.types(&format!("!j {}", invitation["text"].as_str().unwrap()));
+    ann.shows("2 here · by invitation");
+    ann.press("!remove bob\r");
+    ann.shows("Bobby has been removed");
+    ann.press(CTRL_Q);
+    assert_eq!(ann.ended(), 0);
+
+    let ann = PseudoTerminal::start(&world, "ann", &["--ui", "tui", "--tracker", &tracker.address], &[]);
+    ann.shows("Bobby joined");
+    has_mark(&ann, "hello", "✓✓");
+    ann.shows("Bobby has been removed");
+}
+
+#[test]
+fn a_withdrawn_message_is_not_unread_and_an_own_one_from_elsewhere_reads_nothing() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = pair(&world, &tracker, &[]);
+    for line in ["!w @ann", "one", "regretted"] {
+        bob.types(line);
+    }
+    ann.shows("@2");
+    ann.press("!p bob later\r");
+    bob.event("her message", |event| event["event"] == "private");
+    bob.types("!unsend last");
+    ann.shows("@1");
+    ann.press(&format!("{CTRL_K}\r"));
+    ann.shows("(withdrawn)");
+    assert!(!ann.bytes().contains("regretted"));
+}
+
+#[test]
+fn typed_text_cannot_pose_as_a_system_line() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (ann, mut bob) = pair(&world, &tracker, &[]);
+    bob.types("(also gets these messages while away)");
+    bob.types("!keep lobby on");
+    ann.shows("· bob also gets these messages while away");
+    ann.shows("bob  (also gets these messages while away)");
+}
+
+#[test]
+fn neither_the_screen_nor_line_mode_quotes_a_blocked_user() {
+    for (ui, quoted, hidden) in [
+        ("tui", "╭ eve: boo", "╭ an earlier message"),
+        ("line", "(to eve: \"boo\")", "(to an earlier message)"),
+    ] {
+        let world = TestWorld::new();
+        let tracker = world.tracker();
+        let [mut bob, mut eve] = world.lobby(&tracker, "causal", ["bob", "eve"]);
+        let arguments = ["--ui", ui, "--tracker", &tracker.address, "--join", "lobby"];
+        let mut ann = PseudoTerminal::start(&world, "ann", &arguments, &[]);
+        ann.shows("3 here");
+        eve.types("boo");
+        bob.hears("lobby", "eve", "boo");
+        bob.types("!re eve what?");
+        ann.shows(quoted);
+        ann.press("!block eve\r");
+        ann.shows("eve is blocked");
+        bob.types("!re eve stop it");
+        ann.shows(hidden);
+    }
 }

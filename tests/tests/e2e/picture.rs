@@ -63,9 +63,9 @@ fn conversation() -> Vec<Run> {
     ann.press("decury --name ann --join galley --join ship\r");
     ann.shows("#ship · open to all");
     let mut bob = world.node("bob", &[&["--join", "galley"], &arguments[..]].concat());
-    ann.shows("bob joined #ship");
+    ann.shows("bob joined");
     let mut cleo = world.node("cleo", &arguments);
-    ann.shows("cleo joined #ship");
+    ann.shows("cleo joined");
 
     ann.press("the ship has lost its internet. can anyone read this?\r");
     bob.hears("ship", "ann", "the ship has lost its internet. can anyone read this?");
@@ -74,7 +74,7 @@ fn conversation() -> Vec<Run> {
     cleo.types("loud and clear. my battery is at 1 %");
     ann.shows("loud and clear");
     cleo.kill();
-    ann.shows("cleo disconnected");
+    ann.shows("cleo lost the connection");
 
     ann.press("quick, who bakes her birthday cake?\r");
     bob.hears("ship", "ann", "quick, who bakes her birthday cake?");
@@ -93,6 +93,8 @@ fn conversation() -> Vec<Run> {
     for words in ["😮", "@1", "#galley       1", "✓✓", "happy birthday, cleo"] {
         ann.shows(words);
     }
+    ann.press("\x1b");
+    ann.hides("F4 shows");
     ann.screen(runs)
 }
 

@@ -327,7 +327,7 @@ fn the_members_that_have_a_message_are_named() {
         vec![(name("bob"), Spread::Delivered), (name("cid"), Spread::Held), (name("dan"), Spread::Sent)];
     for (members, words) in [
         (members, "bob has it\ncid has received it, and it waits there\ndan does not have it yet\n"),
-        (vec![], "no member is known to lack this message\n"),
+        (vec![], "it is not known who has this message\n"),
     ] {
         assert_eq!(shown(true, &[SessionEvent::Info { re: None, id, members }]).1, words);
     }
@@ -417,17 +417,18 @@ fn lists_and_notices_are_shown_one_item_a_line() {
 
 #[test]
 fn a_reply_shows_what_it_answers_and_further_lines_are_indented() {
-    let answer = |event: SessionEvent, to: u64| match event {
+    let answer = |event: SessionEvent, said| match event {
         SessionEvent::Message { message, order, text, again } => {
-            let text = text.answering(MessageId { count: to, ..message.id });
+            let mut text = text.answering(message.id);
+            text.quote = Some(Box::new(Quote { said, ..Quote::missing(message.id) }));
             SessionEvent::Message { message, order, text, again }
         }
         _ => unreachable!(),
     };
     let events = [
         message("bob", "are you there?"),
-        answer(message("cid", "yes\n#lobby bob: no"), 1),
-        answer(message("cid", "x"), 9),
+        answer(message("cid", "yes\n#lobby bob: no"), Some((name("bob"), "are you there?".to_owned()))),
+        answer(message("cid", "x"), None),
     ];
     let expected = "#lobby bob: are you there?\n#lobby cid: (to bob: \"are you there?\") yes\n    #lobby bob: no\n\
                     #lobby cid: (to an earlier message) x\n";
@@ -473,19 +474,4 @@ fn notices_and_answers_use_the_name_that_people_see() {
         let (_, status) = shown(true, &[SessionEvent::Named { user, name: Some(name("李明")) }, event]);
         assert!(status.contains("李明") && !status.contains("uaa2271"), "{status}");
     }
-}
-
-#[test]
-fn a_reply_does_not_quote_a_blocked_user() {
-    let text = Text::plain("stop it".into()).answering(sample::message("eve", "boo").id);
-    let reply = SessionEvent::Message {
-        message: sample::message("bob", ""),
-        order: Order::Causal,
-        text,
-        again: false,
-    };
-    let block =
-        SessionEvent::Notice { re: None, notice: Notice::People(PeopleNotice::Blocked(name("eve"), true)) };
-    let (messages, _) = shown(false, &[message("eve", "boo"), block, reply]);
-    assert!(messages.ends_with("bob: (to an earlier message) stop it\n"), "{messages}");
 }

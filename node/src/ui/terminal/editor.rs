@@ -8,6 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use decury::io::SystemClock;
 use decury_cli::platform::{signals, terminal};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
@@ -91,8 +92,13 @@ impl LineEditor {
         editor.set_helper(Some(drawing));
         let tab = Tab { screen: screen.clone(), model: model.clone() };
         let line_start = Arc::new(LineStart::default());
-        let keys =
-            KeyWatch { line_start: line_start.clone(), tab, suspend: Suspend(modes), paste: None.into() };
+        let keys = KeyWatch {
+            line_start: line_start.clone(),
+            tab,
+            suspend: Suspend(modes),
+            paste: None.into(),
+            clock: SystemClock::start(),
+        };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
         Ok(LineEditor { editor, screen, model, line_history, line_start, asked: None, lines: 0 })
     }

@@ -2,8 +2,9 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
 
+use decury::base::time::Instant;
+use decury::io::SystemClock;
 use rustyline::{
     Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, Movement, RepeatCount,
 };
@@ -106,6 +107,7 @@ pub(super) struct KeyWatch {
     pub(super) tab: Tab,
     pub(super) suspend: Suspend,
     pub(super) paste: Mutex<Option<OpenPaste>>,
+    pub(super) clock: SystemClock,
 }
 
 impl ConditionalEventHandler for KeyWatch {
@@ -120,8 +122,8 @@ impl ConditionalEventHandler for KeyWatch {
         self.line_start
             .is_command
             .store(context.line().trim_start().starts_with(['!', '/', '>']), Ordering::Relaxed);
-        let pasted =
-            follow_paste(&mut self.paste.lock().unwrap_or_else(PoisonError::into_inner), Instant::now(), key);
+        let now = self.clock.now();
+        let pasted = follow_paste(&mut self.paste.lock().unwrap_or_else(PoisonError::into_inner), now, key);
         if pasted.is_none() || key.0 == KeyCode::BracketedPasteStart {
             self.line_start.follow(key, context.pos() == 0);
         }
@@ -197,7 +199,7 @@ mod tests {
 
     #[test]
     fn a_long_paste_without_its_end_mark_appears_whole_at_the_next_key() {
-        let (mut open, now, mut line) = (None, Instant::now(), String::new());
+        let (mut open, now, mut line) = (None, Instant::ZERO, String::new());
         let later = now + std::time::Duration::from_secs(3);
         follow_paste(&mut open, now, KeyEvent(KeyCode::BracketedPasteStart, Modifiers::NONE));
         for (at, key) in "a\tb\r\n".repeat(50).chars().map(|key| (now, key)).chain([(later, '!')]) {

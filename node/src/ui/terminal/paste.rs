@@ -1,6 +1,8 @@
 //! A paste whose start the terminal has marked. The mark at its end may get lost, and the keys must still come back.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use decury::base::time::Instant;
 
 /// The longest pause within input that no person has typed.
 pub(in crate::ui) const BURST_GAP: Duration = Duration::from_millis(15);

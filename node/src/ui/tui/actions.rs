@@ -2,19 +2,22 @@
 
 use decury::base::id::MessageId;
 
-use super::conversation::{Pending, Purpose};
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
 use super::requests::Asked;
-use super::{App, Output, menus};
-use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand, Text};
+use super::viewport::Viewport;
+use super::{App, Output, Purpose, menus};
+use crate::model::rows::Key;
+use crate::model::{Chat, Command, ErrorCode, Names, Text};
+use crate::timeline::Membership;
 use crate::ui::suggest::meant;
 use crate::ui::terminal::line_history::LINE_MAX;
 use crate::ui::typed::{Typed, text_for};
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        (self.overlay, self.flash) = (None, None);
+        self.overlay = None;
+        self.flash = None;
         match action {
             Action::Close => {}
             Action::Open(chat) => self.switch(chat),
@@ -43,14 +46,19 @@ impl App {
                 Ok(folder) => self.submit(Command::AcceptFile { number: Some(number), path: Some(folder) }),
                 Err(error) => self.complain(format!("cannot use the download folder: {error}")),
             },
-            Action::Jump(chat, entry) => {
+            Action::Jump(chat, id) => {
                 self.switch(chat);
-                self.state.current_mut().jump(*entry);
+                self.state.viewport.jump(id);
             }
             Action::Person(user) => self.show(menus::person(&self.state, user)),
-            Action::Answer(user) => {
-                self.overlay =
-                    self.state.knocks.iter().find(|it| it.user == user).map(menus::knock).map(Overlay::Menu);
+            Action::Answer(number) => {
+                let knock = self.state.scene.notices.iter().find(|notice| notice.number == number);
+                self.overlay = knock.and_then(menus::knock).map(Overlay::Menu);
+            }
+            Action::Receipts(text) => self.overlay = Some(Overlay::sheet("Who has the message", text)),
+            Action::Notices => {
+                self.overlay = Some(Overlay::sheet("Notices", self.notices.listed(&self.state)));
+                self.notices.hide(&self.state);
             }
             Action::Switcher => self.show(Menu::new(
                 Kind::Switcher,
@@ -76,10 +84,11 @@ impl App {
 
     /// Finds the items for what is typed in the menu.
     pub(super) fn refill(&mut self) {
+        let listed = self.listed();
         let Some(Overlay::Menu(menu)) = &mut self.overlay else { return };
         menu.items = match menu.kind {
             Kind::Plain | Kind::Knock(_) | Kind::Answer => return,
-            Kind::Switcher => menus::conversations(&self.state, &menu.query),
+            Kind::Switcher => menus::conversations(&self.state, listed, &menu.query),
             Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),
             Kind::Search => match parse(&format!("!find {}", menu.query), None, self.state.model.names()) {
                 Some(find @ Command::Find { .. }) => {
@@ -89,8 +98,8 @@ impl App {
                     return;
                 }
                 _ => {
-                    (menu.intro, menu.searched) =
-                        ("Type words to find in all conversations.".to_owned(), String::new());
+                    menu.intro = "Type words to find in all conversations.".to_owned();
+                    menu.searched.clear();
                     Vec::new()
                 }
             },
@@ -102,26 +111,33 @@ impl App {
     pub(super) fn switch(&mut self, chat: Chat) {
         self.open(Some(chat));
         let command = match chat {
-            Chat::User(user) => Some(Command::TalkTo { user }),
-            Chat::Group(_) => self.state.joined_group().map(|group| Command::Switch { group }),
+            Chat::User(user) => Command::TalkTo { user },
+            Chat::Group(group) if self.state.model.group(group).is_some() => Command::Switch { group },
+            Chat::Group(_) => return,
         };
-        command.map(|command| self.requests.ask(Asked::Quiet, command));
+        self.requests.ask(Asked::Quiet, command);
     }
 
     pub(super) fn open(&mut self, chat: Option<Chat>) {
         if self.state.open == chat {
             return;
         }
-        self.tell_read();
-        let former = self.state.current_mut();
-        former.close();
-        former.draft = self.draft.replace("");
+        self.park_draft();
+        let (draft, purpose) = self.drafts.remove(&chat).unwrap_or_default();
+        self.draft.replace(&draft);
+        self.purpose = purpose;
         self.state.open = chat;
-        self.draft.replace(&std::mem::take(&mut self.state.current_mut().draft));
+        self.state.is_joining = false;
+        self.state.viewport = Viewport::default();
         // Its items would act on another conversation than the user has in mind.
         self.overlay.take_if(|overlay| matches!(overlay, Overlay::Menu(_)));
         self.shows_order = false;
-        self.ask_about_group();
+    }
+
+    fn park_draft(&mut self) {
+        if !self.draft.text().is_empty() || self.purpose.is_some() {
+            self.drafts.insert(self.state.open, (self.draft.replace(""), self.purpose.take()));
+        }
     }
 
     pub(super) fn log(&self) -> Log<'_> {
@@ -130,39 +146,36 @@ impl App {
 
     /// Marks a message and shows it, or offers what can be done with one that is marked.
     pub(super) fn choose(&mut self, id: MessageId) {
-        let talk = self.state.current();
-        let Some(index) = talk.position(id) else { return };
-        if talk.chosen == Some(id) {
-            return self.show(menus::message(&self.state, &talk.messages[index]));
+        let viewport = &self.state.viewport;
+        let Some(index) = viewport.index(Key::Message(id)) else { return };
+        if let Some(message) = viewport.items[index].message().filter(|_| viewport.chosen == Some(id)) {
+            return self.show(menus::message(&self.state, id, message));
         }
-        let anchor = self.log().revealing(index);
-        let talk = self.state.current_mut();
-        (talk.chosen, talk.anchor) = (Some(id), Some(anchor));
+        self.state.viewport.anchor = self.log().revealing(index);
+        self.state.viewport.chosen = Some(id);
     }
 
     /// Leaves the messages for the input. The screen follows again if it shows the end, or did before the choice.
     pub(super) fn drop_choice(&mut self) {
-        if self.state.current_mut().chosen.take().is_some() {
+        if self.state.viewport.chosen.take().is_some() {
             let near_end = self.log().scrolled(self.areas.log.height as isize / 2).is_none();
-            self.state.current_mut().anchor.take_if(|_| near_end);
+            self.state.viewport.anchor.take_if(|_| near_end);
         }
     }
 
     /// Changes what the draft is for. The end of an edit brings the former draft back.
     pub(super) fn set_purpose(&mut self, purpose: Option<Purpose>) {
         self.drop_choice();
-        if let Some(Purpose::Edit(_, former)) =
-            std::mem::replace(&mut self.state.current_mut().purpose, purpose)
-        {
+        if let Some(Purpose::Edit(_, former)) = std::mem::replace(&mut self.purpose, purpose) {
             self.draft.replace(&former);
         }
     }
 
     fn edit(&mut self, id: MessageId) {
         self.set_purpose(None);
-        let Some(entry) = self.state.current().find(id) else { return };
-        let former = self.draft.replace(&entry.text.safe());
-        self.state.current_mut().purpose = Some(Purpose::Edit(id, former));
+        let Some(message) = self.state.viewport.message(id) else { return };
+        let former = self.draft.replace(&message.text);
+        self.purpose = Some(Purpose::Edit(id, former));
     }
 
     /// Empties the input. Its text can be recalled.
@@ -183,7 +196,7 @@ impl App {
     pub(super) fn enter(&mut self, is_text: bool) {
         let (draft, chat, is_pasted) = (self.draft.text(), self.state.open, self.draft.is_pasted);
         let typed = Typed { text: draft, chat, reply_to: None, is_pasted, is_text };
-        let command = match self.state.current().purpose {
+        let command = match self.purpose {
             Some(Purpose::Edit(id, _)) => {
                 parse(&format!("!edit {id} {draft}"), chat, self.state.model.names())
             }
@@ -194,8 +207,9 @@ impl App {
         };
         let Some(command) = command.filter(|_| !draft.trim().is_empty()) else { return };
         let is_message = chat.is_some_and(|chat| text_for(&command, chat).is_some());
-        let is_edit = matches!(self.state.current().purpose, Some(Purpose::Edit(..)));
+        let is_edit = matches!(self.purpose, Some(Purpose::Edit(..)));
         self.flash = None;
+        self.notices.pass(self.state.now);
         match command {
             Command::Refuse { code: ErrorCode::LooksLikeInvitation, .. }
             | Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. } => {
@@ -211,12 +225,15 @@ impl App {
             {
                 self.complain(text);
             }
-            Command::Switch { group } if self.state.listed().all(|(chat, _)| chat != Chat::Group(group)) => {
+            Command::Switch { group }
+                if !self.listed().contains(&Chat::Group(group))
+                    && self.state.model.group(group).is_none() =>
+            {
                 self.complain(format!(
                     "you are not in #{group}; !j {group} joins a group, and !w @{group} goes to a person"
                 ));
             }
-            _ if is_message && self.state.current().is_removed => {
+            _ if is_message && self.state.group().is_some_and(|it| it.membership == Membership::Removed) => {
                 self.complain("not sent, because you have been removed from this group")
             }
             _ if is_pasted && !is_message && !is_edit && draft.contains('\n') => {
@@ -226,7 +243,9 @@ impl App {
                 let hint = meant(draft).filter(|_| is_message && !is_pasted);
                 self.put_aside();
                 self.submit(command);
-                hint.into_iter().for_each(|hint| self.say(hint));
+                if let Some(hint) = hint {
+                    self.say(hint);
+                }
             }
         }
     }
@@ -255,27 +274,20 @@ impl App {
         }
         if let Some(chat) = opened {
             if let Chat::User(user) = chat
-                && self.state.chat(chat).messages.is_empty()
+                && self.state.conversation(chat).is_none()
                 && self.state.model.known_users().all(|known| known != user)
             {
                 self.say(format!("no one here is known as {user} yet; Ctrl-K lists who is"));
             }
-            self.state.chat(chat).is_joining = true;
+            self.state.is_joining = true;
             self.requests.ask(Asked::Change(chat), command);
         } else if let Some((chat, text)) =
             written.and_then(|chat| Some((chat, text_for(&command, chat)?.clone())))
         {
-            let text = match command {
-                Command::People(PeopleCommand::Respond { message: Some(MessageRef::Id(id)), .. }) => {
-                    Text::plain(text).answering(id)
-                }
-                _ => Text::plain(text),
-            };
-            let re = self.requests.ask(Asked::Text(chat), command);
-            let talk = self.state.chat(chat);
-            talk.follow();
-            talk.new_after.take_if(|_| talk.unread == 0);
-            talk.pending.push(Pending { re, id: None, text });
+            self.requests.ask(Asked::Text(chat, Text::plain(text).safe().into_owned()), command);
+            if self.state.open == Some(chat) {
+                self.state.viewport.follow();
+            }
         } else {
             if command == Command::Quit {
                 self.begin_quitting();
@@ -284,22 +296,18 @@ impl App {
         }
     }
 
-    /// Saves what is read and what is typed.
+    /// Saves what is typed.
     pub(super) fn begin_quitting(&mut self) {
-        self.tell_read();
-        match self.state.open {
-            Some(chat) => self.state.chat(chat).draft = self.draft.replace(""),
-            None => self.put_aside(),
-        }
-        let talks = self.state.chats.iter_mut().map(|(chat, talk)| (*chat, std::mem::take(&mut talk.draft)));
-        for (chat, draft) in talks.collect::<Vec<_>>() {
+        self.park_draft();
+        for (chat, (draft, _)) in std::mem::take(&mut self.drafts) {
             // The file of typed lines takes no others.
-            if draft.contains('\n') || draft.len() > LINE_MAX {
+            if let Some(chat) = chat.filter(|_| draft.contains('\n') || draft.len() > LINE_MAX) {
                 self.last_words.push(format!("not sent to {}:\n{draft}", self.state.label(chat)));
             }
             self.remember(draft);
         }
-        (self.is_quitting, self.flash) = (true, None);
+        self.is_quitting = true;
+        self.flash = None;
     }
 }
 

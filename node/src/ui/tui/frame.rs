@@ -1,19 +1,19 @@
 //! Lays the screen out, and draws the panes around the conversation.
 
 use decury::base::id::UserName;
-use decury::endpoint::Reached;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};
 use ratatui::style::{Color, Style, Stylize as _};
 use ratatui::text::{Line, Span, Text};
 use ratatui::widgets::Widget as _;
 
-use super::conversation::{Conversation, Purpose};
-use super::log::{is_link, summary};
+use super::log::{is_link, summary, welcome};
 use super::overlay::{Action, Areas};
+use super::state::counted;
 use super::wrap::{colour_of, cut, width, wrap};
-use super::{App, SIZE_MIN, order};
+use super::{App, Purpose, SIZE_MIN, order};
 use crate::model::Chat;
+use crate::timeline::{Membership, Route};
 
 /// The columns from which the list of conversations is shown, and that of the members.
 const LIST_FROM: u16 = 70;
@@ -56,7 +56,7 @@ impl App {
             Some(overlay) => overlay.draw(buffer, &mut self.areas),
             None => self
                 .state
-                .current()
+                .viewport
                 .chosen
                 .is_none()
                 .then(|| Position::new(text.x + cursor.0 as u16, text.y + (cursor.1 - top) as u16)),
@@ -72,14 +72,14 @@ impl App {
         let name = match self.state.open {
             None => String::new(),
             Some(Chat::Group(group)) => format!("#{group}"),
-            Some(Chat::User(user)) => format!("@{}", self.state.model.short_name(user)),
+            Some(Chat::User(user)) => format!("@{}", self.state.name(user)),
         };
         format!(" {}> ", cut(&name, usize::from(columns / 3)))
     }
 
     /// Returns the rows above the input.
     fn status(&self, screen: Rect) -> Vec<Line<'static>> {
-        let (columns, talk) = (usize::from(screen.width), self.state.current());
+        let columns = usize::from(screen.width);
         let short = |words: String| Line::raw(cut(&words, columns));
         let mut rows = Vec::new();
         if let Some(flash) = &self.flash {
@@ -87,28 +87,27 @@ impl App {
             rows = wrap(&[if flash.is_error { words.red().bold() } else { words }], columns, 1);
             rows.truncate(usize::from(screen.height / 3));
         }
-        rows.extend(match (&talk.purpose, self.state.knocks.first()) {
+        rows.extend(match (&self.purpose, self.state.knocks().next()) {
             _ if self.is_quitting => Some(short(" Leaving… Ctrl-C stops waiting.".to_owned())),
             (Some(Purpose::Reply(id)), _) => {
                 Some(short(format!(" ╭ Reply to {}", summary(&self.state, *id))).cyan())
             }
             (Some(Purpose::Edit(..)), _) => Some(short(" ╭ Edit your message".to_owned()).cyan()),
-            (None, knock) => {
-                knock.map(|it| short(format!(" F3: {} wants to join #{}", it.name, it.group)).yellow().bold())
-            }
+            (None, knock) => knock.and_then(|(notice, name)| {
+                let words = format!(" F3: {name} wants to join {}", self.state.label(notice.chat?));
+                Some(short(words).yellow().bold())
+            }),
         });
         rows
     }
 
     /// Names the keys that matter now, as many as fit.
     fn draw_keys(&mut self, rule: Rect, buffer: &mut Buffer) {
-        let talk = self.state.current();
-        let below = if talk.unread > 0 {
-            format!("{} new below", talk.unread_count())
-        } else {
-            "back to the end".to_owned()
+        let below = match self.state.open.map_or(0, |chat| self.state.unread(chat).count) {
+            0 => "back to the end".to_owned(),
+            unread => format!("{} new below", counted(unread)),
         };
-        let mut keys = match (talk.chosen, &talk.purpose) {
+        let mut keys = match (self.state.viewport.chosen, &self.purpose) {
             (Some(id), _) => vec![
                 ("↑↓ choose".into(), None),
                 ("Enter act".into(), Some(Action::Choose(id))),
@@ -116,7 +115,7 @@ impl App {
             ],
             (None, Some(_)) => vec![("Enter send".into(), None), ("Esc cancel".into(), None)],
             _ if self.shows_order => vec![("F2 back to the messages".into(), Some(Action::Order))],
-            _ if talk.anchor.is_some() => vec![(format!("Esc {below}"), None)],
+            _ if self.state.viewport.anchor.is_some() => vec![(format!("Esc {below}"), None)],
             _ => Vec::new(),
         };
         if keys.is_empty() {
@@ -161,8 +160,8 @@ impl App {
             Constraint::Length(right),
         ];
         let [list, left_line, middle, right_line, members] = area.layout(&Layout::horizontal(widths));
-        for line in [left_line, right_line] {
-            line.rows().for_each(|cell| "│".dim().render(cell, buffer));
+        for cell in left_line.rows().chain(right_line.rows()) {
+            "│".dim().render(cell, buffer);
         }
         for (rows, area) in [(self.list(list), list), (self.members(members.width.into()), members)] {
             for ((row, action), area) in rows.into_iter().zip(area.rows()) {
@@ -171,12 +170,20 @@ impl App {
             }
         }
         let middle = middle.inner(Margin::new(u16::from(left > 0), 0));
-        let [header, log] = middle.layout(&Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]));
+        let room = match self.state.open {
+            Some(_) => usize::from(middle.height) * 2 / 5,
+            None => usize::from(middle.height).saturating_sub(welcome(middle.width.into()).len() + 2),
+        };
+        let notices = self.notices.banner(&self.state, middle.width.into(), room);
+        let heights = [Constraint::Length(1), Constraint::Length(notices.len() as u16), Constraint::Min(1)];
+        let [header, banner, log] = middle.layout(&Layout::vertical(heights));
+        Text::from(notices).render(banner, buffer);
+        self.areas.clicks.push((banner, Action::Notices));
         self.header(header.width.into(), has_members).render(header, buffer);
         self.areas.clicks.push((header, Action::Menu));
         self.areas.log = log;
-        if self.shows_order {
-            return Text::from(order::rows(&self.state, log.width.into(), log.height.into()))
+        if let Some(group) = self.state.group().filter(|_| self.shows_order) {
+            return Text::from(order::rows(&self.state, group, log.width.into(), log.height.into()))
                 .render(log, buffer);
         }
         let rows = self.log().rows();
@@ -191,7 +198,7 @@ impl App {
 
     /// Names the open conversation and who reads along. It also stands in for the side panes that do not fit.
     fn header(&self, columns: usize, has_members: bool) -> Line<'static> {
-        let (state, talk) = (&self.state, self.state.current());
+        let state = &self.state;
         let mut facts: Vec<String> = Vec::new();
         let name = match state.open {
             None => {
@@ -200,30 +207,28 @@ impl App {
             }
             Some(Chat::User(user)) => {
                 facts.push("private".to_owned());
-                facts.extend(state.blocked.contains(&user).then(|| "blocked".to_owned()));
+                facts.extend(state.is_blocked(user).then(|| "blocked".to_owned()));
                 state.model.name(user)
             }
             Some(Chat::Group(name)) => {
-                match state.model.group(name) {
-                    None if talk.is_joining => facts.push("joining…".to_owned()),
-                    None if talk.is_removed => facts.push("you have been removed".to_owned()),
-                    None => facts.push("you are not in this group".to_owned()),
-                    Some(_) if state.model.is_pending(name) => {
-                        facts.push("waiting for a member to answer".to_owned())
-                    }
-                    Some(group) => {
+                match state.group().map(|group| (group.membership, group)) {
+                    None if !state.is_joining => facts.push("you are not in this group".to_owned()),
+                    None | Some((Membership::Joining, _)) => facts.push("joining…".to_owned()),
+                    Some((Membership::Removed, _)) => facts.push("you have been removed".to_owned()),
+                    Some((Membership::Invited, _)) => facts.push("waiting for a member to answer".to_owned()),
+                    Some((Membership::Member, group)) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
-                        facts.push(if talk.is_secret { "by invitation" } else { "open to all" }.to_owned());
-                        match talk.members.iter().filter(|member| member.host.is_some()).count() {
+                        facts.push(if group.is_secret { "by invitation" } else { "open to all" }.to_owned());
+                        match group.members.iter().filter_map(|user| state.person(*user)?.host).count() {
                             0 => {}
                             1 => facts.push("1 visitor".to_owned()),
                             visitors => facts.push(format!("{visitors} visitors")),
                         }
-                        facts.extend(talk.has_visitors.then(|| "visitors may ask".to_owned()));
+                        facts.extend(state.join_links.contains(&name).then(|| "visitors may ask".to_owned()));
                         facts.push(group.order.to_string());
                     }
                 }
-                talk.title.as_ref().map_or(format!("#{name}"), |title| {
+                state.group().and_then(|group| group.title.as_ref()).map_or(format!("#{name}"), |title| {
                     format!("#{name} {}", cut(title.as_str(), columns / 3))
                 })
             }
@@ -232,9 +237,9 @@ impl App {
         let is_listed = |chat| {
             self.areas.clicks.iter().any(|(area, action)| !area.is_empty() && *action == Action::Open(chat))
         };
-        let hidden = state.listed().filter(|(chat, _)| Some(*chat) != state.open && !is_listed(*chat));
-        let unread: usize = hidden.map(|(_, talk)| talk.unread).sum();
-        let elsewhere = if unread > 0 { format!(" {unread} unread ") } else { String::new() };
+        let hidden = self.listed().into_iter().filter(|chat| Some(*chat) != state.open && !is_listed(*chat));
+        let unread: usize = hidden.map(|chat| state.unread(chat).count).sum();
+        let elsewhere = if unread > 0 { format!(" {} unread ", counted(unread)) } else { String::new() };
         let room = columns - elsewhere.len();
         let name = cut(&name, room);
         let facts =
@@ -245,26 +250,27 @@ impl App {
 
     fn list(&self, area: Rect) -> Vec<Row> {
         let (state, columns) = (&self.state, usize::from(area.width));
-        let own = |(chat, talk): (Chat, &Conversation)| {
+        let own = |chat| {
+            let unread = state.unread(chat);
             let is_open = state.open == Some(chat);
             let name = Span::raw(format!("{}{}", if is_open { '▸' } else { ' ' }, state.label(chat)));
-            let count = match talk.unread {
-                0 if talk.draft.is_empty() => "".into(),
+            let count = match unread.count {
+                0 if !self.drafts.contains_key(&Some(chat)) => "".into(),
                 0 => "✎".dim(),
-                _ if talk.mentions > 0 || matches!(chat, Chat::User(_)) => {
-                    format!("@{}", talk.unread_count()).yellow().bold()
+                _ if unread.mentions > 0 || matches!(chat, Chat::User(_)) => {
+                    format!("@{}", counted(unread.count)).yellow().bold()
                 }
-                _ => talk.unread_count().bold(),
+                _ => counted(unread.count).bold(),
             };
-            let row = sides(if talk.unread > 0 { name.bold() } else { name }, count, columns);
+            let row = sides(if unread.count > 0 { name.bold() } else { name }, count, columns);
             (if is_open { row.reversed() } else { row }, Some(Action::Open(chat)))
         };
         let (groups, private): (Vec<_>, Vec<_>) =
-            state.listed().partition(|(chat, _)| matches!(chat, Chat::Group(_)));
-        let nearby = state.others_groups().map(|group| {
-            let row =
-                sides(format!(" #{}", group.name).into(), format!("{} here", group.members).dim(), columns);
-            (row, Some(Action::Run(format!("!j {}", group.name))))
+            self.listed().into_iter().partition(|chat| matches!(chat, Chat::Group(_)));
+        let nearby = state.scene.nearby.iter().map(|group| {
+            let name = state.label(group.chat);
+            let row = sides(format!(" {name}").into(), format!("{} here", group.members).dim(), columns);
+            (row, Some(Action::Run(format!("!j {name}"))))
         });
         let parts: [(&str, Vec<Row>); 3] = [
             ("Groups", groups.into_iter().map(own).collect()),
@@ -283,32 +289,30 @@ impl App {
     }
 
     fn members(&self, columns: usize) -> Vec<Row> {
-        let (state, talk) = (&self.state, self.state.current());
-        let Some(group) = state.joined_group().and_then(|group| state.model.group(group)) else {
+        let state = &self.state;
+        let Some((_, group)) = state.joined_group() else {
             return Vec::new();
         };
         let row = |user: &UserName| {
-            let reached =
-                talk.members.iter().find(|member| member.name == *user).map(|member| member.reached);
-            let (sign, how) = match reached {
+            let (sign, how) = match state.person(*user).and_then(|person| person.route.as_ref()) {
                 _ if state.model.me() == Some(*user) => ('●', "you".to_owned()),
-                _ if talk.absent.contains(user) => ('○', "away".to_owned()),
-                Some(Reached::No) => ('○', "silent".to_owned()),
-                Some(Reached::Via(relay)) => ('●', format!("via {}", state.model.short_name(relay))),
-                Some(Reached::Relay) => ('●', "relayed".to_owned()),
-                Some(Reached::Direct | Reached::Me) | None => ('●', String::new()),
+                _ if group.absent.contains(user) => ('○', "away".to_owned()),
+                Some(Route::Lost(_)) => ('○', "silent".to_owned()),
+                Some(&Route::Via(relay)) => ('●', format!("via {}", state.name(relay))),
+                Some(Route::Tracker) => ('●', "relayed".to_owned()),
+                Some(Route::Direct) | None => ('●', String::new()),
             };
-            let name = Span::styled(format!(" {sign} {}", state.model.short_name(*user)), colour_of(*user));
+            let name = Span::styled(format!(" {sign} {}", state.name(*user)), colour_of(*user));
             let action = (state.model.me() != Some(*user)).then_some(Action::Person(*user));
             (sides(name, cut(&how, columns / 2).dim(), columns), action)
         };
         let mut here = group.members.clone();
         here.sort_unstable();
         let mut rows = vec![(Line::raw(" Here").dim(), None)];
-        for user in here.iter().chain(&talk.absent) {
+        for user in here.iter().chain(&group.absent) {
             rows.push(row(user));
-            if let Some(host) = talk.members.iter().find(|it| it.name == *user).and_then(|it| it.host) {
-                let words = format!("   visitor of {}", state.model.short_name(host));
+            if let Some(host) = state.person(*user).and_then(|it| it.host) {
+                let words = format!("   visitor of {}", state.name(host));
                 rows.extend(wrap(&[words.dim()], columns, 3).into_iter().map(|row| (row, None)));
             }
         }

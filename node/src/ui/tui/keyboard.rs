@@ -4,8 +4,9 @@
 //! only a line break or a tab within a burst does, and what follows it.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use decury::base::time::Instant;
 use termina::event::{KeyCode, KeyEvent, Modifiers, MouseEvent, MouseEventKind};
 use termina::{Event, Parser};
 use unicode_segmentation::UnicodeSegmentation as _;

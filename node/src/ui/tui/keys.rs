@@ -5,7 +5,9 @@ use termina::event::{Event, KeyCode, KeyEvent, Modifiers, MouseButton, MouseEven
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::overlay::{Action, Kind, Overlay};
+use super::viewport::id_of;
 use super::{App, Output};
+use crate::model::rows::Key;
 use crate::model::sanitise;
 use crate::ui::complete::{Completion, complete, complete_path};
 
@@ -65,11 +67,12 @@ impl App {
     fn handle_key(&mut self, key: KeyEvent) {
         use KeyCode::{BackTab, Char, Down, Enter, Escape, Function, PageDown, PageUp, Tab, Up};
         let page = (self.areas.log.height as isize - 1).max(1);
-        let is_choosing = self.state.current().chosen.is_some();
+        let is_choosing = self.state.viewport.chosen.is_some();
         match (key.code, key.modifiers) {
             (Function(1), _) => self.act(Action::Help),
             (Function(2), _) => self.act(Action::Order),
             (Function(3), _) | (Char('o'), CTRL) => self.act(Action::Menu),
+            (Function(4), _) => self.act(Action::Notices),
             // In the middle of a text, these two have the meanings of readline.
             (Char('k'), CTRL) if self.draft.is_at_end() => self.act(Action::Switcher),
             (Char('f'), CTRL) if self.draft.is_at_end() => self.act(Action::Search),
@@ -105,7 +108,9 @@ impl App {
             (_, KeyCode::Up | KeyCode::BackTab, _) => self.scroll(-1),
             (_, KeyCode::Down | KeyCode::Tab, _) => self.scroll(1),
             (Some(Overlay::Menu(menu)), KeyCode::Enter, _) => {
-                menu.items.get(menu.index).cloned().into_iter().for_each(|(_, action)| self.act(action));
+                if let Some((_, action)) = menu.items.get(menu.index).cloned() {
+                    self.act(action);
+                }
             }
             (_, KeyCode::Enter, _) => self.overlay = None,
             (Some(Overlay::Menu(menu)), code, text) if menu.takes_text() => {
@@ -148,7 +153,9 @@ impl App {
             MouseEventKind::Down(MouseButton::Left) => {
                 let at = Position::new(mouse.column, mouse.row);
                 let clicked = self.areas.clicks.iter().rfind(|(area, _)| area.contains(at));
-                clicked.cloned().into_iter().for_each(|(_, action)| self.act(action));
+                if let Some((_, action)) = clicked.cloned() {
+                    self.act(action);
+                }
             }
             _ => {}
         }
@@ -196,13 +203,15 @@ impl App {
 
     /// Ends the innermost thing that is going on.
     fn escape(&mut self) {
-        let talk = self.state.current_mut();
-        if talk.chosen.is_some() {
+        if self.state.viewport.chosen.is_some() {
             self.drop_choice();
-        } else if talk.purpose.is_some() {
+        } else if self.purpose.is_some() {
             self.set_purpose(None);
         } else if self.flash.take().is_none() && !std::mem::take(&mut self.shows_order) {
-            talk.follow();
+            match self.state.viewport.anchor {
+                Some(_) => self.state.viewport.follow(),
+                None => self.notices.hide(&self.state),
+            }
         }
     }
 
@@ -214,29 +223,31 @@ impl App {
             }
             Some(Overlay::Code { .. }) => {}
             None => {
-                let anchor = self.log().scrolled(by);
-                let talk = self.state.current_mut();
-                (talk.anchor, talk.chosen) = (anchor, None);
+                self.state.viewport.anchor = self.log().scrolled(by);
+                self.state.viewport.chosen = None;
             }
         }
     }
 
     /// Chooses another message. The first choice is the lowest one on the screen.
     fn move_choice(&mut self, by: isize) {
-        let talk = self.state.current();
-        let chosen = talk.chosen.and_then(|id| talk.position(id));
-        let Some(index) = chosen.map_or(talk.place().checked_sub(1), |at| at.checked_add_signed(by)) else {
-            return;
+        let viewport = &self.state.viewport;
+        let next = match viewport.chosen.and_then(|id| viewport.index(Key::Message(id))) {
+            Some(index) if by >= 0 => viewport.items[index + by.unsigned_abs()..].iter().find_map(id_of),
+            Some(index) => viewport.items[..index].iter().rev().find_map(id_of),
+            // The window of a message that was found has not come yet.
+            None if viewport.chosen.is_some() => return,
+            None => viewport.items[..viewport.place()].iter().rev().find_map(id_of),
         };
-        match talk.messages.get(index) {
-            Some(entry) => self.choose(entry.id),
-            None if talk.lacks_end => {}
-            None => self.state.current_mut().follow(),
+        match next {
+            Some(id) => self.choose(id),
+            None if by > 0 && viewport.has_end() => self.state.viewport.follow(),
+            None => {}
         }
     }
 
     fn step_through_list(&mut self, by: isize) {
-        let chats: Vec<_> = self.state.listed().map(|(chat, _)| chat).collect();
+        let chats = Vec::from_iter(self.listed());
         let next = |at: usize| (at as isize + by).rem_euclid(chats.len() as isize) as usize;
         if let Some(chat) =
             chats.get(chats.iter().position(|chat| Some(*chat) == self.state.open).map_or(0, next))

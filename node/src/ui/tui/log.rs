@@ -1,27 +1,25 @@
 //! The rows of a conversation, and the way through them.
 //!
-//! Only what is on the screen is laid out. Block 0 is what stands above all messages, and block `n` is the `n`th message
-//! with its separators and the notes after it.
+//! Only what is on the screen is laid out. Block 0 is what stands above all items, and block `n` is the `n`th item.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use decury::base::id::MessageId;
-use decury::endpoint::Spread;
 use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Stylize as _};
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::conversation::{Anchor, Conversation};
 use super::picture::Link;
-use super::state::{FileStates, State};
+use super::state::State;
+use super::viewport::{Anchor, Viewport, id_of};
 use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
-use crate::model::journal_record::HistoryEntry;
-use crate::model::markup;
-use crate::model::{Chat, FileReport, FileState, Text, size};
+use crate::model::rows::{Key, Quote};
+use crate::model::{Chat, FileState, size};
+use crate::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
 use crate::ui::file_lines::progress;
-use crate::ui::lists::held_in_words;
 use crate::ui::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.
@@ -29,8 +27,9 @@ const TIME: usize = 6;
 const MARK: usize = 3;
 const BAR: usize = 10;
 
+const UNKNOWN: &str = "an earlier message";
 const WELCOME: &str = "Welcome to Decury.\n\nTo start or join a group, type !j and a name, as in !j camp.\n\
-                       If you have an invitation, paste it. Ctrl-K lists who is there.\n";
+                       If you have an invitation, paste it. Ctrl-K lists who is there.";
 
 /// The lowest row on the screen: a block, and the number of its rows up to that one.
 type Place = (usize, usize);
@@ -38,7 +37,7 @@ type Place = (usize, usize);
 /// The open conversation in a pane of some size.
 pub(super) struct Log<'a> {
     state: &'a State,
-    talk: &'a Conversation,
+    viewport: &'a Viewport,
     columns: usize,
     height: usize,
     /// The columns of a name. A longer one pushes its text on, and is never cut.
@@ -47,19 +46,21 @@ pub(super) struct Log<'a> {
 
 impl<'a> Log<'a> {
     pub(super) fn new(state: &'a State, columns: u16, height: u16) -> Log<'a> {
-        let (talk, columns) = (state.current(), usize::from(columns));
-        let members = state.joined_group().and_then(|group| state.model.group(group));
-        let other = state.open.and_then(|chat| if let Chat::User(user) = chat { Some(user) } else { None });
-        let users = members.into_iter().flat_map(|group| group.members.iter().chain(&group.former).copied());
-        let names =
-            users.chain(other).chain(state.model.me()).map(|user| width(&state.model.short_name(user)));
-        let names = names.max().unwrap_or(0).min(columns / 6).min(16);
-        Log { state, talk, columns, height: height.into(), names }
+        let viewport = &state.viewport;
+        let columns = usize::from(columns);
+        let mut users = BTreeSet::from_iter(state.model.me());
+        users.extend(viewport.items.iter().filter_map(Item::message).map(|message| message.author));
+        users.extend(state.group().into_iter().flat_map(|group| &group.members));
+        if let Some(Chat::User(user)) = state.open {
+            users.insert(user);
+        }
+        let longest = users.into_iter().map(|user| width(&state.name(user))).max().unwrap_or(0);
+        Log { state, viewport, columns, height: height.into(), names: longest.min(columns / 6).min(16) }
     }
 
     /// Returns the rows on the screen from the lowest one up, each with its message.
     pub(super) fn rows(&self) -> Vec<(Option<MessageId>, Line<'static>)> {
-        self.above(self.bottom()).map(|(block, row)| (self.id(block), row)).collect()
+        self.above(self.bottom()).map(|(block, row)| (self.item(block).and_then(id_of), row)).collect()
     }
 
     /// Returns the links on the screen, if the conversation is drawn in this area.
@@ -67,7 +68,7 @@ impl<'a> Log<'a> {
         let (last, shown) = self.bottom();
         let (mut links, mut places) = (Vec::new(), area.rows().rev());
         for block in (1..=last).rev() {
-            let mut rows = links_in(&self.talk.messages[block - 1].text, &self.block(block));
+            let mut rows = links_in(&self.viewport.items[block - 1], &self.block(block));
             if block == last {
                 rows.truncate(shown);
             }
@@ -86,11 +87,11 @@ impl<'a> Log<'a> {
         let rows = by.unsigned_abs();
         let place =
             if by < 0 { self.filled(self.up(self.bottom(), rows)) } else { self.down(self.bottom(), rows) };
-        (place != self.end() || self.talk.lacks_end).then(|| self.anchor(place))
+        self.anchor(place).filter(|_| place != self.end() || !self.viewport.has_end())
     }
 
     /// Returns the nearest place at which the message with this index is on the screen.
-    pub(super) fn revealing(&self, index: usize) -> Anchor {
+    pub(super) fn revealing(&self, index: usize) -> Option<Anchor> {
         let (block, bottom) = (index + 1, self.bottom());
         let (rows, shown) =
             (self.block(block).len(), self.above(bottom).filter(|row| row.0 == block).count());
@@ -101,21 +102,26 @@ impl<'a> Log<'a> {
         })
     }
 
-    fn id(&self, block: usize) -> Option<MessageId> {
-        Some(self.talk.messages.get(block.checked_sub(1)?)?.id)
+    fn item(&self, block: usize) -> Option<&Item> {
+        self.viewport.items.get(block.checked_sub(1)?)
     }
 
-    fn anchor(&self, (block, rows): Place) -> Anchor {
-        Anchor { message: self.id(block), rows }
+    fn anchor(&self, (block, rows): Place) -> Option<Anchor> {
+        match self.item(block)?.key {
+            // The marker may move, and must not take the user along.
+            Key::Unread => self.anchor((block + 1, 0)),
+            key => Some(Anchor { key, rows }),
+        }
     }
 
     fn end(&self) -> Place {
-        let last = self.talk.messages.len();
+        let last = self.viewport.items.len();
         (last, self.block(last).len())
     }
 
     fn bottom(&self) -> Place {
-        let (Some(anchor), block) = (self.talk.anchor, self.talk.place()) else { return self.end() };
+        let Some(anchor) = self.viewport.anchor else { return self.end() };
+        let block = self.viewport.place();
         self.filled((block, anchor.rows.min(self.block(block).len())))
     }
 
@@ -134,7 +140,8 @@ impl<'a> Log<'a> {
 
     fn up(&self, (mut block, mut rows): Place, mut by: usize) -> Place {
         while by >= rows && block > 0 {
-            (by, block) = (by - rows, block - 1);
+            by -= rows;
+            block -= 1;
             rows = self.block(block).len();
         }
         (block, rows.saturating_sub(by))
@@ -144,117 +151,94 @@ impl<'a> Log<'a> {
         let mut wanted = rows + by;
         loop {
             let rows = self.block(block).len();
-            if wanted <= rows || block == self.talk.messages.len() {
+            if wanted <= rows || block == self.viewport.items.len() {
                 return (block, wanted.min(rows));
             }
-            (wanted, block) = (wanted - rows, block + 1);
+            wanted -= rows;
+            block += 1;
         }
     }
 
     fn block(&self, block: usize) -> Vec<Line<'static>> {
-        let Log { talk, columns, .. } = *self;
+        let Log { state, viewport, columns, .. } = *self;
+        let is_whole = viewport.window.is_some_and(|window| window.has_start && window.has_end);
         let mut rows = match block.checked_sub(1) {
-            Some(index) => self.message(index),
-            None if self.state.open.is_none() => wrap(&[WELCOME.into()], columns, 0),
-            None if !talk.has_start => return Vec::new(),
-            None if talk.messages.is_empty() => vec![rule("No messages yet", columns).dim()],
+            Some(index) => self.item_rows(index),
+            None if state.open.is_none() => welcome(columns),
+            None if is_whole && viewport.items.is_empty() => vec![rule("No messages yet", columns).dim()],
             None => Vec::new(),
         };
-        for note in talk.notes.iter().filter(|note| note.after == self.id(block)) {
-            rows.extend(wrap(&[format!("{:TIME$}", "    ·").dim(), note.text.as_str().dim()], columns, TIME));
-        }
-        if block == talk.messages.len() && !talk.lacks_end {
-            rows.extend(talk.pending.iter().flat_map(|pending| self.pending(&pending.text)));
-            let held: Vec<_> =
-                talk.held.iter().filter_map(|(held, is_late)| is_late.then_some(*held)).collect();
-            for run in held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(3)
-            {
-                rows.extend(wrap(
-                    &[format!("┄ {} ┄", held_in_words(run, &self.state.model)).yellow()],
-                    columns,
-                    2,
-                ));
+        if block == viewport.items.len() && viewport.has_end() {
+            for (_, words) in state.group().into_iter().flat_map(|group| &group.held) {
+                rows.extend(wrap(&[format!("┄ {words} ┄").yellow()], columns, 2));
             }
         }
         rows
     }
 
-    fn message(&self, index: usize) -> Vec<Line<'static>> {
-        let Log { state, talk, columns, .. } = *self;
-        let (entry, before) = (&talk.messages[index], index.checked_sub(1).map(|it| &talk.messages[it]));
-        let (written, mut rows) = (state.written(entry), Vec::new());
-        if before.is_none_or(|before| state.written(before).date() != written.date()) {
-            rows.push(rule(&self.day(written.date()), columns).dim());
+    fn item_rows(&self, index: usize) -> Vec<Line<'static>> {
+        let Log { state, viewport, columns, .. } = *self;
+        let item = &viewport.items[index];
+        let date_of = |item: &Item| item.at.map(|at| state.local(at).date());
+        let mut rows = Vec::new();
+        if let Some(date) = date_of(item)
+            && viewport.items[..index].iter().rev().find_map(date_of) != Some(date)
+        {
+            rows.push(rule(&self.day(date), columns).dim());
         }
-        if talk.new_after == Some(before.map(|it| it.id)) && (before.is_some() || talk.has_start) {
-            rows.push(rule("new", columns).red());
-        }
-        let (time, is_chosen) =
-            (Span::raw(written.strftime("%H:%M").to_string()), talk.chosen == Some(entry.id));
-        let time = if state.model.reader().is_mentioned(entry.from, &entry.text) {
-            time.yellow().reversed()
-        } else {
-            time.dim()
-        };
-        let name = Span::styled(self.padded(&state.model.short_name(entry.from)), colour_of(entry.from));
-        let (safe, quote) = (entry.text.safe(), entry.text.reply_to().map(|id| self.quote(id).dim()));
-        let mut spans: Vec<Span<'_>> = vec![time, if is_chosen { "▸".bold() } else { " ".into() }, name];
-        spans.extend(quote);
-        match entry.text.offer() {
-            _ if entry.text.is_withdrawn() => spans.push(Span::raw(&*safe).dim().italic()),
-            Some(offer) => {
-                spans.extend([offer.name.as_str().underlined(), format!(", {}", size(offer.bytes)).into()]);
-                spans.extend(state.file(entry).map(|file| self.file(file, is_chosen).dim()));
-            }
-            None => spans.extend(styled(&safe)),
-        }
-        spans.push(marks(false, talk.doubtful.contains(&entry.id), entry.proven).yellow());
-        spans.extend(revisions(&entry.text));
-        let own = self.with_mark(&spans, self.mark(entry));
-        rows.extend(own.into_iter().map(|row| if is_chosen { row.reversed() } else { row }));
+        rows.extend(match &item.content {
+            Content::Message(message) => self.message(item, message),
+            Content::System(words) => wrap(&[format!("    · {words}").dim()], columns, TIME),
+            Content::Gap(words) => wrap(&[format!("    ! {words}").yellow()], columns, TIME),
+            Content::UnreadMarker => vec![rule("new", columns).red()],
+        });
         rows
     }
 
-    fn pending(&self, text: &Text) -> Vec<Line<'static>> {
-        let me = self.state.model.me().map(|me| self.state.model.short_name(me)).unwrap_or_default();
-        self.with_mark(&[format!("{:TIME$}{}{}", "", self.padded(&me), text.safe()).dim()], "…")
-    }
-
-    fn padded(&self, name: &str) -> String {
-        format!("{name}{}  ", " ".repeat(self.names.saturating_sub(width(name))))
+    fn message(&self, item: &Item, message: &Message) -> Vec<Line<'static>> {
+        let has = |flag| message.flags.contains(&flag);
+        let is_chosen = self.viewport.chosen.map(Key::Message) == Some(item.key);
+        let time =
+            item.at.map_or(" ".repeat(TIME - 1), |at| self.state.local(at).strftime("%H:%M").to_string());
+        let name = self.state.name(message.author);
+        let gap = " ".repeat(self.names.saturating_sub(width(&name)) + 2);
+        let mut spans = vec![
+            if has(Flag::Mention) { time.yellow().reversed() } else { time.dim() },
+            if is_chosen { "▸".bold() } else { " ".into() },
+            Span::styled(name + &gap, colour_of(message.author)),
+        ];
+        spans.extend(message.quote.as_ref().map(|quote| self.quote(quote).dim()));
+        match &message.file {
+            _ if has(Flag::Withdrawn) => spans.push(message.text.as_str().dim().italic()),
+            Some(file) => {
+                spans.extend([file.name.as_str().underlined(), format!(", {}", size(file.bytes)).into()]);
+                spans.push(self.file(file, message.delivery.is_some(), is_chosen).dim());
+            }
+            None => spans.extend(styled(message)),
+        }
+        spans.push(marks(false, has(Flag::NotUniform), !has(Flag::Unproven)).yellow());
+        spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));
+        for (emoji, users) in &message.reactions {
+            spans.push(format!("  {emoji}\u{a0}{}", users.len()).cyan());
+        }
+        let mut rows = wrap(&spans, self.columns - MARK, self.indent());
+        if let Some((last, delivery)) = rows.last_mut().zip(message.delivery) {
+            let gap = " ".repeat((self.columns + 1 - MARK).saturating_sub(last.width()));
+            last.extend([gap.into(), mark(delivery)]);
+        }
+        rows.into_iter().map(|row| if is_chosen { row.reversed() } else { row }).collect()
     }
 
     fn indent(&self) -> usize {
         TIME + self.names + 2
     }
 
-    fn with_mark(&self, spans: &[Span<'_>], mark: &'static str) -> Vec<Line<'static>> {
-        let mut rows = wrap(spans, self.columns - MARK, self.indent());
-        if let Some(last) = rows.last_mut().filter(|_| !mark.is_empty()) {
-            let gap = " ".repeat((self.columns + 1 - MARK).saturating_sub(last.width()));
-            last.extend([gap.into(), mark.dim()]);
-        }
-        rows
-    }
-
-    /// Returns how far a message of the user has come.
-    fn mark(&self, entry: &HistoryEntry) -> &'static str {
-        match self.state.open {
-            _ if self.state.model.me() != Some(entry.from) => "",
-            Some(Chat::User(user)) => match self.state.spread(entry.id, user) {
-                Some(Spread::Sent) => "…",
-                Some(Spread::Delivered) => "✓✓",
-                Some(Spread::Stored | Spread::Held) | None => "✓",
-            },
-            Some(Chat::Group(group)) if self.state.model.is_pending(group) => "…",
-            _ if self.talk.is_everywhere(entry.id) => "✓✓",
-            _ => "✓",
-        }
-    }
-
-    fn quote(&self, id: MessageId) -> String {
-        let quote = summary(self.state, id);
-        format!("╭ {}\n", cut(&quote, self.columns.saturating_sub(self.indent() + MARK + 2)))
+    fn quote(&self, quote: &Quote) -> String {
+        let words = match &quote.said {
+            Some((author, text)) => &format!("{}: {text}", self.state.name(*author)),
+            None => UNKNOWN,
+        };
+        format!("╭ {}\n", cut(words, self.columns.saturating_sub(self.indent() + MARK + 2)))
     }
 
     fn day(&self, date: Date) -> String {
@@ -267,30 +251,42 @@ impl<'a> Log<'a> {
     }
 
     /// Describes a file here, and at those who get it from here.
-    fn file(&self, states: &FileStates, is_chosen: bool) -> String {
-        let describe = |file: &FileReport| {
-            let (by, is_mine) =
-                (file.by.map(|by| self.state.model.short_name(by)), self.state.model.me() == Some(file.from));
-            match (file.state, by) {
-                (FileState::Running, by) => {
-                    let done = (file.done as f64 / file.offer.bytes.max(1) as f64 * BAR as f64) as usize;
-                    let bar = "█".repeat(done.min(BAR)) + &"░".repeat(BAR.saturating_sub(done));
-                    format!("\n{}{bar} {}", by.map_or(String::new(), |by| by + " "), progress(file))
-                }
-                (FileState::Complete, Some(by)) => format!("\n{by} has it"),
-                (_, Some(_)) => String::new(),
-                (FileState::Offered, None) if is_mine => String::new(),
-                (FileState::Offered, None) => format!("  {}Enter: get", if is_chosen { "" } else { "Tab, " }),
-                (FileState::Complete, None) => {
-                    file.path.as_ref().map_or(String::new(), |path| format!("\nsaved as {}", path.display()))
-                }
-                (FileState::Cancelled, None) => "  cancelled".to_owned(),
-                (FileState::Failed, None) => {
-                    format!("\nfailed: {}", file.why.as_deref().unwrap_or("unknown reason"))
-                }
+    fn file(&self, file: &File, is_mine: bool, is_chosen: bool) -> String {
+        let describe = |transfer: &Transfer| match (transfer.state, transfer.by.map(|by| self.state.name(by)))
+        {
+            (FileState::Running, by) => {
+                let done = (transfer.done as f64 / file.bytes.max(1) as f64 * BAR as f64) as usize;
+                let bar = "█".repeat(done.min(BAR)) + &"░".repeat(BAR.saturating_sub(done));
+                let words = progress(transfer.done, file.bytes, transfer.bytes_per_s);
+                format!("\n{}{bar} {words}", by.map_or(String::new(), |by| by + " "))
+            }
+            (FileState::Complete, Some(by)) => format!("\n{by} has it"),
+            (_, Some(_)) => String::new(),
+            (FileState::Offered, None) if is_mine => String::new(),
+            (FileState::Offered, None) => format!("  {}Enter: get", if is_chosen { "" } else { "Tab, " }),
+            (FileState::Complete, None) => {
+                file.path.as_ref().map_or(String::new(), |path| format!("\nsaved as {path}"))
+            }
+            (FileState::Cancelled, None) => "  cancelled".to_owned(),
+            (FileState::Failed, None) => {
+                format!("\nfailed: {}", transfer.why.as_deref().unwrap_or("unknown reason"))
             }
         };
-        states.values().map(describe).collect()
+        file.transfers.iter().map(describe).collect()
+    }
+}
+
+pub(super) fn welcome(columns: usize) -> Vec<Line<'static>> {
+    wrap(&[WELCOME.into()], columns, 0)
+}
+
+fn mark(delivery: Delivery) -> Span<'static> {
+    match delivery {
+        Delivery::Pending => "…".dim(),
+        Delivery::Sent | Delivery::Stored => "✓".dim(),
+        Delivery::Delivered => "✓✓".dim(),
+        Delivery::Failed => "✗".red().bold(),
+        Delivery::Unknown => "".into(),
     }
 }
 
@@ -299,11 +295,10 @@ pub(super) fn is_link(span: &Span<'_>) -> bool {
     span.style.add_modifier.contains(Modifier::UNDERLINED)
 }
 
-/// Returns the links in each row of a message.
-fn links_in(text: &Text, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
-    let safe = if markup::applies_to(text) { text.safe() } else { "".into() };
+/// Returns the links in each row of an item.
+fn links_in(item: &Item, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
     // The address for each byte that is shown of the links.
-    let mut urls = styled(&safe).filter(is_link).flat_map(|link| {
+    let mut urls = item.message().into_iter().flat_map(styled).filter(is_link).flat_map(|link| {
         let bytes = link.content.graphemes(true).map(|it| cell(it).len()).sum();
         std::iter::repeat_n(Arc::<str>::from(link.content), bytes)
     });
@@ -325,23 +320,11 @@ fn links_in(text: &Text, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
 
 /// Names a message of the open conversation by its author and its beginning.
 pub(super) fn summary(state: &State, id: MessageId) -> String {
-    let summary =
-        |entry: &HistoryEntry| format!("{}: {}", state.model.short_name(entry.from), plain(&entry.text));
-    state.current().find(id).map_or("an earlier message".to_owned(), summary)
+    let summary = |message: &Message| format!("{}: {}", state.name(message.author), plain(message));
+    state.viewport.message(id).map_or(UNKNOWN.to_owned(), summary)
 }
 
-/// Returns the beginning of a text without its markup, on one line.
-pub(super) fn plain(text: &Text) -> String {
-    let start = cut(&text.safe(), 300);
-    if markup::applies_to(text) { styled(&start).map(|span| span.content).collect() } else { start }
-}
-
-/// Returns what follows a text: whether it is edited, and how many have each reaction.
-fn revisions(text: &Text) -> impl Iterator<Item = Span<'_>> {
-    let all = text.reactions();
-    let firsts = all.iter().enumerate().filter(|(at, one)| all[..*at].iter().all(|other| other.1 != one.1));
-    let counts = firsts.map(|(_, (_, emoji))| {
-        format!("  {emoji}\u{a0}{}", all.iter().filter(|other| other.1 == *emoji).count()).cyan()
-    });
-    text.is_edited().then(|| " (edited)".dim()).into_iter().chain(counts)
+/// Returns a message's text without its markup.
+pub(super) fn plain(message: &Message) -> String {
+    styled(message).into_iter().map(|span| span.content).collect()
 }

@@ -1,12 +1,16 @@
 //! What each menu offers. Most items stand for a command that the user could type.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::{GroupName, MessageId, UserName};
 
-use super::log::{plain, summary};
+use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
-use super::state::{Knock, State};
-use crate::model::journal_record::{FoundMessage, HistoryEntry};
+use super::state::{State, counted};
+use crate::model::journal_record::FoundMessage;
 use crate::model::{Chat, FileState, fold};
+use crate::timeline::{Delivery, Flag, Group, Message, Standing};
+use crate::ui::lists::receipt_line;
 
 const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
 
@@ -19,6 +23,7 @@ PgUp, PgDn   scroll; Esc goes back to the end
 Ctrl-F       search all conversations
 F2           how the messages found their order
 F3, Ctrl-O   menu: invite, visitors, files, members, your name
+F4           all notices; Esc hides those above the conversation
 ↑, ↓         lines that you typed; Ctrl-R finds one
 Ctrl-Q       quit; the next start brings you back
 Hold Shift to select text with the mouse.
@@ -35,30 +40,31 @@ fn run(label: &str, line: String) -> (String, Action) {
 }
 
 /// Returns the conversations, groups and people that fit a query. Those with unread messages come first.
-pub(super) fn conversations(state: &State, query: &str) -> Items {
-    let mut listed: Vec<_> = state.listed().collect();
-    listed.sort_by_key(|(chat, talk)| (state.open == Some(*chat), talk.unread == 0));
-    let own = listed.iter().map(|(chat, talk)| {
-        let name = if let Chat::User(user) = chat { state.model.name(*user) } else { state.label(*chat) };
-        let title = talk.title.as_ref().map_or(String::new(), |title| format!(" · {title}"));
-        let unread = if talk.unread > 0 { format!(" · {} new", talk.unread_count()) } else { String::new() };
-        (name + &title + &unread, Action::Open(*chat))
+pub(super) fn conversations(state: &State, listed: BTreeSet<Chat>, query: &str) -> Items {
+    let mut listed = Vec::from_iter(listed);
+    listed.sort_by_key(|&chat| (state.open == Some(chat), state.unread(chat).count == 0));
+    let own = listed.iter().map(|&chat| {
+        let mut label = if let Chat::User(user) = chat { state.model.name(user) } else { state.label(chat) };
+        if let Some(title) = state.conversation(chat).and_then(|it| it.group.as_ref()?.title.as_ref()) {
+            label += &format!(" · {title}");
+        }
+        if let unread @ 1.. = state.unread(chat).count {
+            label += &format!(" · {} new", counted(unread));
+        }
+        (label, Action::Open(chat))
     });
-    let groups = state
-        .others_groups()
-        .map(|it| run(&format!("#{} · nearby, {} here", it.name, it.members), format!("!j {}", it.name)));
-    let users =
-        state.model.known_users().filter(|user| listed.iter().all(|(chat, _)| *chat != Chat::User(*user)));
+    let groups = state.scene.nearby.iter().map(|group| {
+        let name = state.label(group.chat);
+        run(&format!("{name} · nearby, {} here", group.members), format!("!j {name}"))
+    });
+    let users = state.model.known_users().filter(|user| !listed.contains(&Chat::User(*user)));
     let users = users.map(|user| (state.model.name(user), Action::Open(Chat::User(user))));
     let wanted = fold(query.trim().trim_start_matches('@'));
     let mut items: Items =
         own.chain(groups).chain(users).filter(|(label, _)| fold(label).contains(&wanted)).collect();
-    let is_offered = |group| {
-        listed.iter().any(|(chat, _)| *chat == Chat::Group(group))
-            || state.nearby.iter().any(|it| it.name == group)
-    };
+    let is_offered = |chat| listed.contains(&chat) || state.scene.nearby.iter().any(|it| it.chat == chat);
     match query.trim().trim_start_matches('#').parse::<GroupName>() {
-        Ok(group) if !is_offered(group) => items.extend([
+        Ok(group) if !is_offered(Chat::Group(group)) => items.extend([
             run(&format!("Join or start #{group}"), format!("!j {group}")),
             run(&format!("Start #{group}, by invitation only"), format!("!j {group} --secret")),
         ]),
@@ -70,57 +76,56 @@ pub(super) fn conversations(state: &State, query: &str) -> Items {
 /// Returns the results of a search, the latest first.
 pub(super) fn found(state: &State, messages: &[FoundMessage]) -> Items {
     let item = |FoundMessage { chat, message }: &FoundMessage| {
-        let (time, name) =
-            (state.written(message).strftime("%e %b %H:%M"), state.model.short_name(message.from));
-        let place = if matches!(chat, Chat::User(_)) {
-            format!("@{}", state.label(*chat))
-        } else {
-            state.label(*chat)
-        };
-        (
-            format!("{time} {place} {name}: {}", plain(&message.text)),
-            Action::Jump(*chat, Box::new(message.clone())),
-        )
+        let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
+        let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
+        let (author, text) = message.quote().said?;
+        let label = format!("{time} {sign}{} {}: {text}", state.label(*chat), state.name(author));
+        Some((label, Action::Jump(*chat, message.id)))
     };
-    messages.iter().rev().map(item).collect()
+    messages.iter().rev().filter_map(item).collect()
 }
 
 pub(super) fn reactions(state: &State, id: MessageId, typed: &str) -> Items {
     if !typed.trim().is_empty() {
         return vec![run(typed, format!("!react {id} {typed}"))];
     }
-    let reactions = state.current().find(id).map(|entry| entry.text.reactions()).unwrap_or_default();
-    let has_own = reactions.iter().any(|(user, _)| Some(*user) == state.model.me());
+    let reactions = state.viewport.message(id).into_iter().flat_map(|message| &message.reactions);
+    let has_own = reactions.flat_map(|(_, users)| users).any(|user| Some(*user) == state.model.me());
     let usual = EMOJI.map(|emoji| run(emoji, format!("!react {id} {emoji}")));
     usual.into_iter().chain(has_own.then(|| run("Take mine back", format!("!react {id} -")))).collect()
 }
 
-pub(super) fn message(state: &State, entry: &HistoryEntry) -> Menu {
-    let (id, is_mine, mut items) = (entry.id, state.model.me() == Some(entry.from), Vec::new());
-    if let Some(file) = state.file(entry).and_then(|states| states.get(&None)) {
-        items.extend(match file.state {
-            FileState::Running => Some(run("Stop getting the file", format!("!cancel {}", file.number))),
-            FileState::Offered if is_mine => {
-                Some(run("Stop offering the file", format!("!cancel {}", file.number)))
-            }
+pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
+    let is_mine = message.delivery.is_some();
+    let mut items = Vec::new();
+    if let Some((number, here)) = message.file.as_ref().and_then(|it| it.number.zip(it.transfers.first())) {
+        items.extend(match here.state {
+            FileState::Running => Some(run("Stop getting the file", format!("!cancel {number}"))),
+            FileState::Offered if is_mine => Some(run("Stop offering the file", format!("!cancel {number}"))),
             FileState::Complete => None,
-            _ => (!is_mine).then(|| item("Get the file", Action::Fetch(file.number))),
+            _ => (!is_mine).then(|| item("Get the file", Action::Fetch(number))),
         });
     }
-    if !entry.text.is_withdrawn() {
+    if !message.flags.contains(&Flag::Withdrawn) {
         items.extend([item("Reply", Action::Reply(id)), item("React", Action::React(id))]);
-        items.extend((is_mine && entry.text.offer().is_none()).then(|| item("Edit", Action::Edit(id))));
-        items.push(item("Copy", Action::Copy(entry.text.safe().into_owned())));
+        items.extend((is_mine && message.file.is_none()).then(|| item("Edit", Action::Edit(id))));
+        items.push(item("Copy", Action::Copy(message.text.clone())));
         let question = "Withdraw this message? Others may have read it.".to_owned();
         items.extend(is_mine.then(|| item("Withdraw", Action::Confirm(question, format!("!unsend {id}")))));
     }
-    items.extend(state.joined_group().map(|_| run("See who has it", format!("!info {id}"))));
-    let reactions = entry
-        .text
-        .reactions()
-        .iter()
-        .map(|(user, emoji)| format!("{emoji}\u{a0}{}", state.model.short_name(*user)));
-    Menu::new(Kind::Plain, summary(state, id), reactions.collect::<Vec<_>>().join("  "), items)
+    if message.delivery.is_some_and(|delivery| delivery != Delivery::Unknown) {
+        let lines = message.receipts.iter().map(|(user, it)| receipt_line(&state.name(*user), *it));
+        let text = lines.reduce(|text, line| text + "\n" + &line);
+        items
+            .push(item("See who has it", Action::Receipts(text.unwrap_or("no one has confirmed it".into()))));
+    } else if state.joined_group().is_some() {
+        items.push(run("See who has it", format!("!info {id}")));
+    }
+    let mut reactions = Vec::new();
+    for (emoji, users) in &message.reactions {
+        reactions.extend(users.iter().map(|user| format!("{emoji}\u{a0}{}", state.name(*user))));
+    }
+    Menu::new(Kind::Plain, summary(state, id), reactions.join("  "), items)
 }
 
 pub(super) fn person(state: &State, user: UserName) -> Menu {
@@ -129,11 +134,11 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         item("Write in private", Action::Open(Chat::User(user))),
         run("Compare codes", format!("!verify {user}")),
     ];
-    items.push(match state.blocked.contains(&user) {
+    items.push(match state.is_blocked(user) {
         true => run("Unblock", format!("!unblock {user}")),
         false => run("Block", format!("!block {user}")),
     });
-    items.extend(state.joined_group().filter(|_| state.current().is_secret).map(|group| {
+    items.extend(state.joined_group().filter(|(_, group)| group.is_secret).map(|(group, _)| {
         let question = format!("Remove {name} from #{group} for good?");
         item("Remove from the group", Action::Confirm(question, format!("!remove {user}")))
     }));
@@ -141,9 +146,12 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
 }
 
 /// The first item is the harmless one, because the user may be about to press Enter.
-pub(super) fn knock(Knock { group, user, name, seat }: &Knock) -> Menu {
+pub(super) fn knock(notice: &Standing) -> Option<Menu> {
+    let (name, seat) = notice.knock.as_ref()?;
+    let user = notice.user?;
+    let Chat::Group(group) = notice.chat? else { return None };
     let mut items =
-        vec![item("Decide later", Action::Close), run("Admit", format!("!admit {}", seat.unwrap_or(*user)))];
+        vec![item("Decide later", Action::Close), run("Admit", format!("!admit {}", seat.unwrap_or(user)))];
     items.extend(seat.map(|_| run(&format!("Someone else: add as {user}"), format!("!admit {user}"))));
     items.push(run("Deny", format!("!deny {user}")));
     let intro = match seat {
@@ -153,7 +161,7 @@ pub(super) fn knock(Knock { group, user, name, seat }: &Knock) -> Menu {
              with its groups and private messages."
         ),
     };
-    Menu::new(Kind::Knock(*user), "A visitor", intro, items)
+    Some(Menu::new(Kind::Knock(notice.number), "A visitor", intro, items))
 }
 
 pub(super) fn confirmation(question: String, line: String) -> Menu {
@@ -174,24 +182,19 @@ pub(super) fn doubt(state: &State, is_invitation: bool) -> Menu {
 pub(super) fn main(state: &State) -> Menu {
     let begin = |label: &str, line: &str| item(label, Action::Begin(line.to_owned()));
     let mut items: Items =
-        state.knocks.iter().map(|it| item(&format!("Answer {}", it.name), Action::Answer(it.user))).collect();
+        state.knocks().map(|(it, name)| item(&format!("Answer {name}"), Action::Answer(it.number))).collect();
     match (state.open, state.joined_group()) {
-        (_, Some(group)) => {
+        (_, Some((group, Group { members, absent, .. }))) => {
             items.extend([
                 run("Invite someone who has Decury", "!invite".to_owned()),
                 run("Let phones and browsers in", "!visitors on".to_owned()),
                 begin("Send a file", &format!("!send #{group} ")),
                 begin("Set the title", "!topic "),
             ]);
-            items.extend(
-                state
-                    .current()
-                    .has_visitors
-                    .then(|| run("Let no more visitors in", "!visitors off".to_owned())),
-            );
-            let members = state.model.group(group).into_iter().flat_map(|group| &group.members);
-            let others =
-                members.chain(&state.current().absent).filter(|user| Some(**user) != state.model.me());
+            if state.join_links.contains(&group) {
+                items.push(run("Let no more visitors in", "!visitors off".to_owned()));
+            }
+            let others = members.iter().chain(absent).filter(|user| Some(**user) != state.model.me());
             items.extend(
                 others.map(|user| (format!("Member: {}", state.model.name(*user)), Action::Person(*user))),
             );
@@ -209,6 +212,7 @@ pub(super) fn main(state: &State) -> Menu {
     items.extend(state.open.map(|_| begin("Export the conversation", "!export text ")));
     items.extend([
         item("Search", Action::Search),
+        item("Notices", Action::Notices),
         begin("Change your name", "!nick "),
         run("Use Decury on your own phone", "!link".to_owned()),
         item("Help", Action::Help),

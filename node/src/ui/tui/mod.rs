@@ -1,12 +1,12 @@
 //! The full screen at a terminal.
 //!
-//! `App` is a state machine without I/O: events and keys go in, and commands and a picture come out. `state` and
-//! `conversation` hold what the node has reported, `events` and `keys` change it, and `actions` carries out what the user
-//! chooses. `frame`, `log`, `order` and `overlay` draw. `keyboard` and `picture` translate from and to a terminal's bytes,
-//! [`display`] owns the real terminal, and `threads` joins them.
+//! `App` is a state machine without I/O: the timeline's updates, events and keys go in, and requests, commands and a
+//! picture come out. `state` holds the scene, and `viewport` the user's place in it. `events` shows answers and news, `keys`
+//! reads the input, and `actions` carries out what the user chooses. `frame`, `log`, `notices`, `order` and `overlay` draw.
+//! `keyboard` and `picture` translate from and to a terminal's bytes, [`display`] owns the real terminal, and `threads`
+//! joins them.
 
 mod actions;
-mod conversation;
 pub mod display;
 mod draft;
 mod events;
@@ -15,32 +15,42 @@ pub mod keyboard;
 mod keys;
 mod log;
 mod menus;
+mod notices;
 mod order;
 mod overlay;
 mod picture;
 mod requests;
 mod state;
 pub(crate) mod threads;
+mod viewport;
 mod wrap;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::path::PathBuf;
 
+use decury::base::id::{MessageId, UserName};
+use decury::base::recent::Recent;
 use jiff::tz::TimeZone;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
 
+use super::model::Model;
 use super::status_lines::{LineSettings, StatusLines};
-use crate::model::{Chat, Command, InputLine, MessageRef, Restored};
-use crate::timeline::{Request, Scene};
+use crate::model::rows::Position;
+use crate::model::{Chat, InputLine};
+use crate::timeline::{Request, Scene, Update};
 use draft::Draft;
-use overlay::{Areas, Overlay};
-use requests::{Asked, Requests};
+use notices::Notices;
+use overlay::{Areas, Kind, Menu, Overlay};
+use picture::Picture;
+use requests::Requests;
 use state::State;
+use viewport::Viewport;
 
 /// The smallest window, in columns and rows.
 pub(crate) const SIZE_MIN: (u16, u16) = (40, 10);
-/// The number of conversations whose history is read at once, beside the open one.
-const READING_MAX: usize = 4;
+const RECEIVERS_MAX: usize = 2_000;
 
 /// What the screen needs from its surroundings.
 #[derive(Debug)]
@@ -57,6 +67,7 @@ pub(crate) struct Settings {
 #[derive(Debug, PartialEq, Eq)]
 enum Output {
     Line(InputLine),
+    Timeline(Request),
     /// A line to recall after the next start.
     Typed(String),
     Bell,
@@ -73,16 +84,31 @@ struct Flash {
     is_error: bool,
 }
 
+/// What the draft is for, beside a new message.
+#[derive(Debug)]
+enum Purpose {
+    Reply(MessageId),
+    /// With the draft that the edit has displaced.
+    Edit(MessageId, String),
+}
+
 /// The state of the screen.
 #[derive(Debug)]
 pub(crate) struct App {
     state: State,
-    scene: Scene,
-    subscription: VecDeque<Request>,
+    /// What the timeline was last told.
+    position: Option<Position>,
+    is_watching: bool,
     words: StatusLines,
     requests: Requests,
     outputs: VecDeque<Output>,
     draft: Draft,
+    purpose: Option<Purpose>,
+    /// The drafts of the other conversations.
+    drafts: BTreeMap<Option<Chat>, (String, Option<Purpose>)>,
+    notices: Notices,
+    /// The receivers of the latest private messages, since an error names only the message.
+    receivers: Recent<MessageId, UserName>,
     overlay: Option<Overlay>,
     flash: Option<Flash>,
     /// Where the last picture has what.
@@ -92,8 +118,6 @@ pub(crate) struct App {
     has_colours: bool,
     has_focus: bool,
     shows_order: bool,
-    /// Whether the node has learned what is read in this second already.
-    has_told: bool,
     is_quitting: bool,
     /// Lines that must outlast the screen.
     last_words: Vec<String>,
@@ -101,24 +125,30 @@ pub(crate) struct App {
 
 impl App {
     /// Creates the screen of a node that begins in `open`. `typed` has the lines of former runs.
-    pub(crate) fn new(
-        settings: Settings,
-        restored: &Restored,
-        open: Option<Chat>,
-        typed: Vec<String>,
-    ) -> App {
+    pub(crate) fn new(settings: Settings, open: Option<Chat>, typed: Vec<String>) -> App {
         let Settings { lines, zone, list, downloads } = settings;
-        let mut requests = Requests::default();
-        requests.ask(Asked::Quiet, Command::Progress { is_on: true });
         App {
-            state: State::new(restored, open, zone),
-            scene: Scene::default(),
-            subscription: [Request::Next].into(),
+            state: State {
+                scene: Scene::default(),
+                model: Model::default(),
+                open,
+                is_joining: true,
+                viewport: Viewport::default(),
+                join_links: BTreeSet::new(),
+                zone,
+                now: 0,
+            },
+            position: None,
+            is_watching: false,
             has_colours: lines.colours,
             words: StatusLines::new(LineSettings { colours: false, dims: false, interactive: true, ..lines }),
-            requests,
-            outputs: VecDeque::new(),
+            requests: Requests::default(),
+            outputs: [Output::Timeline(Request::Next)].into(),
             draft: Draft::new(typed),
+            purpose: None,
+            drafts: BTreeMap::new(),
+            notices: Notices::default(),
+            receivers: Recent::new(RECEIVERS_MAX),
             overlay: None,
             flash: None,
             areas: Areas::default(),
@@ -126,72 +156,78 @@ impl App {
             downloads,
             has_focus: true,
             shows_order: false,
-            has_told: false,
             is_quitting: false,
             last_words: Vec::new(),
         }
     }
 
-    /// Asks for what the node does not report by itself. Call this once a second, with the microseconds since 1970.
-    fn tick(&mut self, now: u64) {
-        (self.state.now, self.has_told) = (now, false);
-        self.ask_about_group();
-    }
-
-    fn ask_about_group(&mut self) {
-        let Some(group) = self.state.joined_group().filter(|_| !self.is_quitting) else { return };
-        self.requests.ask_once(Asked::Members(group), Command::Members { group: Some(group) });
-        self.requests.ask_once(Asked::Held(group), Command::Why { group: Some(group) });
-        self.ask_who_has_it();
-    }
-
-    /// Asks how far the user's last message has come, unless all have it.
-    fn ask_who_has_it(&mut self) {
-        let (Some(group), me) = (self.state.joined_group(), self.state.model.me()) else { return };
-        let talk = self.state.current();
-        let last = talk.messages.iter().rfind(|entry| Some(entry.from) == me);
-        if let Some(id) = last.map(|entry| entry.id).filter(|id| !talk.is_everywhere(*id)) {
-            self.requests.ask_once(Asked::Spread(group), Command::Info { message: MessageRef::Id(id) });
+    /// Applies the timeline's update if one has come, draws, and tells the timeline what the user sees.
+    fn paint(&mut self, (columns, rows): (u16, u16), update: Option<Update>) -> Picture {
+        let is_updated = update.is_some();
+        if let Some(update) = update {
+            self.apply(update);
         }
-    }
+        self.move_window(is_updated);
+        let mut cells = Buffer::empty(Rect::new(0, 0, columns, rows));
+        let cursor = self.draw(&mut cells);
 
-    /// Whether the user sees the end of a conversation.
-    fn is_seen(&self, chat: Chat) -> bool {
         let is_shown = self.has_focus && self.overlay.is_none() && !self.areas.log.is_empty();
-        is_shown && self.state.open == Some(chat) && self.state.current().is_followed()
+        let sees_end = is_shown && self.state.viewport.anchor.is_none() && self.state.viewport.has_end();
+        if self.is_watching != sees_end {
+            self.is_watching = sees_end;
+            self.outputs.push_back(Output::Timeline(Request::Watch(sees_end)));
+        }
+        if is_updated {
+            self.outputs.push_back(Output::Timeline(Request::Next));
+        }
+        Picture { cells, cursor, links: self.areas.links.clone() }
     }
 
-    /// Does what follows from the last events and keys: reads history, and notes what the user has seen.
-    fn settle(&mut self) {
-        if self.is_quitting {
-            return;
+    fn apply(&mut self, update: Update) {
+        let last_knock = self.state.knocks().last().map_or(0, |(knock, _)| knock.number);
+        self.state.scene.apply(update);
+        self.state.model.meet(self.state.scene.people.iter().map(|person| person.user));
+        if let Some(Overlay::Menu(Menu { kind: Kind::Knock(number), .. })) = self.overlay
+            && self.state.knocks().all(|(knock, _)| knock.number != number)
+        {
+            self.overlay = None;
         }
-        for (chat, talk) in &mut self.state.chats {
-            let is_open = self.state.open == Some(*chat);
-            if (is_open || self.requests.reading() < READING_MAX)
-                && let Some(part) = talk.begin_reading(is_open)
-            {
-                let command = Command::History { chats: vec![*chat], last: conversation::PART, part };
-                self.requests.ask(Asked::History(*chat), command);
+        if let Some((knock, _)) = self.state.knocks().find(|(knock, _)| knock.number > last_knock) {
+            self.outputs.push_back(Output::Bell);
+            if self.draft.text().is_empty() && matches!(self.overlay, None | Some(Overlay::Code { .. })) {
+                self.overlay = menus::knock(knock).map(Overlay::Menu);
             }
         }
-        if self.state.open.is_some_and(|chat| self.is_seen(chat)) {
-            self.state.current_mut().note_seen();
+    }
+
+    /// Asks for the window around the user's place, and takes its items once the scene has them.
+    fn move_window(&mut self, is_updated: bool) {
+        let State { scene, viewport, open, .. } = &mut self.state;
+        let mut wanted = open.map(|chat| viewport.wanted(chat));
+        if scene.window.map(|it| it.position) == wanted && (is_updated || scene.window != viewport.window) {
+            viewport.adopt(scene);
+            wanted = open.map(|chat| viewport.wanted(chat));
         }
-        if !self.has_told {
-            self.tell_read();
+        if self.position != wanted {
+            self.is_watching &= self.position.map(|position| position.chat) == *open;
+            self.position = wanted;
+            self.outputs.push_back(Output::Timeline(Request::Open(wanted)));
         }
     }
 
-    fn tell_read(&mut self) {
-        if let Some((chat, id)) = self.state.open.zip(self.state.current_mut().take_untold()) {
-            self.requests.ask(Asked::Quiet, Command::Read { chat, id });
-            self.has_told = true;
-        }
+    /// Returns the conversations of the list: those of the scene, the open one, and the private ones with a draft.
+    fn listed(&self) -> BTreeSet<Chat> {
+        let begun = self.drafts.keys().flatten().copied().filter(|chat| matches!(chat, Chat::User(_)));
+        self.state.scene.conversations.iter().map(|it| it.chat).chain(self.state.open).chain(begun).collect()
     }
 
+    /// Lines come last, so that the node knows what is read before it quits.
     fn poll_output(&mut self) -> Option<Output> {
-        self.requests.poll().map(Output::Line).or_else(|| self.outputs.pop_front())
+        self.outputs.pop_front().or_else(|| self.requests.poll().map(Output::Line))
+    }
+
+    fn note(&mut self, text: String) {
+        self.notices.add(self.state.now, text);
     }
 
     fn say(&mut self, text: impl Into<String>) {

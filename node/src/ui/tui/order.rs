@@ -2,37 +2,39 @@
 
 use std::collections::BTreeSet;
 
-use decury::base::id::UserName;
-use decury::endpoint::Spread;
+use decury::base::id::{MessageId, UserName};
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};
 
 use super::log::plain;
 use super::state::State;
+use super::viewport::id_of;
 use super::wrap::{colour_of, cut, width, wrap};
-use crate::model::journal_record::HistoryEntry;
+use crate::model::rows::Receipt;
+use crate::timeline::{Delivery, Flag, Group, Message};
 
 const LEGEND: &str = "● wrote  ▶ got it  ○ holds it back  · on its way";
 const FIFO: &str = "In this group, messages do not show what their author had read.";
 
 /// Whether the author of the last message had not read the first one, although both are in one view.
-fn is_crossed(state: &State, between: &[&HistoryEntry]) -> bool {
+fn is_crossed(between: &[&Message]) -> bool {
     let [first, .., last] = between else { return false };
-    let count = |entry: &HistoryEntry, of| entry.clock.iter().find(|(user, _)| *user == of).map(|it| it.1);
-    let members = |entry: &HistoryEntry| entry.clock.iter().map(|(user, _)| user).collect::<Vec<_>>();
+    let count = |message: &Message, of| message.clock.get(&of).copied();
     // Clocks begin at zero in each view, and in a new one all have read what came before.
-    let restarts = |(at, entry): (usize, &&HistoryEntry)| {
-        let former = between[..at].iter().rfind(|other| other.from == entry.from);
-        (at > 0 && state.current().view_starts.contains(&entry.id))
-            || former.is_some_and(|former| count(former, entry.from) >= count(entry, entry.from))
+    let restarts = |(at, message): (usize, &&Message)| {
+        let former = between[..at].iter().rfind(|other| other.author == message.author);
+        (at > 0 && message.flags.contains(&Flag::FirstOfView))
+            || former.is_some_and(|former| count(former, message.author) >= count(message, message.author))
     };
-    count(last, first.from) < count(first, first.from)
-        && between.iter().all(|entry| !entry.caught_up && members(entry) == members(first))
+    count(last, first.author) < count(first, first.author)
+        && between.iter().all(|message| message.clock.keys().eq(first.clock.keys()))
+        && !between.iter().any(|message| message.flags.contains(&Flag::CaughtUp))
         && !between.iter().enumerate().any(restarts)
 }
 
 struct Diagram<'a> {
     state: &'a State,
+    group: &'a Group,
     people: Vec<UserName>,
     /// The columns from one person's line to the next.
     step: usize,
@@ -40,21 +42,25 @@ struct Diagram<'a> {
 }
 
 /// Returns the diagram up to the user's place, from the top down.
-pub(super) fn rows(state: &State, columns: usize, height: usize) -> Vec<Line<'static>> {
-    let talk = state.current();
-    let shown = talk.messages.range(talk.place().saturating_sub(height)..talk.place());
-    let messages: Vec<&HistoryEntry> = shown.collect();
-    let members = state.joined_group().and_then(|group| state.model.group(group)).map(|group| &group.members);
-    let people = members.into_iter().flatten().copied().chain(messages.iter().map(|entry| entry.from));
+pub(super) fn rows(state: &State, group: &Group, columns: usize, height: usize) -> Vec<Line<'static>> {
+    let above = state.viewport.items[..state.viewport.place()].iter();
+    let above: Vec<_> = above.filter_map(|item| id_of(item).zip(item.message())).collect();
+    let (ids, messages): (Vec<_>, Vec<_>) =
+        above[above.len().saturating_sub(height)..].iter().copied().unzip();
+    let people = group.members.iter().copied().chain(messages.iter().map(|message| message.author));
     let people: Vec<UserName> = people.collect::<BTreeSet<_>>().into_iter().collect();
-    let diagram = Diagram { state, step: (columns / 2 / people.len().max(1)).clamp(2, 9), people, columns };
+    let step = (columns / 2 / people.len().max(1)).clamp(2, 9);
+    let diagram = Diagram { state, group, step, people, columns };
     let is_fifo = messages.last().is_some_and(|last| last.clock.is_empty());
     let legend = wrap(&[if is_fifo { FIFO } else { LEGEND }.dim()], columns, 0);
-    let mut rows = diagram.messages(&messages);
-    rows.extend(talk.held.iter().take(height / 3).map(|(held, _)| {
-        let words = format!("{}-{} waits for {}", held.from, held.id.count, held.waits_for);
-        diagram.row(held.from, |user| (Some(user) == state.model.me()).then_some('○'), '╌', words.yellow())
-    }));
+    let mut rows = diagram.messages(&ids, &messages);
+    for (author, words) in group.held.iter().take(height / 3) {
+        let end = |user| (Some(user) == state.model.me()).then_some('○');
+        let mut lines =
+            wrap(&[words.into()], columns.saturating_sub(step * diagram.people.len()).max(2), 0).into_iter();
+        rows.extend(lines.next().map(|first| diagram.row(*author, end, '╌', first.to_string().yellow())));
+        rows.extend(lines.take(2).map(|line| diagram.empty() + line.to_string().yellow().not_dim()));
+    }
     let room = height.saturating_sub(1 + legend.len());
     rows.drain(..rows.len().saturating_sub(room));
     rows.resize_with(room, || diagram.empty());
@@ -64,7 +70,7 @@ pub(super) fn rows(state: &State, columns: usize, height: usize) -> Vec<Line<'st
 impl Diagram<'_> {
     fn names(&self) -> Line<'static> {
         Line::from_iter(self.people.iter().map(|user| {
-            let name: String = self.state.model.short_name(*user);
+            let name: String = self.state.name(*user);
             let name = if self.step > 2 { cut(&name, self.step - 1) } else { name.chars().take(1).collect() };
             let gap = " ".repeat(self.step.saturating_sub(width(&name)));
             Span::styled(name + &gap, colour_of(*user))
@@ -75,38 +81,39 @@ impl Diagram<'_> {
         Line::raw(format!("{:1$}", "│", self.step).repeat(self.people.len())).dim()
     }
 
-    fn messages(&self, messages: &[&HistoryEntry]) -> Vec<Line<'static>> {
+    fn messages(&self, ids: &[MessageId], messages: &[&Message]) -> Vec<Line<'static>> {
         let (me, mut rows) = (self.state.model.me(), Vec::new());
         // A message reaches a person only after all that this person wrote without having read it.
-        let mut late: Vec<(usize, &HistoryEntry, UserName)> = Vec::new();
-        for (at, entry) in messages.iter().enumerate() {
-            for later in
-                (at + 1..messages.len()).filter(|later| is_crossed(self.state, &messages[at..=*later]))
-            {
-                late.retain(|(_, its, user)| (its.id, *user) != (entry.id, messages[later].from));
-                late.push((later, entry, messages[later].from));
+        let mut late: Vec<(usize, usize, UserName)> = Vec::new();
+        for (at, message) in messages.iter().enumerate() {
+            for later in (at + 1..messages.len()).filter(|later| is_crossed(&messages[at..=*later])) {
+                late.retain(|(_, its, user)| (*its, *user) != (at, messages[later].author));
+                late.push((later, at, messages[later].author));
             }
-            let end = |user| match self.state.spread(entry.id, user) {
-                _ if late.iter().any(|(_, its, at)| (its.id, *at) == (entry.id, user)) => None,
+            let end = |user| match message.receipts.get(&user) {
+                _ if late.iter().any(|(_, its, reader)| (*its, *reader) == (at, user)) => None,
                 _ if me == Some(user) => Some('▶'),
-                _ if !entry.clock.is_empty() && entry.clock.iter().all(|(member, _)| member != user) => None,
-                Some(Spread::Held) => Some('○'),
-                Some(Spread::Sent | Spread::Stored) => Some('·'),
-                None if self.state.current().absent.contains(&user) => Some('·'),
-                Some(Spread::Delivered) | None => Some('▶'),
+                _ if !message.clock.is_empty() && !message.clock.contains_key(&user) => None,
+                Some(Receipt::Held) => Some('○'),
+                Some(Receipt::Sent | Receipt::Stored) => Some('·'),
+                Some(Receipt::Failed) => None,
+                None if self.group.absent.contains(&user) => Some('·'),
+                None if message.delivery.is_some_and(|it| it != Delivery::Unknown) => None,
+                Some(Receipt::Delivered) | None => Some('▶'),
             };
             let words = Span::raw(format!(
                 "{}-{} {}",
-                self.state.model.short_name(entry.from),
-                entry.id.count,
-                plain(&entry.text)
+                self.state.name(message.author),
+                ids[at].count,
+                plain(message)
             ));
-            let is_chosen = self.state.current().chosen == Some(entry.id);
-            rows.push(self.row(entry.from, end, '─', if is_chosen { words.reversed() } else { words }));
+            let is_chosen = self.state.viewport.chosen == Some(ids[at]);
+            rows.push(self.row(message.author, end, '─', if is_chosen { words.reversed() } else { words }));
             for (_, crossed, user) in late.extract_if(.., |(after, ..)| *after == at) {
-                let [reader, author] = [user, crossed.from].map(|user| self.state.model.short_name(user));
-                let words = format!("{reader} had not read {author}-{}", crossed.id.count);
-                rows.push(self.row(crossed.from, |other| (other == user).then_some('▶'), '╌', words.dim()));
+                let from = messages[crossed].author;
+                let [reader, author] = [user, from].map(|user| self.state.name(user));
+                let words = format!("{reader} had not read {author}-{}", ids[crossed].count);
+                rows.push(self.row(from, |other| (other == user).then_some('▶'), '╌', words.dim()));
             }
         }
         rows

@@ -10,7 +10,6 @@ use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 use super::picture::Link;
 use super::wrap::{cut, width, wrap};
 use crate::model::Chat;
-use crate::model::journal_record::HistoryEntry;
 use crate::ui::qr_code;
 
 /// The columns of the text beside a QR code.
@@ -37,9 +36,13 @@ pub(super) enum Action {
     Edit(MessageId),
     Copy(String),
     Fetch(u32),
-    Jump(Chat, Box<HistoryEntry>),
+    Jump(Chat, MessageId),
     Person(UserName),
-    Answer(UserName),
+    /// Asks about the knock with this number.
+    Answer(u64),
+    /// Shows this list of those who have a message.
+    Receipts(String),
+    Notices,
     Switcher,
     Search,
     Menu,
@@ -80,7 +83,7 @@ pub(super) enum Overlay {
 pub(super) enum Kind {
     Plain,
     /// It has come by itself, so typing closes it and goes on in the input.
-    Knock(UserName),
+    Knock(u64),
     /// The same for the answer to a typed command.
     Answer,
     Switcher,

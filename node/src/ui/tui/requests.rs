@@ -2,22 +2,16 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::GroupName;
-
 use crate::model::{Chat, Command, InputLine};
 
 /// The purpose of a line. One that has none here is a command of the user, whose answers are shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(super) enum Asked {
     /// The answer does not matter.
     Quiet,
-    History(Chat),
-    Members(GroupName),
-    Held(GroupName),
-    Spread(GroupName),
     Search,
-    /// A message of the user.
-    Text(Chat),
+    /// A message of the user, which returns to the input if it is refused.
+    Text(Chat, String),
     /// A join or a switch that has opened this conversation.
     Change(Chat),
 }
@@ -30,17 +24,15 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    /// Queues a command of the user, and returns its number.
-    pub(super) fn run(&mut self, command: Command) -> u64 {
+    /// Queues a command of the user.
+    pub(super) fn run(&mut self, command: Command) {
         self.last += 1;
         self.unsent.push_back(InputLine { re: Some(self.last), command });
-        self.last
     }
 
-    pub(super) fn ask(&mut self, asked: Asked, command: Command) -> u64 {
-        let re = self.run(command);
-        self.open.insert(re, asked);
-        re
+    pub(super) fn ask(&mut self, asked: Asked, command: Command) {
+        self.run(command);
+        self.open.insert(self.last, asked);
     }
 
     /// Asks, unless the same question has no answer yet. Returns whether it has asked.
@@ -50,11 +42,6 @@ impl Requests {
             self.ask(asked, command);
         }
         is_new
-    }
-
-    /// Returns the number of unanswered requests for history.
-    pub(super) fn reading(&self) -> usize {
-        self.open.values().filter(|asked| matches!(asked, Asked::History(_))).count()
     }
 
     /// Returns the purpose of a line that has its answer. A notice may only explain why the answer takes long.

@@ -4,18 +4,17 @@
 
 use std::io::{self, Write as _};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, never, select_biased};
-use decury::io::Waker;
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, never, select_biased, unbounded};
+use decury::base::time;
+use decury::io::{SystemClock, Waker};
 use decury_cli::platform::{signals, terminal};
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use termina::Event;
 
 use super::display::{self, Display};
 use super::keyboard::Keyboard;
-use super::picture::Picture;
 use super::{App, Output};
 use crate::model::SessionEvent;
 use crate::timeline::{Request, Update};
@@ -40,6 +39,9 @@ pub(crate) struct FullScreen {
     app: Arc<Mutex<App>>,
     display: Arc<Display>,
     changed: Sender<()>,
+    /// The node's loop uses only these two, so it never waits for a picture.
+    requests: Receiver<Request>,
+    updates: Sender<Update>,
 }
 
 impl FullScreen {
@@ -49,23 +51,29 @@ impl FullScreen {
         typed: LineHistory,
         waker: Waker,
     ) -> io::Result<(FullScreen, OutputThread, InputThread)> {
-        let ((changed, changes), (resumed, resumptions), (read, keys)) =
-            (bounded(1), bounded(1), bounded(KEYS_MAX));
+        let (changed, changes) = bounded(1);
+        let (resumed, resumptions) = bounded(1);
+        let (read, keys) = bounded(KEYS_MAX);
+        let (timeline, requests) = unbounded();
+        let (updated, updates) = unbounded();
         terminal::after_stops(move || _ = resumed.try_send(()))?;
-        let screen = FullScreen { app: Arc::new(Mutex::new(app)), display: Display::take()?, changed };
-        let painter = Painter { screen: screen.clone(), typed, keys, changes, resumptions };
+        let app = Arc::new(Mutex::new(app));
+        let screen = FullScreen { app, display: Display::take()?, changed, requests, updates: updated };
+        let painter =
+            Painter { screen: screen.clone(), typed, keys, changes, resumptions, timeline, updates };
         let output = Events(screen.clone());
         let resized = screen.clone();
         terminal::after_resizes(move || {
             resized.display.forget();
             _ = resized.changed.try_send(());
         })?;
+        let clock = SystemClock::start();
         let (arrived, reads) = bounded(READS_MAX);
-        std::thread::Builder::new().name("terminal".to_owned()).spawn(move || read_terminal(&arrived))?;
-        std::thread::Builder::new().name("keys".to_owned()).spawn(move || decode_keys(&reads, &read))?;
+        thread::Builder::new().name("terminal".to_owned()).spawn(move || read_terminal(clock, &arrived))?;
+        thread::Builder::new().name("keys".to_owned()).spawn(move || decode_keys(clock, &reads, &read))?;
         let output = OutputThread::spawn(waker.clone(), output)?;
-        let input = InputThread::spawn_with(waker, move |mut requests| {
-            if let Err(error) = painter.run(&requests) {
+        let input = InputThread::spawn_with(waker.clone(), move |mut requests| {
+            if let Err(error) = painter.run(&requests, &waker) {
                 requests.fail(&error);
             }
         })?;
@@ -74,19 +82,20 @@ impl FullScreen {
 
     /// Shows a line of the program itself. Returns false if the screen has ended.
     pub(crate) fn note(&self, line: &str) -> bool {
-        self.app().note(line.to_owned());
+        self.app().notices.add(unix_micros(), line.to_owned());
         _ = self.changed.try_send(());
         !self.display.has_ended()
     }
 
     /// Returns the screen's next request to the timeline.
     pub(crate) fn take_request(&self) -> Option<Request> {
-        self.app().subscription.pop_front()
+        self.requests.try_recv().ok()
     }
 
     /// Hands the screen an update of the timeline.
     pub(crate) fn update(&self, update: Update) {
-        self.app().scene.apply(update);
+        _ = self.updates.send(update);
+        _ = self.changed.try_send(());
     }
 
     /// Restores the terminal.
@@ -99,15 +108,19 @@ impl FullScreen {
     }
 }
 
-/// The bytes of one read, with the time of their arrival.
-type Arrival = io::Result<(Instant, Vec<u8>)>;
+fn unix_micros() -> u64 {
+    jiff::Timestamp::now().as_microsecond().try_into().unwrap_or(0)
+}
 
-fn read_terminal(reads: &Sender<Arrival>) {
+/// The bytes of one read, with the time of their arrival.
+type Arrival = io::Result<(time::Instant, Vec<u8>)>;
+
+fn read_terminal(clock: SystemClock, reads: &Sender<Arrival>) {
     let mut buffer = [0; READ_BYTES];
     loop {
         let read = match terminal::read_keys(&mut buffer) {
             Ok(0) => Err(io::Error::other("the terminal is closed")),
-            read => read.map(|length| (Instant::now(), buffer[..length].to_vec())),
+            read => read.map(|length| (clock.now(), buffer[..length].to_vec())),
         };
         let has_failed = read.is_err();
         if reads.send(read).is_err() || has_failed {
@@ -116,17 +129,17 @@ fn read_terminal(reads: &Sender<Arrival>) {
     }
 }
 
-fn decode_keys(reads: &Receiver<Arrival>, keys: &Sender<io::Result<Event>>) {
+fn decode_keys(clock: SystemClock, reads: &Receiver<Arrival>, keys: &Sender<io::Result<Event>>) {
     let mut keyboard = Keyboard::default();
     loop {
         let read = match keyboard.poll_timeout() {
-            Some(deadline) => reads.recv_deadline(deadline),
+            Some(deadline) => reads.recv_timeout(deadline.since(clock.now())),
             None => reads.recv().map_err(RecvTimeoutError::from),
         };
         match read {
             Ok(Ok((at, bytes))) => keyboard.handle_bytes(at, &bytes),
             Ok(Err(error)) => _ = keys.send(Err(error)),
-            Err(RecvTimeoutError::Timeout) => keyboard.handle_timeout(Instant::now()),
+            Err(RecvTimeoutError::Timeout) => keyboard.handle_timeout(clock.now()),
             Err(RecvTimeoutError::Disconnected) => return,
         }
         while let Some(event) = keyboard.poll_event() {
@@ -169,19 +182,16 @@ struct Painter {
     keys: Receiver<io::Result<Event>>,
     changes: Receiver<()>,
     resumptions: Receiver<()>,
+    timeline: Sender<Request>,
+    updates: Receiver<Update>,
 }
 
 impl Painter {
-    fn run(mut self, requests: &Requests) -> io::Result<()> {
-        let mut tick = Instant::now();
+    fn run(mut self, requests: &Requests, waker: &Waker) -> io::Result<()> {
         while !self.screen.display.has_ended() {
-            if Instant::now() >= tick {
-                tick = Instant::now() + TICK;
-                self.screen.app().tick(jiff::Timestamp::now().as_microsecond().try_into().unwrap_or(0));
-            }
-            self.paint(requests)?;
+            self.paint(requests, waker)?;
             if !self.wait(Instant::now() + FRAME, &never())? {
-                self.wait(tick, &self.changes)?;
+                self.wait(Instant::now() + TICK, &self.changes)?;
             }
         }
         Ok(())
@@ -203,20 +213,22 @@ impl Painter {
         Ok(true)
     }
 
-    fn paint(&mut self, requests: &Requests) -> io::Result<()> {
-        let ((columns, rows), display) = (display::size(), &self.screen.display);
-        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
+    fn paint(&mut self, requests: &Requests, waker: &Waker) -> io::Result<()> {
+        let display = &self.screen.display;
         // The lock is not held while the terminal or the node make this thread wait.
         let (picture, outputs) = {
             let mut app = self.screen.app();
-            app.settle();
-            let cursor = app.draw(&mut buffer);
-            let picture = Picture { cells: buffer, cursor, links: app.areas.links.clone() };
+            app.state.now = unix_micros();
+            let picture = app.paint(display::size(), self.updates.try_recv().ok());
             (picture, std::iter::from_fn(|| app.poll_output()).collect::<Vec<_>>())
         };
         for output in outputs {
             match output {
                 Output::Line(line) => _ = requests.send(line),
+                Output::Timeline(request) => {
+                    _ = self.timeline.send(request);
+                    waker.wake();
+                }
                 Output::Typed(line) => self.typed.add(&line),
                 Output::Bell => display.ring()?,
                 Output::Copy(text) => display.copy(&text)?,

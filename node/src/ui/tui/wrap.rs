@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use crate::model::markup;
+use crate::timeline::Message;
 use crate::ui::colour;
 
 /// The longest character with its accents, in bytes. Terminals draw more of them over other rows.
@@ -90,10 +91,13 @@ pub(super) fn colour_of(user: UserName) -> Style {
     }))
 }
 
-/// Applies a text's markup.
-pub(super) fn styled(text: &str) -> impl Iterator<Item = Span<'_>> {
-    markup::parts(text).into_iter().map(|part| {
-        part.styles.iter().fold(Span::raw(&text[part.range]), |span, style| match *style {
+/// Returns a message's text with its markup applied.
+pub(super) fn styled(message: &Message) -> Vec<Span<'_>> {
+    if message.parts.is_empty() {
+        return vec![Span::raw(&message.text)];
+    }
+    let spans = message.parts.iter().map(|(text, styles)| {
+        styles.iter().fold(Span::raw(text), |span, style| match *style {
             markup::Style::Bold => span.bold(),
             markup::Style::Italic => span.italic(),
             markup::Style::Code | markup::Style::Block => span.reversed(),
@@ -102,5 +106,6 @@ pub(super) fn styled(text: &str) -> impl Iterator<Item = Span<'_>> {
             markup::Style::Colour([red, green, blue]) => span.fg(Color::Rgb(red, green, blue)),
             markup::Style::Size(_) => span,
         })
-    })
+    });
+    spans.collect()
 }

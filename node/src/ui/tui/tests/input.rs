@@ -1,13 +1,14 @@
 //! Typing, and who gets what is typed.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use decury::base::time::Instant;
 use decury::endpoint::Cause;
 use termina::event::{MouseButton, MouseEvent, MouseEventKind};
 
 use super::keyboard::Keyboard;
 use super::*;
-use crate::model::{Change, ErrorCode, Notice, PeopleCommand, PeopleNotice, Response};
+use crate::model::{Change, ErrorCode, MessageRef, PeopleCommand, PeopleNotice, Response};
 
 fn to_camp(text: &str) -> Command {
     Command::Send { group: "camp".parse().ok(), text: text.to_owned().into() }
@@ -119,7 +120,6 @@ fn a_message_that_the_node_refuses_returns_to_the_input() {
         text: "too many lines wait".to_owned(),
     });
     stage.shows("too many lines wait\n #camp> hello▏");
-    stage.lacks("ann   hello");
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn a_chosen_message_is_answered_edited_and_copied() {
 #[test]
 fn the_mouse_opens_conversations_and_messages() {
     let mut stage = Stage::after(0);
-    stage.says_in(group("ops"), "bob", text("disk full"));
+    stage.stores(group("ops"), "bob", "disk full");
     for words in ["#ops", "disk full", "disk full"] {
         let screen = stage.screen();
         let (row, before) =
@@ -187,34 +187,18 @@ fn a_draft_of_several_lines_outlasts_the_screen() {
 #[test]
 fn both_sides_of_a_removal_are_told_the_truth() {
     let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
-    stage.types("!remove dev\r");
-    let re = stage.asked(|command| matches!(command, Command::People(_)));
-    for notice in [PeopleNotice::Removed(camp, user("dev")), PeopleNotice::NewKey(camp, vec![user("bob")])] {
-        stage.hears(SessionEvent::Notice { re, notice: Notice::People(notice) });
-    }
     stage.joins("camp", &["ann"]);
     let (view, joined) = (view(&["ann", "bob"]), vec![user("bob")]);
     stage.hears(SessionEvent::View { group: camp, view, joined, left: vec![], cause: Cause::Join });
-    ["dev has been removed", "goes to bob", "bob got the new key of #camp"]
-        .into_iter()
-        .for_each(|words| stage.shows(words));
+    stage.shows("bob got the new key of #camp");
 
-    stage.hears(SessionEvent::Notice {
-        re: None,
-        notice: Notice::People(PeopleNotice::Expelled(camp, user("ann"))),
-    });
+    stage.camp().membership = Membership::Removed;
     stage.hears(SessionEvent::Left { re: None, group: camp });
     stage.types("hello?\r");
     stage.shows("not sent, because you have been removed from this group\n #camp> hello?");
 
-    let ops = "ops".parse().unwrap();
-    stage.hears(SessionEvent::Notice {
-        re: None,
-        notice: Notice::People(PeopleNotice::Expelled(ops, user("ann"))),
-    });
-    stage.hears(SessionEvent::Left { re: None, group: ops });
+    stage.is_told(Notice::People(PeopleNotice::Expelled("ops".parse().unwrap(), user("ann"))));
     stage.shows("you have been removed from #ops");
-    stage.shows("\n #ops ");
 }
 
 #[test]
@@ -232,21 +216,14 @@ fn no_note_quotes_a_private_message_that_waits() {
         id: Some(id),
         text: "\"oops\" waits".to_owned(),
     });
-    stage.hears(SessionEvent::Amended {
-        quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
-        chat: Chat::User(bob),
-        id,
-        from: user("ann"),
-        change: Change::Unsend,
-    });
-    stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(text("oops")) });
+    stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(Text::plain("oops".into())) });
     stage.shows("bob is away");
     stage.lacks("oops");
 }
 
 /// Returns the screen after these reads from a terminal, each so many milliseconds after the one before.
 fn after_reads<'a>(reads: impl IntoIterator<Item = (u64, &'a [u8])>) -> Stage {
-    let (mut stage, mut keyboard, mut now) = (Stage::after(0), Keyboard::default(), Instant::now());
+    let (mut stage, mut keyboard, mut now) = (Stage::after(0), Keyboard::default(), Instant::ZERO);
     for (pause, bytes) in reads {
         now += Duration::from_millis(pause);
         keyboard.handle_bytes(now, bytes);
@@ -289,7 +266,7 @@ fn one_entry_and_enter_in_a_burst_sends() {
 fn a_typed_key_does_not_wait() {
     for (byte, code) in [(b'a', KeyCode::Char('a')), (b'\r', KeyCode::Enter), (0x1b, KeyCode::Escape)] {
         let mut keyboard = Keyboard::default();
-        keyboard.handle_bytes(Instant::now(), &[byte]);
+        keyboard.handle_bytes(Instant::ZERO, &[byte]);
         assert_eq!(keyboard.poll_event(), Some(Event::Key(code.into())));
     }
 }
@@ -316,14 +293,10 @@ fn a_slow_paste_stays_one_and_an_endless_one_is_refused() {
 fn typing_on_after_any_answer_keeps_the_whole_sentence() {
     for sentence in ["quick question", "come in", "take this"] {
         let mut stage = Stage::after(0);
-        let message = stage.stores(group("ops"), "bob", text("tea"));
         for answer in [
             SessionEvent::Help { re: Some(99), topic: Some("lm"), text: "two\nlines".to_owned() },
             SessionEvent::Invite { re: Some(99), group: "camp".parse().unwrap(), text: invitation() },
-            SessionEvent::Found {
-                re: Some(99),
-                messages: vec![crate::model::journal_record::FoundMessage { chat: group("ops"), message }],
-            },
+            found(Some(99), group("ops"), 1),
         ] {
             stage.hears(answer);
             assert!(stage.app.overlay.is_some());
@@ -335,13 +308,17 @@ fn typing_on_after_any_answer_keeps_the_whole_sentence() {
 
 #[test]
 fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
-    let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
-    let notice = |notice| SessionEvent::Notice { re: None, notice: Notice::People(notice) };
-    stage.hears(notice(PeopleNotice::KnockAgain(camp, user("pia2"), "Pia".parse().unwrap(), user("pia"))));
+    let mut stage = Stage::after(0);
+    stage.knocks("pia2", "Pia", Some(user("pia")));
+    assert_eq!(stage.outputs, [Output::Bell]);
     stage.shows("Admit gives that seat back");
     stage.types("\t\r");
     let admit = crate::model::DoorRequest::Admit("pia".to_owned());
     assert_eq!(*stage.last_command(), Command::People(PeopleCommand::Door(admit)));
-    stage.hears(notice(PeopleNotice::Admitted(camp, user("pia"))));
-    stage.lacks("F3: Pia");
+    stage.key(KeyCode::Function(3));
+    stage.types("\r");
+    stage.shows("A visitor");
+    stage.scene.notices.clear();
+    stage.settle();
+    stage.lacks("Pia");
 }

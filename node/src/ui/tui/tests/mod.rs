@@ -4,36 +4,42 @@ mod input;
 mod pictures;
 mod reading;
 
-use std::collections::BTreeMap;
-
-use decury::base::id::{Incarnation, MemberId, MessageId, UserName, ViewId};
-use decury::endpoint::{Message, ViewInfo, ViewMember};
-use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury::base::id::{Incarnation, MemberId, ViewId};
+use decury::endpoint::{ViewInfo, ViewMember};
+use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
-use ratatui::buffer::Buffer;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Position;
 use termina::event::{Event, KeyCode, KeyEvent, Modifiers};
 
 use super::*;
-use crate::model::journal_record::HistoryEntry;
-use crate::model::{Alerts, HistoryPart, Invitation, Program, SessionEvent, Text, sample};
+use crate::model::journal_record::{FoundMessage, HistoryEntry};
+use crate::model::rows::{self, Key, Unread};
+use crate::model::{Alerts, Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
+use crate::timeline::{
+    Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
+};
 
 /// 2026-07-14 10:54 UTC.
 const NOW: u64 = 1_784_026_440_000_000;
 const PEOPLE: [&str; 4] = ["ann", "bob", "cleo", "dev"];
 
-/// Ann's screen, with a node that only has a history.
+/// Ann's screen, with a timeline whose content the test sets.
 struct Stage {
     app: App,
     size: (u16, u16),
-    stored: BTreeMap<Chat, Vec<HistoryEntry>>,
+    scene: Scene,
+    stored: BTreeMap<Chat, Vec<Item>>,
+    /// What the screen has told the timeline.
+    position: Option<rows::Position>,
+    is_watching: bool,
+    wants_update: bool,
     counts: BTreeMap<UserName, u64>,
     /// The lines that the node has not answered.
     lines: Vec<InputLine>,
     outputs: Vec<Output>,
-    /// Whether requests for history wait too.
+    /// Whether updates wait too.
     is_slow: bool,
-    picture: (Buffer, Option<Position>),
+    picture: Picture,
 }
 
 fn user(name: &str) -> UserName {
@@ -61,12 +67,21 @@ fn invitation() -> String {
     Invitation::new(Incarnation(u64::MAX), group, &addresses, None).to_string()
 }
 
-fn text(text: &str) -> Text {
-    Text::plain(text.to_owned().into())
+/// Returns the answer to a search that has found a message of bob.
+fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
+    let id = MessageId { sender: member("bob"), count };
+    let (text, clock) = (Text::plain("found".into()), Default::default());
+    let message =
+        HistoryEntry { id, from: user("bob"), at: NOW, caught_up: false, clock, proven: true, text };
+    SessionEvent::Found { re, messages: vec![FoundMessage { chat, message }] }
+}
+
+fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
+    Standing { number, kind: "", text: text.to_owned(), chat, user: None, knock: None }
 }
 
 impl Stage {
-    fn new(open: Option<Chat>, change: impl FnOnce(&mut Stage, &mut Restored)) -> Stage {
+    fn new(open: Option<Chat>) -> Stage {
         let lines = LineSettings {
             program: Program::Decury,
             interactive: true,
@@ -78,29 +93,37 @@ impl Stage {
             time: |at| at.to_string(),
             clock: |at| at.to_string(),
         };
-        let app = |restored: &Restored| {
-            let (list, downloads) = (|_: &str| vec!["map.pdf".to_owned()], || Ok("Downloads".into()));
-            App::new(
-                Settings { lines: lines.clone(), zone: TimeZone::UTC, list, downloads },
-                restored,
-                open,
-                Vec::new(),
-            )
-        };
-        let mut restored = Restored::nothing(UserSecret::from_bytes(&[1; 32]));
-        let (stored, counts, lines, outputs, picture) = Default::default();
-        let mut stage = Stage {
-            app: app(&restored),
-            size: (100, 20),
-            stored,
-            counts,
+        let settings = Settings {
             lines,
-            outputs,
-            is_slow: false,
-            picture,
+            zone: TimeZone::UTC,
+            list: |_| vec!["map.pdf".to_owned()],
+            downloads: || Ok("Downloads".into()),
         };
-        change(&mut stage, &mut restored);
-        stage.app = app(&restored);
+        let people = PEOPLE.map(|name| Person {
+            user: user(name),
+            name: name.to_owned(),
+            is_nearby: false,
+            is_blocked: false,
+            is_verified: false,
+            host: None,
+            route: None,
+            rtt_us: None,
+        });
+        let mut app = App::new(settings, open, Vec::new());
+        let mut stage = Stage {
+            picture: app.paint((0, 0), None),
+            app,
+            size: (100, 20),
+            scene: Scene { people: people.into(), ..Scene::default() },
+            stored: BTreeMap::new(),
+            position: None,
+            is_watching: false,
+            wants_update: false,
+            counts: BTreeMap::new(),
+            lines: Vec::new(),
+            outputs: Vec::new(),
+            is_slow: false,
+        };
         stage.hears(SessionEvent::Ready {
             user: user("ann"),
             udp: "192.0.2.1:7467".parse().unwrap(),
@@ -112,60 +135,84 @@ impl Stage {
 
     /// Begins in #camp, after this many messages of bob.
     fn after(messages: usize) -> Stage {
-        let mut stage = Stage::new(Some(group("camp")), |stage, restored| {
-            let ids = (1..=messages)
-                .map(|number| stage.stores(group("camp"), "bob", text(&format!("old {number}"))).id);
-            restored.read.extend(ids.last().map(|id| (group("camp"), id)));
-        });
+        let mut stage = Stage::new(Some(group("camp")));
+        for number in 1..=messages {
+            stage.stores(group("camp"), "bob", &format!("old {number}"));
+        }
         stage.joins("camp", &PEOPLE);
         stage.joins("ops", &["ann", "bob"]);
         stage
     }
 
     fn joins(&mut self, name: &str, members: &[&str]) {
+        self.conversation(group(name)).group = Some(Group {
+            membership: Membership::Member,
+            order: Order::Causal,
+            is_secret: true,
+            members: view(members).names().collect(),
+            ..Group::default()
+        });
         let (group, view) = (name.parse().unwrap(), view(members));
         self.hears(SessionEvent::Joined { re: None, group, view, current: false, is_open: false });
     }
 
-    fn stores(&mut self, chat: Chat, from: &str, text: Text) -> HistoryEntry {
+    fn conversation(&mut self, chat: Chat) -> &mut Conversation {
+        let all = &mut self.scene.conversations;
+        if all.iter().all(|it| it.chat != chat) {
+            all.push(Conversation { chat, unread: Unread::default(), latest: None, group: None });
+        }
+        all.iter_mut().find(|it| it.chat == chat).unwrap()
+    }
+
+    fn camp(&mut self) -> &mut Group {
+        self.conversation(group("camp")).group.as_mut().unwrap()
+    }
+
+    fn items(&mut self) -> &mut Vec<Item> {
+        self.stored.entry(group("camp")).or_default()
+    }
+
+    fn stores(&mut self, chat: Chat, from: &str, text: &str) -> &mut Message {
         let count = self.counts.entry(user(from)).or_default();
         *count += 1;
-        let id = MessageId { sender: member(from), count: *count };
-        let clock = PEOPLE
-            .map(user)
-            .into_iter()
-            .map(|name| (name, self.counts.get(&name).copied().unwrap_or(0)))
-            .collect();
-        let entry =
-            HistoryEntry { id, from: user(from), at: NOW, caught_up: false, clock, proven: true, text };
-        self.stored.entry(chat).or_default().push(entry.clone());
-        entry
+        let key = Key::Message(MessageId { sender: member(from), count: *count });
+        let text = Text::plain(text.to_owned().into()).safe().into_owned();
+        let message = Message {
+            author: user(from),
+            parts: markup::parts(&text).into_iter().map(|it| (text[it.range].into(), it.styles)).collect(),
+            text,
+            quote: None,
+            reactions: Vec::new(),
+            flags: Vec::new(),
+            file: None,
+            clock: PEOPLE.map(user).map(|name| (name, self.counts.get(&name).copied().unwrap_or(0))).into(),
+            delivery: (from == "ann").then_some(Delivery::Unknown),
+            receipts: BTreeMap::new(),
+        };
+        let items = self.stored.entry(chat).or_default();
+        items.push(Item { key, at: Some(NOW), content: Content::Message(Box::new(message)) });
+        let Content::Message(message) = &mut items.last_mut().unwrap().content else { unreachable!() };
+        message
     }
 
     fn says(&mut self, from: &str, words: &str) -> MessageId {
-        self.says_in(group("camp"), from, text(words))
+        self.stores(group("camp"), from, words);
+        self.settle();
+        MessageId { sender: member(from), count: self.counts[&user(from)] }
     }
 
-    fn says_in(&mut self, chat: Chat, from: &str, text: Text) -> MessageId {
-        let entry = self.stores(chat, from, text);
-        self.delivers(chat, entry)
-    }
-
-    fn delivers(
-        &mut self,
-        chat: Chat,
-        HistoryEntry { id, from, clock, text, .. }: HistoryEntry,
-    ) -> MessageId {
-        self.hears(match chat {
-            Chat::User(_) => {
-                SessionEvent::Private { from, to: user("ann"), id, text, stored: false, again: false }
-            }
-            Chat::Group(group) => {
-                let message = Message { group, id, clock, ..sample::message(from.as_str(), "") };
-                SessionEvent::Message { message, order: Order::Causal, text, again: false }
-            }
+    fn knocks(&mut self, login: &str, name: &str, seat: Option<UserName>) {
+        let knock = Some((name.to_owned(), seat));
+        self.scene.notices.push(Standing {
+            user: Some(user(login)),
+            knock,
+            ..standing(1, Some(group("camp")), "")
         });
-        id
+        self.settle();
+    }
+
+    fn is_told(&mut self, notice: Notice) {
+        self.hears(SessionEvent::Notice { re: None, notice });
     }
 
     fn hears(&mut self, event: SessionEvent) {
@@ -173,40 +220,48 @@ impl Stage {
         self.settle();
     }
 
-    /// Draws, and answers requests for history, until nothing is left to do.
+    /// Draws, and sends updates, until nothing is left to do.
     fn settle(&mut self) {
+        self.paint(None);
         for _ in 0..100 {
-            self.app.settle();
-            let mut buffer = Buffer::empty(Rect::new(0, 0, self.size.0, self.size.1));
-            let cursor = self.app.draw(&mut buffer);
-            self.picture = (buffer, cursor);
-            while let Some(output) = self.app.poll_output() {
-                match output {
-                    Output::Line(line) => self.lines.push(line),
-                    output => self.outputs.push(output),
-                }
-            }
-            if self.is_slow {
+            let update = if self.is_slow { None } else { self.next_update() };
+            if update.is_none() {
                 return;
             }
-            let Some(answer) = self.reads() else { return };
-            self.app.handle_event(NOW, &answer);
+            self.paint(update);
         }
-        panic!("the screen does not stop asking for history");
+        panic!("the screen does not stop moving its window");
     }
 
-    fn reads(&mut self) -> Option<SessionEvent> {
-        let line =
-            self.lines.extract_if(.., |line| matches!(line.command, Command::History { .. })).next()?;
-        let Command::History { chats, last, part } = line.command else { unreachable!() };
-        let all = self.stored.entry(chats[0]).or_default();
-        let at = |id| all.iter().position(|entry| entry.id == id).unwrap();
-        let range = match part {
-            HistoryPart::Latest => all.len().saturating_sub(last)..all.len(),
-            HistoryPart::Before(id) => at(id).saturating_sub(last)..at(id),
-            HistoryPart::After(id) => at(id) + 1..all.len().min(at(id) + 1 + last),
-        };
-        Some(SessionEvent::History { re: line.re, chat: chats[0], messages: all[range].to_vec() })
+    fn paint(&mut self, update: Option<Update>) {
+        self.picture = self.app.paint(self.size, update);
+        while let Some(output) = self.app.poll_output() {
+            match output {
+                Output::Line(line) => self.lines.push(line),
+                Output::Timeline(Request::Next) => self.wants_update = true,
+                Output::Timeline(Request::Watch(is_on)) => self.is_watching = is_on,
+                Output::Timeline(Request::Open(position)) => {
+                    self.is_watching &= self.position.map(|it| it.chat) == position.map(|it| it.chat);
+                    self.position = position;
+                }
+                output => self.outputs.push(output),
+            }
+        }
+    }
+
+    fn next_update(&mut self) -> Option<Update> {
+        let mut scene = self.scene.clone();
+        if let Some(position) = self.position {
+            let all = self.stored.entry(position.chat).or_default();
+            let middle =
+                all.iter().position(|it| Some(it.key) == position.around).map_or(all.len(), |at| at + 1);
+            let range = middle.saturating_sub(position.reach)..all.len().min(middle + position.reach);
+            scene.window =
+                Some(Window { position, has_start: range.start == 0, has_end: range.end == all.len() });
+            scene.items = all[range].to_vec();
+        }
+        let shown = &self.app.state.scene;
+        (scene != *shown && std::mem::take(&mut self.wants_update)).then(|| shown.diff(&scene))
     }
 
     /// Returns the number of the last line with such a command.
@@ -215,7 +270,7 @@ impl Stage {
     }
 
     fn last_command(&self) -> &Command {
-        &self.lines.iter().rfind(|line| !matches!(line.command, Command::Read { .. })).unwrap().command
+        &self.lines.last().unwrap().command
     }
 
     fn input(&mut self, event: Event) {
@@ -246,7 +301,7 @@ impl Stage {
 
     /// Returns the screen as text, with `▏` for a cursor in an empty cell.
     fn screen(&self) -> String {
-        let (buffer, cursor) = &self.picture;
+        let Picture { cells: buffer, cursor, .. } = &self.picture;
         let row = |y| {
             let (mut row, mut x) = (String::new(), 0);
             while x < buffer.area.width {

@@ -1,93 +1,55 @@
 //! Whole screens.
 
-use decury::endpoint::{Cause, HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
 use expect_test::expect_file;
 use ratatui::style::Color;
 
 use super::*;
-use crate::model::{
-    Change, FileHash, FileOffer, FileReport, FileState, GroupSummary, MemberSummary, Notice, PeopleNotice,
-};
+use crate::model::FileState;
+use crate::model::rows::{Quote, Receipt};
+use crate::timeline::{File, NearbyGroup, Route, Transfer};
 
 #[track_caller]
 fn compare(stage: &Stage, name: &str) {
     expect_file![format!("screens/{name}.txt")].assert_eq(&stage.screen());
 }
 
-/// Returns a conversation with all that one can have, and the file in it.
-fn camp() -> (Stage, FileReport) {
-    let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
-    stage.hears(SessionEvent::Named { user: user("cleo"), name: Some("Cléo".parse().unwrap()) });
-    let first = stage.says_in(
-        group("camp"),
-        "bob",
-        text("Here is where we were *last* year").written(Some(NOW - 86_400_000_000)),
-    );
-    let offer = FileOffer { name: "tide table.pdf".to_owned(), bytes: 240_000, hash: FileHash([7; 32]) };
-    stage.says_in(group("camp"), "cleo", Text::new(offer.encode()));
-    let file = FileReport::new(1, user("cleo"), group("camp"), offer);
-    stage.hears(SessionEvent::File { re: None, file: Box::new(file.clone()) });
-    let reply = stage.says_in(group("camp"), "dev", text("wow, 海がきれい").answering(first));
-    for from in ["ann", "bob"].map(user) {
-        stage.hears(SessionEvent::Amended {
-            quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
-            chat: group("camp"),
-            id: reply,
-            from,
-            change: Change::React("👍".parse().ok()),
-        });
-    }
-    let own = stage.says("ann", "dev, can you bring the stove?");
-    stage.hears(SessionEvent::View {
-        group: camp,
-        view: view(&PEOPLE[..3]),
-        joined: vec![],
-        left: vec![user("dev")],
-        cause: Cause::Suspected,
-    });
-    stage.input(Event::FocusOut);
-    stage.says("bob", "I have one");
-    (0..3).for_each(|_| _ = stage.says_in(group("ops"), "bob", text("disk full")));
-    stage.says_in(Chat::User(user("bob")), "bob", text("psst"));
-    stage.hears(SessionEvent::Nearby {
-        users: vec![user("bob")],
-        groups: vec![GroupSummary::open("bar".parse().unwrap(), Order::Causal, 4)],
-    });
-    let re = stage.asked(|command| matches!(command, Command::Info { .. }));
-    stage.hears(SessionEvent::Info { re, id: own, members: vec![(user("bob"), Spread::Delivered)] });
-    let members = vec![MemberSummary {
-        name: user("cleo"),
-        reached: Reached::Via(user("bob")),
-        rtt: None,
-        obstacle: None,
-        is_verified: false,
-        host: None,
-    }];
-    stage.hears(SessionEvent::Members {
-        re: stage.asked(|it| matches!(it, Command::Members { .. })),
-        group: camp,
-        members,
-    });
-    for _ in 0..2 {
-        let (id, waits_for) = (
-            MessageId { sender: member("bob"), count: 9 },
-            WaitsFor::Message(user("cleo"), MissingNumber::Count(7)),
-        );
-        let re = stage.asked(|command| matches!(command, Command::Why { .. }));
-        stage.hears(SessionEvent::Held {
-            re,
-            group: camp,
-            waiting: vec![HeldMessage { id, from: user("bob"), waits_for }],
-        });
-        stage.app.tick(NOW);
-        stage.settle();
-    }
-    (stage, file)
+fn file(state: FileState, done: u64) -> Option<File> {
+    let transfers = vec![Transfer { by: None, state, done, bytes_per_s: Some(70_000), why: None }];
+    Some(File { name: "tide table.pdf".to_owned(), bytes: 240_000, number: Some(1), path: None, transfers })
+}
+
+/// Returns a conversation with all that one can have.
+fn camp() -> Stage {
+    let (mut stage, camp) = (Stage::after(0), group("camp"));
+    stage.scene.people[2].name = "Cléo".to_owned();
+    stage.scene.people[2].route = Some(Route::Via(user("bob")));
+    let key = Key::Message(stage.says("bob", "Here is where we were *last* year"));
+    stage.items()[0].at = Some(NOW - 86_400_000_000);
+    stage.stores(camp, "cleo", "file: tide table.pdf (240.0 kB)").file = file(FileState::Offered, 0);
+    let reply = stage.stores(camp, "dev", "wow, 海がきれい");
+    reply.quote =
+        Some(Quote { key, said: Some((user("bob"), "Here is where we were last year".to_owned())) });
+    reply.reactions.push(("👍".parse().unwrap(), vec![user("ann"), user("bob")]));
+    let own = stage.stores(camp, "ann", "dev, can you bring the stove?");
+    own.delivery = Some(Delivery::Delivered);
+    own.receipts = ["bob", "cleo", "dev"].map(|name| (user(name), Receipt::Delivered)).into();
+    stage.items().extend([
+        Item { key: Key::Line(1), at: Some(NOW), content: Content::System("dev lost the connection".into()) },
+        Item { key: Key::Unread, at: None, content: Content::UnreadMarker },
+    ]);
+    stage.stores(camp, "bob", "I have one");
+    stage.camp().absent = stage.camp().members.split_off(3);
+    stage.camp().held.push((user("bob"), "1 message from bob is waiting for Cléo's message 7".to_owned()));
+    stage.conversation(group("ops")).unread.count = 3;
+    stage.conversation(Chat::User(user("bob"))).unread.count = 1;
+    stage.scene.nearby.push(NearbyGroup { chat: group("bar"), members: 4 });
+    stage.hears(SessionEvent::Named { user: user("cleo"), name: "Cléo".parse().ok() });
+    stage
 }
 
 #[test]
 fn side_panes_fold_away_as_the_window_shrinks() {
-    let (mut stage, _) = camp();
+    let mut stage = camp();
     stage.types("yes, at ei");
     for (columns, rows) in [(160, 16), (100, 20), (80, 24), (40, 10), (39, 10)] {
         stage.resize(columns, rows);
@@ -99,14 +61,14 @@ fn side_panes_fold_away_as_the_window_shrinks() {
 
 #[test]
 fn the_first_screen_says_how_to_begin() {
-    let mut stage = Stage::new(None, |_, _| {});
+    let mut stage = Stage::new(None);
     stage.resize(80, 24);
     compare(&stage, "first");
 }
 
 #[test]
 fn overlays_fit_a_usual_terminal() {
-    let (mut stage, _) = camp();
+    let mut stage = camp();
     stage.resize(80, 24);
     stage.key(KeyCode::Function(1));
     let Command::Help { topic, text } = stage.last_command().clone() else { panic!("no help") };
@@ -126,21 +88,17 @@ fn overlays_fit_a_usual_terminal() {
     compare(&stage, "invitation");
     stage.types("\t");
     assert!(stage.screen().replace('\n', "").starts_with(&invitation));
-    let knock = PeopleNotice::Knock("camp".parse().unwrap(), user("zoe"), "Zoë".parse().unwrap());
-    stage.hears(SessionEvent::Notice { re: None, notice: Notice::People(knock) });
+    stage.knocks("zoe", "Zoë", None);
     compare(&stage, "knock");
     let before = stage.lines.len();
     stage.types("\r");
-    assert!(
-        stage.lines[before..].iter().all(|line| matches!(line.command, Command::Read { .. })),
-        "Enter admits no one"
-    );
+    assert_eq!(stage.lines.len(), before, "Enter admits no one");
     stage.shows("F3: Zoë wants to join #camp");
 }
 
 #[test]
 fn a_chosen_file_is_fetched_with_a_bar() {
-    let (mut stage, file) = camp();
+    let mut stage = camp();
     stage.types("\t\t\t\t\r");
     compare(&stage, "message");
     stage.types("\r");
@@ -148,30 +106,26 @@ fn a_chosen_file_is_fetched_with_a_bar() {
         *stage.last_command(),
         Command::AcceptFile { number: Some(1), path: Some("Downloads".into()) }
     );
-    let file = FileReport { state: FileState::Running, done: 100_000, bytes_per_s: Some(70_000), ..file };
-    stage.hears(SessionEvent::File { re: None, file: Box::new(file) });
+    stage.stores(group("camp"), "cleo", "").file = file(FileState::Running, 100_000);
+    stage.key(KeyCode::Escape);
     stage.shows("████░░░░░░ 41 % (70.0 kB/s, 2 s left)");
 }
 
 #[test]
 fn the_diagram_shows_what_has_crossed_and_what_waits() {
-    let (mut stage, _) = camp();
-    let question = stage.stores(group("camp"), "cleo", text("who cooks?"));
-    stage.counts.entry(user("cleo")).and_modify(|count| *count -= 1);
-    let crossing = stage.stores(group("camp"), "ann", text("I am hungry"));
-    for entry in [question, crossing] {
-        stage.delivers(group("camp"), entry);
-    }
+    let mut stage = camp();
+    stage.says("cleo", "who cooks?");
+    stage.stores(group("camp"), "ann", "I am hungry").clock.insert(user("cleo"), 1);
     stage.key(KeyCode::Function(2));
     compare(&stage, "order");
 }
 
 #[test]
 fn without_colours_no_cell_has_one() {
-    let (mut stage, _) = camp();
+    let mut stage = camp();
     stage.says("bob", "[color=ff0000]red[/color]");
     let has_colour = |stage: &Stage| {
-        stage.picture.0.content.iter().any(|cell| (cell.fg, cell.bg) != (Color::Reset, Color::Reset))
+        stage.picture.cells.content.iter().any(|cell| (cell.fg, cell.bg) != (Color::Reset, Color::Reset))
     };
     assert!(has_colour(&stage));
     stage.app.has_colours = false;
@@ -187,5 +141,5 @@ fn text_of_any_script_stays_text_and_in_its_pane() {
     stage.says("bob", &format!("e\u{301} 👩‍👩‍👧 🇳🇴 ❤️ z{} {}", "\u{301}".repeat(500), "x".repeat(70)));
     stage.types("e\u{301}日👍");
     compare(&stage, "scripts");
-    assert_eq!(stage.picture.1, Some(Position::new(" #camp> ".len() as u16 + 5, 19)));
+    assert_eq!(stage.picture.cursor, Some(Position::new(" #camp> ".len() as u16 + 5, 19)));
 }

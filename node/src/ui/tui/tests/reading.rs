@@ -1,10 +1,8 @@
-//! History, scrolling, and what counts as read.
+//! Scrolling, notices, and what counts as read.
 
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::Change;
-use crate::model::journal_record::FoundMessage;
 
 /// Returns the numbers of the old messages on the screen.
 fn numbers(stage: &Stage) -> Vec<usize> {
@@ -28,7 +26,7 @@ fn scrolling_passes_every_message_and_keeps_few() {
                 now[0] <= before[before.len() - 1] + 1 && before[0] <= now[now.len() - 1] + 1,
                 "{before:?} {now:?}"
             );
-            assert!(stage.app.state.current().messages.len() <= 601);
+            assert!(stage.app.state.viewport.items.len() <= 400);
         }
     }
 }
@@ -36,56 +34,72 @@ fn scrolling_passes_every_message_and_keeps_few() {
 #[test]
 fn new_messages_do_not_move_a_reader() {
     let mut stage = Stage::after(100);
+    let line = Item { key: Key::Line(1), at: Some(NOW), content: Content::System("dev left".to_owned()) };
+    stage.items().insert(84, line);
+    stage.settle();
+    for number in 0..1_000 {
+        stage.stores(group("camp"), "cleo", &format!("news {number}"));
+    }
+    stage.conversation(group("camp")).unread.count = 1_000;
+    let on_its_way = stage.next_update();
     stage.key(KeyCode::PageUp);
     let before = numbers(&stage);
-    (0..700).for_each(|number| _ = stage.says("cleo", &format!("news {number}")));
+    stage.paint(on_its_way);
     assert_eq!(numbers(&stage), before);
-    stage.shows("Esc 99+ new below");
+    stage.settle();
+    assert_eq!(numbers(&stage), before);
+    stage.shows("Esc 999+ new below");
+
+    assert_eq!(stage.app.state.viewport.anchor.unwrap().key, stage.items().remove(84).key);
+    stage.settle();
+    assert_eq!(numbers(&stage).last(), before.last());
     stage.key(KeyCode::Escape);
-    stage.shows("news 699");
-    stage.lacks("99+");
+    stage.shows("news 999");
 }
 
 #[test]
-fn what_is_read_is_shared_with_the_node() {
+fn only_a_user_who_sees_the_end_reads() {
+    let mut stage = Stage::after(100);
+    for away in [Event::FocusOut, Event::Key(KeyCode::PageUp.into()), Event::Key(KeyCode::Function(3).into())]
+    {
+        stage.input(away);
+        assert!(!stage.is_watching);
+        stage.key(KeyCode::Escape);
+        assert!(stage.is_watching);
+    }
+    stage.types("!w ops\r");
+    assert!(stage.is_watching);
+    stage.resize(30, 8);
+    assert!(!stage.is_watching);
+}
+
+#[test]
+fn a_mention_rings_and_stands_out() {
     let mut stage = Stage::after(0);
-    let ids = ["one", "ann: two", "three"].map(|words| stage.says_in(group("ops"), "bob", text(words)));
+    stage.conversation(group("ops")).unread = Unread { count: 3, mentions: 1, first: None };
+    stage.hears(sample::delivery(sample::message("bob", "ann: look"), Order::Causal));
     stage.shows("#ops         @3");
     assert_eq!(stage.outputs, [Output::Bell]);
-    stage.hears(SessionEvent::Read { re: None, chat: group("ops"), id: ids[1] });
-    stage.shows("#ops          1");
-
-    stage.input(Event::FocusOut);
-    let id = stage.says("bob", "in the background");
-    stage.shows("#camp         1");
-    assert!(!stage.lines.iter().any(|line| matches!(line.command, Command::Read { .. })));
-    stage.input(Event::FocusIn);
-    stage.asked(|command| *command == Command::Read { chat: group("camp"), id });
 }
 
 #[test]
-fn a_start_shows_what_is_new_since_the_last_run() {
-    let mut stage = Stage::new(None, |stage, restored| {
-        let ids =
-            ["read", "unread"].map(|words| stage.stores(Chat::User(user("bob")), "bob", text(words)).id);
-        restored.read.insert(Chat::User(user("bob")), ids[0]);
-    });
-    stage.shows("bob          @1");
-    stage.ctrl('k');
-    stage.types("\r");
-    let screen = stage.screen();
-    let row = |words| screen.lines().position(|row| row.contains(words)).unwrap();
-    assert_eq!([row("  read") + 1, row("─ new ─") + 1], [row("─ new ─"), row("unread")]);
-}
-
-#[test]
-fn an_own_message_from_elsewhere_reads_nothing() {
-    let stage = Stage::new(None, |stage, restored| {
-        let id = stage.stores(Chat::User(user("bob")), "bob", text("unseen")).id;
-        stage.stores(Chat::User(user("bob")), "ann", text("with !p"));
-        restored.last_private.push((user("bob"), id));
-    });
-    stage.shows("bob          @1");
+fn news_passes_a_state_stands_and_both_can_be_read_again() {
+    let mut stage = Stage::after(0);
+    stage.scene.notices = vec![standing(1, None, "no tracker"), standing(2, Some(group("ops")), "alone")];
+    stage.is_told(Notice::AddressChanged { address: "192.0.2.9:7467".parse().unwrap() });
+    stage.shows("your address has changed");
+    stage.lacks("alone");
+    stage.app.state.now += 60_000_000;
+    stage.settle();
+    stage.shows("! no tracker");
+    stage.shows("F4 shows 1 more");
+    stage.key(KeyCode::Escape);
+    stage.types("!w ops\r");
+    stage.shows("! alone");
+    stage.lacks("no tracker");
+    stage.key(KeyCode::Function(4));
+    stage.shows("now   no tracker");
+    stage.shows("10:54 your address has changed");
 }
 
 #[test]
@@ -94,12 +108,7 @@ fn a_search_leads_to_the_message_among_its_neighbours() {
     stage.ctrl('f');
     stage.types("42");
     for _ in ["4", "42"] {
-        let messages =
-            vec![FoundMessage { chat: group("camp"), message: stage.stored[&group("camp")][41].clone() }];
-        stage.hears(SessionEvent::Found {
-            re: stage.asked(|it| matches!(it, Command::Find { .. })),
-            messages,
-        });
+        stage.hears(found(stage.asked(|it| matches!(it, Command::Find { .. })), group("camp"), 42));
     }
     assert_eq!(*stage.last_command(), Command::Find { words: vec!["42".to_owned()] });
     stage.types("\r");
@@ -108,33 +117,14 @@ fn a_search_leads_to_the_message_among_its_neighbours() {
     assert!([41, 42, 43].iter().all(|number| numbers(&stage).contains(number)));
 }
 
-#[test]
-fn a_withdrawal_that_overtakes_the_history_still_counts() {
-    let mut stage = Stage::new(Some(group("camp")), |stage, _| {
-        stage.stores(group("camp"), "bob", text("regretted"));
-        stage.is_slow = true;
-    });
-    let (answer, id) = (stage.reads().unwrap(), stage.stored[&group("camp")][0].id);
-    stage.hears(SessionEvent::Amended {
-        quote: crate::model::rows::Quote { key: crate::model::rows::Key::Unread, said: None },
-        chat: group("camp"),
-        id,
-        from: user("bob"),
-        change: Change::Unsend,
-    });
-    stage.hears(answer);
-    stage.shows("(withdrawn)");
-    stage.lacks("regretted");
-}
-
 #[derive(Clone, Debug)]
 enum Step {
     Key(KeyCode, Modifiers),
     Paste(String),
     Resize(u16, u16),
     Say(String, usize),
-    /// The node reads a part of the history, and its answer arrives after this many new messages.
-    Answer(usize),
+    /// The update that is on its way arrives, and the next one sets out.
+    Update,
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
@@ -163,7 +153,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         1 => "(.|\n){0,200}".prop_map(Step::Paste),
         1 => (30..130_u16, 8..30_u16).prop_map(|(columns, rows)| Step::Resize(columns, rows)),
         2 => ("(.|\n){1,100}", prop_oneof![Just(1), Just(250)]).prop_map(|(words, times)| Step::Say(words, times)),
-        3 => (0..3_usize).prop_map(Step::Answer),
+        3 => Just(Step::Update),
     ];
     prop::collection::vec(step, 60)
 }
@@ -173,33 +163,34 @@ proptest! {
 
     #[test]
     #[ignore = "long: scripts/release-check"]
-    fn whatever_happens_the_screen_has_a_part_of_the_history_without_gaps(steps in steps()) {
+    fn whatever_happens_the_screen_finds_back_to_the_end(steps in steps()) {
         let mut stage = Stage::after(400);
         stage.is_slow = true;
-        let say = |stage: &mut Stage, words: &str, times| {
-            // Nothing is drawn in a window without room.
-            let size = std::mem::take(&mut stage.size);
-            (0..times).for_each(|_| _ = stage.says("bob", words));
-            stage.resize(size.0, size.1);
-        };
+        let mut on_its_way = None;
         for step in steps {
             match step {
                 Step::Key(code, modifiers) => stage.input(Event::Key(KeyEvent::new(code, modifiers))),
                 Step::Paste(text) => stage.input(Event::Paste(text)),
                 Step::Resize(columns, rows) => stage.resize(columns, rows),
-                Step::Say(words, times) => say(&mut stage, &words, times),
-                Step::Answer(meanwhile) => {
-                    let answer = stage.reads();
-                    say(&mut stage, "meanwhile", meanwhile);
-                    answer.into_iter().for_each(|answer| stage.hears(answer));
+                Step::Say(words, times) => {
+                    for _ in 0..times {
+                        stage.stores(group("camp"), "bob", &words);
+                    }
+                    stage.app.note(words);
+                }
+                Step::Update => {
+                    stage.paint(on_its_way);
+                    on_its_way = stage.next_update();
                 }
             }
-            let talk = &stage.app.state.chats[&group("camp")];
-            let counts: Vec<u64> = talk.messages.iter().map(|entry| entry.id.count).collect();
-            prop_assert!(counts.windows(2).all(|pair| pair[1] == pair[0] + 1), "{counts:?}");
-            prop_assert!(talk.lacks_end || counts.last().is_none_or(|last| *last == stage.counts[&user("bob")]));
-            prop_assert!(stage.picture.1.is_none_or(|cursor| stage.picture.0.area.contains(cursor)));
+            prop_assert!(stage.picture.cursor.is_none_or(|cursor| stage.picture.cells.area.contains(cursor)));
         }
+        stage.paint(on_its_way);
+        stage.is_slow = false;
+        stage.app.switch(group("camp"));
+        stage.app.state.viewport.follow();
+        let last = stage.says("bob", "the end");
+        prop_assert!(stage.app.state.viewport.message(last).is_some());
     }
 }
 
@@ -209,10 +200,12 @@ fn the_header_counts_the_messages_below_a_long_list() {
     for number in 0..30 {
         stage.joins(&format!("team{number}"), &["ann"]);
     }
-    stage.says_in(group("ops"), "bob", text("in sight"));
+    stage.conversation(group("ops")).unread.count = 1;
+    stage.settle();
     stage.lacks("unread");
     for count in 1..=2 {
-        stage.says_in(Chat::User(user("bob")), "bob", text("psst"));
+        stage.conversation(Chat::User(user("bob"))).unread.count = count;
+        stage.settle();
         stage.shows(&format!(" {count} unread"));
     }
 }
@@ -227,23 +220,10 @@ fn every_row_of_a_wrapped_link_leads_to_its_whole_address() {
     links.sort_by_key(|link| link.area.y);
     for url in urls {
         let places = links.iter().filter(|link| *link.url == url).flat_map(|link| link.area.positions());
-        assert_eq!(places.map(|at| stage.picture.0[at].symbol()).collect::<String>(), url);
+        assert_eq!(places.map(|at| stage.picture.cells[at].symbol()).collect::<String>(), url);
     }
     stage.ctrl('k');
     assert_eq!(stage.app.areas.links, []);
-}
-
-#[test]
-fn a_quoted_file_keeps_its_name() {
-    let mut stage = Stage::after(0);
-    let offer = crate::model::FileOffer {
-        name: "_draft_ 2.txt".to_owned(),
-        bytes: 1,
-        hash: crate::model::FileHash([0; 32]),
-    };
-    let id = stage.says_in(group("camp"), "bob", Text::new(offer.encode()));
-    stage.says_in(group("camp"), "cleo", text("thanks").answering(id));
-    stage.shows("╭ bob: file: _draft_ 2.txt");
 }
 
 #[test]
@@ -257,25 +237,10 @@ fn a_visitor_is_shown_with_the_host() {
         is_verified: false,
         host: Some(user("bob")),
     }];
-    let re = stage.asked(|command| matches!(command, Command::Members { .. }));
-    let answer = |re| SessionEvent::Members { re, group: "camp".parse().unwrap(), members: members.clone() };
-    stage.hears(answer(re));
+    stage.scene.people[2].host = Some(user("bob"));
+    stage.settle();
     stage.shows("│   visitor of bob");
     stage.shows("· 1 visitor");
-    stage.hears(answer(Some(99)));
+    stage.hears(SessionEvent::Members { re: Some(99), group: "camp".parse().unwrap(), members });
     stage.shows("cleo, visitor of bob");
-}
-
-#[test]
-fn the_line_about_a_newcomer_gets_the_name_that_follows_it() {
-    let mut stage = Stage::after(0);
-    stage.hears(SessionEvent::View {
-        group: "camp".parse().unwrap(),
-        view: view(&["ann", "joe", "jo"]),
-        joined: vec![user("joe"), user("jo")],
-        left: Vec::new(),
-        cause: decury::endpoint::Cause::Join,
-    });
-    stage.hears(SessionEvent::Named { user: user("jo"), name: "Jô".parse().ok() });
-    stage.shows("joe, Jô joined #camp");
 }

@@ -1,0 +1,93 @@
+//! The banner above the conversation. It has the states that last, and for a while the news that no conversation keeps.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use ratatui::style::Stylize as _;
+use ratatui::text::Line;
+
+use super::state::State;
+use super::wrap::{rule, wrap};
+use crate::timeline::Standing;
+
+const NEWS_MAX: usize = 200;
+/// The microseconds after which news leaves the banner, and after which a user who types has seen it.
+const SHOWN_FOR: u64 = 20_000_000;
+const SEEN_AFTER: u64 = 2_000_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Notices {
+    /// The news with its time, the latest first.
+    news: VecDeque<(u64, String)>,
+    /// How much of it the user may not have seen.
+    unseen: usize,
+    /// The numbers of the standing notices that the user has hidden.
+    hidden: BTreeSet<u64>,
+}
+
+impl Notices {
+    pub(super) fn add(&mut self, now: u64, text: String) {
+        if self.news.front().is_some_and(|(_, last)| *last == text) {
+            self.news.pop_front();
+            self.unseen = self.unseen.saturating_sub(1);
+        }
+        self.news.push_front((now, text));
+        self.news.truncate(NEWS_MAX);
+        self.unseen = self.news.len().min(self.unseen + 1);
+    }
+
+    /// Notes that the user has entered a line.
+    pub(super) fn pass(&mut self, now: u64) {
+        self.unseen = self.news.range(..self.unseen).take_while(|(at, _)| now < at + SEEN_AFTER).count();
+    }
+
+    pub(super) fn hide(&mut self, state: &State) {
+        self.unseen = 0;
+        self.hidden.retain(|number| state.scene.notices.iter().any(|notice| notice.number == *number));
+        self.hidden.extend(standing(state).map(|notice| notice.number));
+    }
+
+    /// Returns at most `room` rows of notices, and a line that counts the others.
+    pub(super) fn banner(&self, state: &State, columns: usize, room: usize) -> Vec<Line<'static>> {
+        let lasting = standing(state).filter(|it| !self.hidden.contains(&it.number));
+        let lasting = lasting.map(|notice| format!("! {}", notice.text).yellow());
+        let is_fresh = |at| state.open.is_none() || state.now < at + SHOWN_FOR;
+        let fresh = self.news.range(..self.unseen).filter(|(at, _)| is_fresh(at));
+        let mut others = standing(state).count() + self.unseen;
+        let mut rows = Vec::new();
+        for words in lasting.chain(fresh.map(|(_, text)| format!("· {text}").into())) {
+            let its = wrap(&[words], columns, 2);
+            if room == 0 || (rows.len() + its.len() > room && !rows.is_empty()) {
+                break;
+            }
+            rows.splice(..0, its.into_iter().take(room));
+            others -= 1;
+        }
+        let keys = match (rows.is_empty(), others) {
+            (true, 0) => return rows,
+            (true, 1) => "F4 shows 1 notice".to_owned(),
+            (true, _) => format!("F4 shows {others} notices"),
+            (false, 0) => "Esc hides · F4 shows all".to_owned(),
+            (false, _) => format!("Esc hides · F4 shows {others} more"),
+        };
+        rows.push(rule(&keys, columns).dim());
+        rows
+    }
+
+    /// Returns all notices as one text, the latest first.
+    pub(super) fn listed(&self, state: &State) -> String {
+        let mut text = String::new();
+        for notice in state.scene.notices.iter().rev() {
+            text += &format!("now   {}\n", notice.text);
+        }
+        for (at, news) in &self.news {
+            text += &format!("{} {}\n", state.local(*at).strftime("%H:%M"), news.replace('\n', "\n      "));
+        }
+        if text.is_empty() { "There are no notices.".to_owned() } else { text }
+    }
+}
+
+/// Returns the standing notices, the latest first, except knocks and those of another conversation.
+fn standing(state: &State) -> impl Iterator<Item = &Standing> {
+    let is_here = |chat| state.open == Some(chat) || state.conversation(chat).is_none();
+    state.scene.notices.iter().rev().filter(move |it| it.knock.is_none() && it.chat.is_none_or(is_here))
+}
