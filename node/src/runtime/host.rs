@@ -1,12 +1,12 @@
 //! What only the user who has started the program has: input and output, signals, trackers and visitors.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
@@ -57,8 +57,6 @@ pub(super) struct Host {
     pub(super) pages: Pages,
     /// The address of the UDP socket, at which visitors reach this node.
     pub(super) bound: SocketAddr,
-    /// The groups to which visitors have invitations.
-    pub(super) groups: BTreeSet<GroupName>,
     /// The user, and the data directory.
     pub(super) recall: Option<(UserName, PathBuf)>,
     pub(super) own_tracker: OwnTracker,
@@ -226,11 +224,7 @@ impl Host {
         }
         match event {
             SessionEvent::Bye { why, .. } => *why = self.why.take(),
-            SessionEvent::Joined { group, .. } => {
-                self.groups.insert(*group);
-                self.invite_visitors(node);
-            }
-            SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
+            SessionEvent::Joined { .. } => self.invite_visitors(node),
             SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 self.bound = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), node.network.port());
                 self.invite_visitors(node);
@@ -247,7 +241,8 @@ impl Host {
     }
 
     fn invite_visitors(&mut self, node: &MainLoop) {
-        for invitation in self.groups.iter().filter_map(|&group| node.session.invitation(group)) {
+        let groups = node.session.endpoint().groups();
+        for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
             self.pages.invite(guest::local_invitation(invitation, self.bound));
         }
     }

@@ -1,6 +1,6 @@
 //! Opens everything that a node needs, in the order in which a failure costs least.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -117,7 +117,6 @@ fn start(
         taken_terminal,
         pages,
         bound,
-        groups: BTreeSet::new(),
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,

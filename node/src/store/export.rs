@@ -1,9 +1,9 @@
 //! Writes a conversation's messages to a new file, one by one. The file gets its name only when it is complete.
 
-use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use decury_cli::platform::files::rename_to_new;
 use decury_cli::{private_file, typed_path};
 
 use super::shiviz::ShivizLog;
@@ -41,8 +41,13 @@ fn write(
     request: &ExportRequest,
     read: impl FnOnce(Add<'_>) -> io::Result<()>,
 ) -> io::Result<usize> {
-    must_be_new(path)?;
-    let (draft, file) = Draft::beside(path)?;
+    if path.symlink_metadata().is_ok() {
+        return Err(ErrorKind::AlreadyExists.into());
+    }
+    let directory = path.parent().unwrap_or(path);
+    let draft =
+        tempfile::Builder::new().prefix(".decury-export-").make_in(directory, private_file::create_new)?;
+    let (file, draft) = draft.into_parts();
     let (output, count) = if request.format == ExportFormat::Shiviz {
         let mut log = ShivizLog::new(BufWriter::new(file))?;
         read(&mut |message| log.add(&message))?;
@@ -53,34 +58,14 @@ fn write(
         transcript.finish()?
     };
     output.into_inner()?.sync_all()?;
-    // Unlike a new name, a link replaces no file that has appeared meanwhile. Some file systems have no links.
-    fs::hard_link(&draft.0, path).or_else(|_| must_be_new(path).and_then(|()| fs::rename(&draft.0, path)))?;
+    rename_to_new(&draft, path)?;
     Ok(count)
-}
-
-fn must_be_new(path: &Path) -> io::Result<()> {
-    if path.symlink_metadata().is_ok() { Err(ErrorKind::AlreadyExists.into()) } else { Ok(()) }
-}
-
-/// A temporary name, which is removed with this value.
-struct Draft(PathBuf);
-
-impl Draft {
-    fn beside(path: &Path) -> io::Result<(Draft, File)> {
-        let number = decury::io::random_u64().map_err(io::Error::other)?;
-        let path = path.with_file_name(format!(".decury-export-{number:016x}"));
-        private_file::create_new(&path).map(|file| (Draft(path), file))
-    }
-}
-
-impl Drop for Draft {
-    fn drop(&mut self) {
-        _ = fs::remove_file(&self.0);
-    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::user_files::ScratchDir;
 

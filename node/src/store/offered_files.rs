@@ -2,8 +2,8 @@
 
 use rusqlite::{Connection, Error, Row, params};
 
-use super::row::{chat, number, parsed};
-use crate::model::{Chat, FileHash, FileOffer, FileReport, FileState};
+use super::row::{chat, chat_key, number, parsed};
+use crate::model::{FileHash, FileOffer, FileReport, FileState};
 
 /// The states in the order of their numbers in the table.
 const STATES: [FileState; 5] =
@@ -11,10 +11,7 @@ const STATES: [FileState; 5] =
 
 /// Stores the state of a file.
 pub(super) fn put(connection: &Connection, file: &FileReport) -> Result<(), Error> {
-    let (kind, to) = match &file.to {
-        Chat::Group(group) => (0, group.as_str()),
-        Chat::User(user) => (1, user.as_str()),
-    };
+    let (kind, to) = chat_key(&file.to);
     let FileReport { offer: FileOffer { name, bytes, hash }, .. } = file;
     let state = STATES.iter().position(|state| *state == file.state).unwrap_or_default() as i64;
     let path = file.path.as_ref().and_then(|path| path.to_str());

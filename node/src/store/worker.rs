@@ -146,8 +146,8 @@ impl Worker {
 
     /// Continues without writing, so that no other part waits for the disk.
     ///
-    /// If too many tasks wait, the oldest messages of groups are
-    /// dropped. Private messages are not: their senders get no receipt before they are saved, and so stop in time.
+    /// If too many tasks wait, the oldest messages of groups are dropped. Private messages are not: their senders get
+    /// no receipt before they are saved, and so stop in time.
     fn hold(&mut self) {
         self.answer_unsaved();
         self.reply(StoreReply::Waiting(self.database.records + self.waiting.len() as u64));
