@@ -77,6 +77,8 @@ fn groups_outgrow_their_tables() {
 
 #[test]
 fn a_seed_replays_exactly() {
+    let [a, b] = [people::run(2, false), people::run(2, false)];
+    assert_eq!((a.0.fingerprint, a.1), (b.0.fingerprint, b.1));
     for seed in [3, 17, 2024] {
         let plan = Plan::from_seed(seed);
         let (a, b) = (run::run(&plan), run::run(&plan));
