@@ -1,7 +1,5 @@
 //! Notices about the user's account at the tracker.
 
-use std::fmt;
-
 use decury::base::id::{GroupName, UserName};
 
 use super::person::Names;
@@ -80,81 +78,65 @@ impl AccountNotice {
         }
     }
 
-    /// Returns the number of letters that the notice is about.
-    pub fn count(self) -> Option<u32> {
-        if let AccountNotice::Mailbox { count } = self { Some(count) } else { None }
-    }
-
-    /// Returns the group that the notice concerns.
-    pub fn group(self) -> Option<GroupName> {
-        if let AccountNotice::Keep { group, .. } | AccountNotice::KeepFull { group, .. } = self {
-            Some(group)
-        } else {
-            None
-        }
-    }
-
-    /// Returns the user that the notice concerns.
-    pub fn user(self) -> Option<UserName> {
+    /// Returns the group and the user that the notice concerns.
+    pub(super) fn about(self) -> (Option<GroupName>, Option<UserName>) {
         match self {
             AccountNotice::NotStored { user }
             | AccountNotice::DeletionAsked { user }
             | AccountNotice::LetterMissing { user }
             | AccountNotice::LetterDelayed { user }
             | AccountNotice::MessageWaits { user }
-            | AccountNotice::KeepFull { user, .. }
-            | AccountNotice::Deleted { user } => Some(user),
-            AccountNotice::Mailbox { .. } | AccountNotice::GroupLettersWait | AccountNotice::Keep { .. } => {
-                None
-            }
+            | AccountNotice::Deleted { user } => (None, Some(user)),
+            AccountNotice::Keep { group, .. } => (Some(group), None),
+            AccountNotice::KeepFull { group, user } => (Some(group), Some(user)),
+            AccountNotice::Mailbox { .. } | AccountNotice::GroupLettersWait => (None, None),
         }
     }
-}
 
-impl AccountNotice {
-    pub(super) fn write(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
+    pub(super) fn worded(&self, names: &Names) -> String {
         match self {
-            AccountNotice::NotStored { user } => write!(
-                f,
-                "the tracker cannot save your account now, so the name {user} is yours only while you are signed in"
+            AccountNotice::NotStored { user } => format!(
+                "the tracker cannot save your account now, so the name {user} is yours only while you are \
+                 signed in"
             ),
-            AccountNotice::DeletionAsked { user } => write!(
-                f,
-                "this deletes your account at the tracker and ends the program; what is on this computer stays. To go \
-                 ahead, type !delete {user} {user}"
+            AccountNotice::DeletionAsked { user } => format!(
+                "this deletes your account at the tracker and ends the program; what is on this computer \
+                 stays. To go ahead, type !delete {user} {user}"
             ),
-            AccountNotice::Mailbox { .. } => f.write_str("messages came while you were away"),
-            AccountNotice::LetterMissing { user } => write!(
-                f,
-                "the tracker has lost a message from {who}; it comes with the later ones when {who} is back", who = names.of(*user)
-            ),
-            AccountNotice::LetterDelayed { user } => write!(
-                f,
-                "the tracker cannot save your message to {who} now; it waits on this computer and will be sent later", who = names.of(*user)
-            ),
-            AccountNotice::MessageWaits { user } => {
-                write!(f, "{who} is out of reach; your message waits on this computer until {who} is back", who = names.of(*user))
-            }
-            AccountNotice::GroupLettersWait => f.write_str(
-                "your mailbox has messages of a group that you joined on another computer; join it here to read them",
-            ),
-            AccountNotice::Keep { group, is_on: true } => write!(
-                f,
-                "members who use your tracker store what is said in #{group} for you while you are away; only you can read it"
-            ),
-            AccountNotice::Keep { group, is_on: false } => {
-                write!(f, "what is said in #{group} is no longer stored for you while you are away")
-            }
-            AccountNotice::KeepFull { group, user } => write!(
-                f,
-                "too many members of #{group} use !keep; nothing more is stored for {who}, who has been away longest, \
-                 until {who} is back",
+            AccountNotice::Mailbox { .. } => "messages came while you were away".to_owned(),
+            AccountNotice::LetterMissing { user } => format!(
+                "the tracker has lost a message from {who}; it comes with the later ones when {who} is back",
                 who = names.of(*user)
             ),
-            AccountNotice::Deleted { user } => write!(
-                f,
-                "your account is deleted; the name {user} stays reserved for you for 30 days, and the next start \
-                 creates the account again"
+            AccountNotice::LetterDelayed { user } => format!(
+                "the tracker cannot save your message to {} now; it waits on this computer and will be \
+                 sent later",
+                names.of(*user)
+            ),
+            AccountNotice::MessageWaits { user } => format!(
+                "{who} is out of reach; your message waits on this computer until {who} is back",
+                who = names.of(*user)
+            ),
+            AccountNotice::GroupLettersWait => {
+                "your mailbox has messages of a group that you joined on another computer; join it here to \
+                 read them"
+                    .to_owned()
+            }
+            AccountNotice::Keep { group, is_on: true } => format!(
+                "members who use your tracker store what is said in #{group} for you while you are away; \
+                 only you can read it"
+            ),
+            AccountNotice::Keep { group, is_on: false } => {
+                format!("what is said in #{group} is no longer stored for you while you are away")
+            }
+            AccountNotice::KeepFull { group, user } => format!(
+                "too many members of #{group} use !keep; nothing more is stored for {who}, who has been \
+                 away longest, until {who} is back",
+                who = names.of(*user)
+            ),
+            AccountNotice::Deleted { user } => format!(
+                "your account is deleted; the name {user} stays reserved for you for 30 days, and the next \
+                 start creates the account again"
             ),
         }
     }

@@ -306,7 +306,7 @@ impl Notice {
     /// Returns the number of messages that the notice is about, if that is a part of it.
     pub fn count(&self) -> Option<u32> {
         match self {
-            Notice::Account(account) => account.count(),
+            Notice::Account(AccountNotice::Mailbox { count }) => Some(*count),
             Notice::Exported { count, .. } => u32::try_from(*count).ok(),
             _ => None,
         }
@@ -329,35 +329,9 @@ impl Notice {
             | Notice::InvitationPending { group }
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
-            Notice::Account(account) => account.group(),
+            Notice::Account(account) => account.about().0,
             Notice::People(ref people) => people.about().0,
-            Notice::TrackerLost
-            | Notice::TrackerBack { .. }
-            | Notice::TrackerFull { .. }
-            | Notice::TrackerOutdated
-            | Notice::AddressChanged { .. }
-            | Notice::AddressLost { .. }
-            | Notice::PeerTried { .. }
-            | Notice::NotFound { .. }
-            | Notice::PeerMet { .. }
-            | Notice::PeerSilent { .. }
-            | Notice::NoLocalPeers { .. }
-            | Notice::Firewall { .. }
-            | Notice::Stranger { .. }
-            | Notice::NameTaken { .. }
-            | Notice::SignedInElsewhere
-            | Notice::KeyChanged { .. }
-            | Notice::VerifyCode { .. }
-            | Notice::Verified { .. }
-            | Notice::StoreTrouble { .. }
-            | Notice::StoreBack { .. }
-            | Notice::Away { .. }
-            | Notice::Settled
-            | Notice::Exported { .. }
-            | Notice::HistoryExcess(_)
-            | Notice::Progress { .. }
-            | Notice::Alerts { .. }
-            | Notice::Outbox { .. } => None,
+            _ => None,
         }
     }
 
@@ -375,7 +349,7 @@ impl Notice {
             | Notice::VerifyCode { user, .. }
             | Notice::Verified { user }
             | Notice::Outbox { user, .. } => Some(*user),
-            Notice::Account(account) => account.user(),
+            Notice::Account(account) => account.about().1,
             Notice::People(people) => people.about().1,
             _ => None,
         }

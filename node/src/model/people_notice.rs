@@ -1,6 +1,5 @@
 //! Notices about people: names, blocks, removals and visitors.
 
-use std::fmt;
 use std::net::IpAddr;
 
 use decury::base::id::{GroupName, UserName};
@@ -88,9 +87,10 @@ impl PeopleNotice {
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
-            NotCarriedOver(group) => (Some(group), None),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
-            NewKey(group, _) | Secured(group, _) | CharterFull(group) => (Some(group), None),
+            NewKey(group, _) | Secured(group, _) | CharterFull(group) | NotCarriedOver(group) => {
+                (Some(group), None)
+            }
             Removed(group, user)
             | Expelled(group, user)
             | Admin(group, user)
@@ -112,104 +112,79 @@ fn listed(users: &[UserName], names: &Names) -> String {
 }
 
 impl PeopleNotice {
-    pub(super) fn write(&self, f: &mut fmt::Formatter<'_>, names: &Names) -> fmt::Result {
+    pub(super) fn worded(&self, names: &Names) -> String {
         match self {
-            PeopleNotice::Nick(None, _) => write!(f, "others now see your login name"),
-            PeopleNotice::Nick(Some(name), false) => write!(f, "others now see you as {name}"),
+            PeopleNotice::Nick(None, _) => "others now see your login name".to_owned(),
+            PeopleNotice::Nick(Some(name), false) => format!("others now see you as {name}"),
             PeopleNotice::Nick(Some(name), true) => {
-                write!(f, "{name} looks like another user's name, so your login name is shown beside it")
+                format!("{name} looks like another user's name, so your login name is shown beside it")
             }
-            PeopleNotice::Blocked(user, true) => {
-                write!(
-                    f,
-                    "{who} is blocked: you see no messages or files from this user until !unblock {user}",
-                    who = names.of(*user)
-                )
-            }
-            PeopleNotice::Blocked(user, false) => {
-                write!(f, "{who} is no longer blocked", who = names.of(*user))
-            }
-            PeopleNotice::Removed(group, user) => {
-                write!(
-                    f,
-                    "{who} has been removed from #{group}; earlier invitations no longer work",
-                    who = names.of(*user)
-                )
-            }
-            PeopleNotice::Expelled(group, _) => write!(f, "you have been removed from #{group}"),
+            PeopleNotice::Blocked(user, true) => format!(
+                "{} is blocked: you see no messages or files from this user until !unblock {user}",
+                names.of(*user)
+            ),
+            PeopleNotice::Blocked(user, false) => format!("{} is no longer blocked", names.of(*user)),
+            PeopleNotice::Removed(group, user) => format!(
+                "{} has been removed from #{group}; earlier invitations no longer work",
+                names.of(*user)
+            ),
+            PeopleNotice::Expelled(group, _) => format!("you have been removed from #{group}"),
             PeopleNotice::NewKey(group, users) => {
-                write!(f, "the new key of #{group} goes to {}", listed(users, names))
+                format!("the new key of #{group} goes to {}", listed(users, names))
             }
             PeopleNotice::Admin(group, user) => {
-                write!(f, "{who} may remove members from #{group}", who = names.of(*user))
+                format!("{} may remove members from #{group}", names.of(*user))
             }
-            PeopleNotice::Secured(group, users) => {
-                write!(
-                    f,
-                    "#{group} is now your secret group; a private invitation goes to {}",
-                    listed(users, names)
-                )
-            }
-            PeopleNotice::Knock(group, user, name) => {
-                write!(f, "{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
-            }
-            PeopleNotice::KnockAgain(group, user, name, seat) => write!(
-                f,
-                "{name} wants to join #{group}, and has the name of your visitor {seat}. If it is the same person, \
-                 !admit {seat} gives the seat back, with its groups and private messages; otherwise answer with \
-                 !admit {user} or !deny {user}"
+            PeopleNotice::Secured(group, users) => format!(
+                "#{group} is now your secret group; a private invitation goes to {}",
+                listed(users, names)
             ),
-            PeopleNotice::PageAddress(Some(ip)) => write!(
-                f,
-                "phones now reach this computer at {ip}, and must scan a new code; !visitors on or !link shows it"
+            PeopleNotice::Knock(group, user, name) => {
+                format!("{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
+            }
+            PeopleNotice::KnockAgain(group, user, name, seat) => format!(
+                "{name} wants to join #{group}, and has the name of your visitor {seat}. If it is the same \
+                 person, !admit {seat} gives the seat back, with its groups and private messages; otherwise \
+                 answer with !admit {user} or !deny {user}"
+            ),
+            PeopleNotice::PageAddress(Some(ip)) => format!(
+                "phones now reach this computer at {ip}, and must scan a new code; !visitors on or !link \
+                 shows it"
             ),
             PeopleNotice::PageAddress(None) => {
-                write!(f, "this computer is in no network, so no phone can reach it")
+                "this computer is in no network, so no phone can reach it".to_owned()
             }
-            PeopleNotice::FilesDeleted(count) => write!(
-                f,
-                "your files have filled their 1 GiB at the host, so the oldest were deleted there ({count}); members \
-                 who have them keep them"
+            PeopleNotice::FilesDeleted(count) => format!(
+                "your files have filled their 1 GiB at the host, so the oldest were deleted there \
+                 ({count}); members who have them keep them"
             ),
-            PeopleNotice::Admitted(group, user) => {
-                write!(f, "{who} is your visitor in #{group}", who = names.of(*user))
-            }
+            PeopleNotice::Admitted(group, user) => format!("{} is your visitor in #{group}", names.of(*user)),
             PeopleNotice::Denied(group, user) => {
-                write!(f, "{who} has no access to #{group} through you", who = names.of(*user))
+                format!("{} has no access to #{group} through you", names.of(*user))
             }
-            PeopleNotice::Visitor { group, user, host } => write!(
-                f,
-                "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can read #{group}",
+            PeopleNotice::Visitor { group, user, host } => format!(
+                "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can \
+                 read #{group}",
                 who = names.of(*user),
                 host = names.of(*host)
             ),
-            PeopleNotice::NotCarriedOver(group) => write!(
-                f,
-                "this invitation may lead to other people, so they do not get what you wrote in #{group} while you \
-                 waited; send it again if it is for them"
+            PeopleNotice::NotCarriedOver(group) => format!(
+                "this invitation may lead to other people, so they do not get what you wrote in #{group} \
+                 while you waited; send it again if it is for them"
             ),
-            PeopleNotice::KeysFull(user) => write!(
-                f,
-                "you know too many users for the key of {user} to be remembered, so another could take that name \
-                 unnoticed; !verify {user} keeps it"
+            PeopleNotice::KeysFull(user) => format!(
+                "you know too many users for the key of {user} to be remembered, so another could take \
+                 that name unnoticed; !verify {user} keeps it"
             ),
-            PeopleNotice::RosterFull(group, user) => write!(
-                f,
-                "#{group} remembers {ROSTER_MAX} users, and {who} has been away longest; after the next removal, \
-                 {who} may need a new invitation",
+            PeopleNotice::RosterFull(group, user) => format!(
+                "#{group} remembers {ROSTER_MAX} users, and {who} has been away longest; after the next \
+                 removal, {who} may need a new invitation",
                 who = names.of(*user)
             ),
-            PeopleNotice::CharterFull(group) => write!(
-                f,
-                "#{group} has no room for all removals that its admins have made, so some do not count here; its \
-                 founder can renew it with !secret"
+            PeopleNotice::CharterFull(group) => format!(
+                "#{group} has no room for all removals that its admins have made, so some do not count \
+                 here; its founder can renew it with !secret"
             ),
         }
-    }
-}
-
-impl fmt::Display for PeopleNotice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write(f, &Names::default())
     }
 }
