@@ -208,6 +208,7 @@ impl Core {
     pub(crate) fn emit_at_once(&mut self, event: SessionEvent) {
         let waits = |next: &(u64, SessionEvent)| !self.journal.is_released(next.0);
         let place = self.events.iter().position(waits).unwrap_or(self.events.len());
+        self.timeline.handle_event(&event);
         self.events.insert(place, (0, event));
     }
 

@@ -77,7 +77,7 @@ impl Part for Progress {
 impl WatchedMessage {
     /// Reports what has changed. Returns whether more may follow.
     fn look(&mut self, core: &mut Core, keeper: &Keeper) -> bool {
-        // A message from before the last change of members is everywhere, and has no states any more.
+        // A message from before the last change of members has no states any more, whoever still lacks it.
         let states = spread(core, keeper, self.group, self.id);
         for &(by, state) in states.iter().filter(|state| !self.reported.contains(state)) {
             core.emit(SessionEvent::Progress { group: self.group, id: self.id, by, state });

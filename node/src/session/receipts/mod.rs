@@ -13,6 +13,7 @@ use decury::endpoint::{Message, ViewInfo};
 use decury::machine::Wakeup;
 
 use crate::model::Chat;
+use crate::model::payload::group_codec;
 use crate::model::rows::{MessageRange, Placement, Receipt};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
@@ -68,7 +69,7 @@ impl Receipts {
         now: Instant,
         message: &Message,
     ) -> Placement {
-        let &Message { group, id, from, .. } = message;
+        let &Message { group, id, from, ref payload, .. } = message;
         let Some(view) = self.views.get_mut(&group).filter(|_| !message.caught_up) else {
             return Placement::default();
         };
@@ -81,7 +82,9 @@ impl Receipts {
             view.written.get_or_insert(MessageRange::of(id)).last = id.count;
             self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
         }
-        let is_first_of_view = !std::mem::replace(&mut view.has_message, true);
+        // Reactions and the like are not drawn as messages, so they cannot carry the mark.
+        let is_drawn = group_codec::is_line(payload) && group_codec::subscription(payload).is_none();
+        let is_first_of_view = is_drawn && !std::mem::replace(&mut view.has_message, true);
         Placement { is_first_of_view, is_doubtful: message.uniform == Some(false) }
     }
 

@@ -4,7 +4,7 @@ use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, stop};
 use super::*;
 use crate::model::rows::{Key, Position, Receipt};
 use crate::model::{Change, PeopleCommand, Response};
-use crate::timeline::{Content, Delivery, Item, Request, Scene};
+use crate::timeline::{Content, Delivery, Flag, Item, Request, Scene};
 
 fn end_of(chat: &str, reach: usize) -> Position {
     Position { chat: chat.to_owned().try_into().unwrap(), around: None, reach }
@@ -16,14 +16,19 @@ fn show(world: &mut SessionWorld, node: usize, requests: &[Request]) -> Scene {
     for &request in requests {
         world.nodes[node].session.handle_request(world.now, 0, request);
     }
+    follow(world, node, &mut scene);
+    world.nodes[node].session.handle_request(world.now, 0, Request::Close);
+    scene
+}
+
+/// Applies updates until there are no more.
+fn follow(world: &mut SessionWorld, node: usize, scene: &mut Scene) {
     loop {
         world.nodes[node].session.handle_request(world.now, 0, Request::Next);
         world.pass(SECOND);
         let Some((_, update)) = world.nodes[node].session.poll_update() else { break };
         scene.apply(update);
     }
-    world.nodes[node].session.handle_request(world.now, 0, Request::Close);
-    scene
 }
 
 fn open(world: &mut SessionWorld, node: usize, chat: &str) -> Scene {
@@ -115,6 +120,36 @@ fn unread_messages_count_until_they_are_withdrawn_or_watched() {
     let watched = show(&mut world, ANN, &[Request::Open(Some(end_of("#camp", 9))), Request::Watch(true)]);
     assert_eq!(last_words(&watched), ["new", "bob: 1", "bob: (withdrawn)", "bob: ann?"]);
     assert_eq!(show(&mut world, ANN, &[]).conversations[0].unread.count, 0);
+}
+
+#[test]
+fn writing_in_a_group_removes_its_unread_marker() {
+    let mut world = camp();
+    write(&mut world, BOB, 1);
+    for request in [Request::Open(Some(end_of("#camp", 9))), Request::Watch(true)] {
+        world.nodes[ANN].session.handle_request(world.now, 0, request);
+    }
+    let mut scene = Scene::default();
+    follow(&mut world, ANN, &mut scene);
+    assert_eq!(last_words(&scene), ["new", "bob: 1"]);
+    write(&mut world, ANN, 1);
+    follow(&mut world, ANN, &mut scene);
+    assert_eq!(last_words(&scene), ["bob: 1", "ann: 1"]);
+    assert!(scene.items.iter().all(|item| item.key != Key::Unread));
+}
+
+#[test]
+fn a_view_that_begins_with_a_reaction_is_marked_at_its_first_text() {
+    let mut world = camp();
+    write(&mut world, ANN, 1);
+    stop(&mut world, CID);
+    let response = Response::Amend(Change::React("👍".parse().ok()));
+    ask(&mut world, ANN, PeopleCommand::Respond { chat: None, message: None, response });
+    write(&mut world, ANN, 2);
+    let scene = open(&mut world, ANN, "#camp");
+    let messages = scene.items.iter().filter_map(Item::message);
+    let marked: Vec<bool> = messages.map(|message| message.flags.contains(&Flag::FirstOfView)).collect();
+    assert_eq!(marked, [true, true, false]);
 }
 
 #[test]
