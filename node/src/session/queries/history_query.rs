@@ -6,8 +6,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 
 use crate::model::journal_record::{
-    ExportRequest, FoundMessage, HISTORY_QUERY_MAX, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery,
-    StoreTrouble,
+    ExportRequest, FoundMessage, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery, StoreTrouble,
 };
 use crate::model::{Chat, ErrorCode, HistoryPart, JournalRecord, Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Part};
@@ -58,7 +57,7 @@ impl HistoryQueries {
         self.queries.push_back(PendingQuery { re, chats: chats.clone() });
         core.journal.request(StoreTask::Query(HistoryQuery {
             chats,
-            last: last.min(HISTORY_QUERY_MAX),
+            last,
             part,
             hidden: core.people.blocked(),
         }));
@@ -145,24 +144,6 @@ impl Part for HistoryQueries {
             core.abandoned(query.re);
         }
     }
-}
-
-/// Returns the conversations of a request, by default the current group. Rejects the line if there is none.
-pub(crate) fn chats_or_current(
-    core: &mut Core,
-    re: Option<u64>,
-    mut chats: Vec<Chat>,
-    current: Option<Chat>,
-) -> Option<Vec<Chat>> {
-    if chats.is_empty() {
-        let Some(chat) = current else {
-            let text = "no current group; use !h GROUP or !h USER";
-            core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
-            return None;
-        };
-        chats.push(chat);
-    }
-    Some(chats)
 }
 
 pub(super) fn unreadable(core: &mut Core, re: Option<u64>, trouble: StoreTrouble) {

@@ -15,7 +15,6 @@ use crate::model::{
 };
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
-use crate::session::queries::history_query::chats_or_current;
 use crate::session::queries::list_requests::UserSearch;
 use crate::session::queries::progress;
 use crate::session::{Session, groups};
@@ -74,7 +73,7 @@ impl Session {
         self.core.timeline.handle_command();
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
-            self.waiting.defer(&mut self.core, WaitingLine::Again(request));
+            self.postpone(re, request.command);
         } else {
             self.route(now, request);
         }
@@ -115,7 +114,7 @@ impl Session {
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
-            Command::Export { chat, format, path } => self.begin_export(re, chat, format, path),
+            Command::Export { chat, format, path } => self.export(re, chat, format, path),
             Command::SendFile { chats, path } => {
                 self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
             }
@@ -165,6 +164,11 @@ impl Session {
         self.has_room() && !self.waiting.awaits_room(|group| self.groups.is_member(group))
     }
 
+    /// Lets a line wait, to be executed anew.
+    pub(super) fn postpone(&mut self, re: Option<u64>, command: Command) {
+        self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
+    }
+
     /// Executes a line that has waited. It may have to wait again.
     pub(super) fn retry(&mut self, now: Instant, line: WaitingLine) {
         match line {
@@ -172,9 +176,6 @@ impl Session {
                 self.act_on(now, re, Some(group), action)
             }
             WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
-            WaitingLine::History { re, chats, last, part } => self.query_history(re, chats, last, part),
-            WaitingLine::Search { re, words } => self.search(re, words),
-            WaitingLine::Export { re, request } => self.export(re, request),
             WaitingLine::Again(line) => self.execute(now, line),
         }
     }
@@ -259,8 +260,7 @@ impl Session {
                 self.core.notice(None, Notice::People(PeopleNotice::NotCarriedOver(group)));
                 self.groups.leave_on_request(&mut self.core, now, None, group);
             }
-            let command = Command::Accept { invitation: Box::new(invitation.clone()) };
-            self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
+            self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
         }
         self.groups.choose(&mut self.core, re, group);
     }
@@ -268,12 +268,16 @@ impl Session {
     /// Requests earlier messages, by default those of the current group.
     ///
     /// The answer includes everything that the user typed there before, so the request may have to wait for it.
-    fn query_history(&mut self, re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart) {
-        let Some(chats) = chats_or_current(&mut self.core, re, chats, self.groups.current_chat()) else {
-            return;
-        };
+    fn query_history(&mut self, re: Option<u64>, mut chats: Vec<Chat>, last: usize, part: HistoryPart) {
+        if chats.is_empty() {
+            let Some(current) = self.groups.current_chat() else {
+                let text = "no current group; use !h GROUP or !h USER";
+                return self.core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
+            };
+            chats.push(current);
+        }
         if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
-            return self.waiting.defer(&mut self.core, WaitingLine::History { re, chats, last, part });
+            return self.postpone(re, Command::History { chats, last, part });
         }
         self.history.query(&mut self.core, re, chats, last, part);
     }
@@ -284,32 +288,30 @@ impl Session {
     fn search(&mut self, re: Option<u64>, words: Vec<String>) {
         let is_behind = self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
         if is_behind || !self.history.has_room() {
-            return self.waiting.defer(&mut self.core, WaitingLine::Search { re, words });
+            return self.postpone(re, Command::Find { words });
         }
         self.history.search(&mut self.core, re, words);
     }
 
     /// Exports a conversation, by default the current one.
-    fn begin_export(&mut self, re: Option<u64>, chat: Option<Chat>, format: ExportFormat, path: PathBuf) {
+    ///
+    /// This waits until this node is in its group and the user's earlier lines are delivered.
+    fn export(&mut self, re: Option<u64>, chat: Option<Chat>, format: ExportFormat, path: PathBuf) {
         let chat = chat.or(self.groups.current_chat());
         let Some(chat) = chat.or_else(|| self.groups.target(&mut self.core, re, None).map(Chat::Group))
         else {
             return;
         };
-        let (names, hidden) = (self.core.people.names().clone(), self.core.people.blocked());
-        self.export(re, ExportRequest { chat, format, names, hidden, path });
-    }
-
-    /// Writes a conversation to a file, once this node is in its group and the user's earlier lines are delivered.
-    fn export(&mut self, re: Option<u64>, request: ExportRequest) {
         let is_joining = |group| !self.groups.is_member(group) && self.groups.get(group).is_some();
-        let is_behind = matches!(request.chat, Chat::Group(group) if is_joining(group))
-            || self.is_history_behind(request.chat)
+        let is_behind = matches!(chat, Chat::Group(group) if is_joining(group))
+            || self.is_history_behind(chat)
             || !self.files.is_idle(&self.core);
         if is_behind || !self.history.has_room() {
-            return self.waiting.defer(&mut self.core, WaitingLine::Export { re, request });
+            return self.postpone(re, Command::Export { chat: Some(chat), format, path });
         }
-        self.history.export(&mut self.core, re, request);
+        let names = self.core.people.names().clone();
+        let hidden = self.core.people.blocked();
+        self.history.export(&mut self.core, re, ExportRequest { chat, format, names, hidden, path });
     }
 
     /// Whether a message that the user typed for this conversation is not in its history yet.

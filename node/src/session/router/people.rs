@@ -4,13 +4,13 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 
-use super::waiting_lines::{GroupAction, WaitingLine};
+use super::waiting_lines::GroupAction;
 use crate::model::journal_record::Lookup;
 use crate::model::payload::note::Note;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Chat, Command, DoorRequest, ErrorCode, InputLine, Management, MessageRef, Names, PeopleCommand, Response,
-    Review, SessionEvent,
+    Chat, Command, DoorRequest, ErrorCode, Management, MessageRef, Names, PeopleCommand, Response, Review,
+    SessionEvent,
 };
 use crate::session::Session;
 use crate::session::context::Part as _;
@@ -78,7 +78,7 @@ impl Session {
         };
         if is_behind || !self.responses.is_idle(&self.core) {
             let command = Command::People(PeopleCommand::Respond { chat, message: Some(message), response });
-            return self.waiting.defer(&mut self.core, WaitingLine::Again(InputLine { re, command }));
+            return self.postpone(re, command);
         }
         // `!re` keeps the codes that it has for groups.
         let missing = match (&response, current) {

@@ -8,9 +8,9 @@ use decury::base::time::Instant;
 use decury::endpoint::SendError;
 use decury::order::Order;
 
-use crate::model::journal_record::{ExportRequest, UnsentLine};
+use crate::model::journal_record::UnsentLine;
 use crate::model::payload::group_codec;
-use crate::model::{Chat, ErrorCode, HistoryPart, InputLine, JournalRecord, Management, SessionEvent};
+use crate::model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
 use crate::session::context::{Core, Part};
 use crate::session::groups::Groups;
 
@@ -79,10 +79,7 @@ impl WaitingLines {
         let waits_for_room = |line: &WaitingLine| match line {
             WaitingLine::Task(task) => is_member(task.group),
             WaitingLine::Private { .. } => true,
-            WaitingLine::History { .. }
-            | WaitingLine::Search { .. }
-            | WaitingLine::Export { .. }
-            | WaitingLine::Again(_) => false,
+            WaitingLine::Again(_) => false,
         };
         self.lines.iter().any(waits_for_room)
     }
@@ -187,13 +184,8 @@ pub(crate) enum WaitingLine {
     Task(GroupCommand),
     /// The line waits for room behind other private messages.
     Private { re: Option<u64>, to: UserName, text: Bytes },
-    /// The request waits until the user's own earlier messages are in the history.
-    History { re: Option<u64>, chats: Vec<Chat>, last: usize, part: HistoryPart },
-    /// The search waits until other requests are answered.
-    Search { re: Option<u64>, words: Vec<String> },
-    /// The export waits until the earlier lines are in the history.
-    Export { re: Option<u64>, request: ExportRequest },
-    /// The line waits for the end of another group of that name, or for the history that it refers to.
+    /// The line waits for the end of another group of that name, for earlier lines to be in the history, or for the
+    /// store to answer other requests.
     Again(InputLine),
 }
 
@@ -203,10 +195,7 @@ impl WaitingLine {
         match self {
             WaitingLine::Task(task) => task.re,
             WaitingLine::Again(line) => line.re,
-            WaitingLine::Private { re, .. }
-            | WaitingLine::History { re, .. }
-            | WaitingLine::Export { re, .. }
-            | WaitingLine::Search { re, .. } => *re,
+            WaitingLine::Private { re, .. } => *re,
         }
     }
 
@@ -233,7 +222,9 @@ impl WaitingLine {
     fn is_for(&self, group: GroupName) -> bool {
         match self {
             WaitingLine::Task(task) => task.group == group,
-            WaitingLine::Export { request, .. } => request.chat == Chat::Group(group),
+            WaitingLine::Again(InputLine { command: Command::Export { chat, .. }, .. }) => {
+                *chat == Some(Chat::Group(group))
+            }
             _ => false,
         }
     }
