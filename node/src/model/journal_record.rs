@@ -3,7 +3,6 @@
 //! The store processes its tasks in order. Any prefix of the records is a valid
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
@@ -16,11 +15,11 @@ use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury::order::Order;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
+use thiserror::Error;
 
 use super::chat::Chat;
 use super::file_offer::size;
 use super::file_report::FileReport;
-use super::fold::fold;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
 use super::person::Person;
@@ -333,7 +332,7 @@ pub struct ExportRequest {
 /// A search in all conversations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchQuery {
-    /// The words that a message must contain, [folded](fold).
+    /// The words that a message must contain, [folded](super::fold()).
     pub words: Vec<String>,
     /// The largest number of messages.
     pub last: usize,
@@ -348,28 +347,6 @@ pub struct FoundMessage {
     pub chat: Chat,
     /// The message.
     pub message: HistoryEntry,
-}
-
-impl SearchQuery {
-    /// Whether the text contains all words.
-    pub fn matches(&self, text: &Text) -> bool {
-        let folded = fold(&text.safe());
-        !text.is_withdrawn() && self.words.iter().all(|word| folded.contains(word.as_str()))
-    }
-
-    /// Returns as many of these messages as are wanted: the latest ones, oldest first.
-    ///
-    /// `found` has one conversation after the other, each in its order, which stays. Times only interleave different
-    /// conversations, since a clock can be wrong: a message counts as no newer than those that follow it.
-    pub fn latest(&self, found: Vec<FoundMessage>) -> Vec<FoundMessage> {
-        let mut timed: Vec<(u64, FoundMessage)> = Vec::with_capacity(found.len());
-        for found in found.into_iter().rev() {
-            let next = timed.last().filter(|(_, next)| next.chat == found.chat);
-            timed.push((next.map_or(u64::MAX, |(at, _)| *at).min(found.message.at), found));
-        }
-        timed.sort_by_key(|(at, _)| Reverse(*at));
-        timed.into_iter().take(self.last).rev().map(|(_, found)| found).collect()
-    }
 }
 
 /// Stored messages that exceed a limit which was set after they were stored.
@@ -401,24 +378,17 @@ impl fmt::Display for HistoryExcess {
 pub type HistoryResult = Result<Option<(Chat, Vec<HistoryEntry>)>, StoreTrouble>;
 
 /// The reason why the store cannot save records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StoreTrouble {
     /// The disk is full.
+    #[error("the disk is full")]
     Full,
     /// The stored data is damaged.
+    #[error("the file is damaged")]
     Damaged,
     /// The system denies access.
+    #[error("the disk is not accessible")]
     Unusable,
-}
-
-impl fmt::Display for StoreTrouble {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            StoreTrouble::Full => "the disk is full",
-            StoreTrouble::Damaged => "the file is damaged",
-            StoreTrouble::Unusable => "the disk is not accessible",
-        })
-    }
 }
 
 /// The state that a session starts with, restored from the records of former ones.

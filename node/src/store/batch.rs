@@ -1,16 +1,14 @@
 //! A transaction with a batch of tasks.
 
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
-
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::GroupKey;
 use decury::membership::KnownSenders;
 use decury::order::Order;
-use decury_tracker::protocol::token::TrackerToken;
-use rusqlite::{CachedStatement, Error, ToSql, Transaction, params};
+use std::collections::BTreeMap;
+
+use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, id_columns, number, parsed, proof_column};
@@ -92,39 +90,40 @@ impl<'a> Batch<'a> {
         mut self,
         tasks: impl Iterator<Item = &'t (u64, StoreTask)>,
     ) -> Result<Vec<StoreReply>, Error> {
+        let db = self.transaction;
         for (at, task) in tasks {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
-            match task {
-                StoreTask::Append(record) => self.append(record)?,
-                StoreTask::Query(query) => {
-                    self.answers.push(StoreReply::History(Ok(reading::query(self.transaction, query)?)))
+            let answer = match task {
+                StoreTask::Append(record) => {
+                    self.append(record)?;
+                    continue;
                 }
-                StoreTask::Lookup(lookup) => self.answers.push(StoreReply::LookedUp(Ok(reading::look_up(
-                    self.transaction,
-                    self.me,
-                    lookup,
-                )?))),
+                // An export follows the commit, since its file cannot be rolled back.
+                StoreTask::Export(_) => continue,
+                StoreTask::Query(query) => StoreReply::History(Ok(reading::query(db, query)?)),
+                StoreTask::Search(query) => StoreReply::Found(Ok(reading::search(db, query)?)),
+                StoreTask::Lookup(lookup) => StoreReply::LookedUp(Ok(reading::look_up(db, self.me, lookup)?)),
                 StoreTask::Rows(query) => {
                     self.settle()?;
-                    self.answers.push(StoreReply::Rows(Ok(rows::read(self.transaction, query)?)));
+                    StoreReply::Rows(Ok(rows::read(db, query)?))
                 }
                 StoreTask::Quote(chat, id, hidden) => {
                     let quote = self.talk(*chat)?.map(|talk| talk.quote(*id, hidden)).transpose()?;
-                    self.answers.push(StoreReply::Quote(*chat, quote.unwrap_or(Quote::missing(*id))));
+                    StoreReply::Quote(*chat, quote.unwrap_or(Quote::missing(*id)))
                 }
                 &StoreTask::Holdings(group) => {
                     let holdings = self.talk(Chat::Group(group))?.map(Talk::holdings).transpose()?;
-                    self.answers.push(StoreReply::Holdings(group, holdings.unwrap_or_default()));
+                    StoreReply::Holdings(group, holdings.unwrap_or_default())
                 }
-                // An export follows the commit, since its file cannot be rolled back.
-                StoreTask::Export(_) => {}
-                StoreTask::Search(query) => {
-                    self.answers.push(StoreReply::Found(Ok(reading::search(self.transaction, query)?)));
-                }
-            }
+            };
+            self.answers.push(answer);
         }
         self.settle()?;
         Ok(self.answers)
+    }
+
+    fn execute(&self, sql: &str, params: impl Params) -> Result<(), Error> {
+        self.transaction.prepare_cached(sql)?.execute(params).map(drop)
     }
 
     fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
@@ -149,13 +148,15 @@ impl<'a> Batch<'a> {
             JournalRecord::PeerSeen(peer) => self.peer_seen(peer),
             JournalRecord::TrackerMet { tracker, key } => {
                 let sql = "INSERT OR REPLACE INTO trackers VALUES (?, ?)";
-                self.transaction.execute(sql, params![tracker.to_string(), key.0]).map(drop)
+                self.execute(sql, params![tracker.to_string(), key.0])
             }
             JournalRecord::UserKeyKnown(KnownUser { user, key, is_verified }) => {
                 let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
-                self.transaction.execute(sql, params![user.as_str(), key.0, is_verified]).map(drop)
+                self.execute(sql, params![user.as_str(), key.0, is_verified])
             }
-            JournalRecord::TokenKnown(tracker, token) => self.token_known(*tracker, *token),
+            JournalRecord::TokenKnown(tracker, token) => {
+                self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
+            }
             JournalRecord::TrackerAdopted(tracker) => {
                 self.set_fact("tracker", tracker.map(|at| at.to_string()))
             }
@@ -181,42 +182,37 @@ impl<'a> Batch<'a> {
             JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
-                self.transaction.execute(sql, id_columns(*id)).map(drop)
+                self.execute(sql, id_columns(*id))
             }
             JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from, *id, text),
             JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
                 let sql = "INSERT OR REPLACE INTO subscriptions VALUES (?, ?, ?)";
                 let row = params![group.as_str(), user.as_str(), subscription.encode()];
-                self.transaction.execute(sql, row).map(drop)
+                self.execute(sql, row)
             }
             JournalRecord::Subscription { group, user, subscription: None } => {
                 let sql = "DELETE FROM subscriptions WHERE talk = ? AND user = ?";
-                self.transaction.execute(sql, params![group.as_str(), user.as_str()]).map(drop)
+                self.execute(sql, params![group.as_str(), user.as_str()])
             }
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
             JournalRecord::File(file) => offered_files::put(self.transaction, file),
             JournalRecord::FileForgotten { number } => offered_files::forget(self.transaction, *number),
             JournalRecord::Read { chat, id } => {
-                let ((kind, name), sql) =
-                    (chat_key(chat), "UPDATE talks SET read = ? WHERE kind = ? AND name = ?");
-                self.transaction.execute(sql, params![id.to_string(), kind, name]).map(drop)
+                let (kind, name) = chat_key(chat);
+                let sql = "UPDATE talks SET read = ? WHERE kind = ? AND name = ?";
+                self.execute(sql, params![id.to_string(), kind, name])
             }
             JournalRecord::Shown { chat, id } => self.shown(*chat, *id),
         }
     }
 
     fn unsent(&self, kept: usize, added: &[UnsentLine]) -> Result<(), Error> {
-        self.transaction.execute("DELETE FROM unsent WHERE number >= ?", [kept as i64])?;
+        self.execute("DELETE FROM unsent WHERE number >= ?", [kept as i64])?;
         for (number, line) in (kept as i64..).zip(added) {
             let order = line.order.map(|order| order.as_str());
-            let row = params![
-                number,
-                line.group.as_str(),
-                order,
-                line.key.map(GroupKey::to_bytes),
-                &line.payload[..]
-            ];
-            self.transaction.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?)", row)?;
+            let key = line.key.map(GroupKey::to_bytes);
+            let row = params![number, line.group.as_str(), order, key, &line.payload[..]];
+            self.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?)", row)?;
         }
         Ok(())
     }
@@ -226,7 +222,7 @@ impl<'a> Batch<'a> {
         let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
                            VALUES (?, ?, ?, ?, ?)";
         let row = params![incarnation, joined, count, to.as_str(), &text[..]];
-        self.transaction.execute(sql, row)?;
+        self.execute(sql, row)?;
         let message = StoredMessage::direct(id, self.me, text.clone());
         self.add_message(Chat::User(to), &message, false, None, Placement::default())
     }
@@ -235,21 +231,21 @@ impl<'a> Batch<'a> {
         let (incarnation, joined, count) = id_columns(id);
         let at = self.next_recency()?;
         let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
-        self.transaction.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
+        self.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
         let message = StoredMessage::direct(id, from, text.clone());
         self.add_message(Chat::User(from), &message, false, None, Placement::default())
     }
 
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
         let sql = format!("UPDATE talks SET {column} = ? WHERE kind = 0 AND name = ?");
-        self.transaction.execute(&sql, params![value, group.as_str()]).map(drop)
+        self.execute(&sql, params![value, group.as_str()])
     }
 
     fn person(&self, person: &Person) -> Result<(), Error> {
         let Person { key, name, display_name, named_at, has_card, is_blocked } = person;
         let display_name = display_name.as_ref().map(|name| name.as_str());
         let row = params![key.0, name.as_str(), display_name, named_at.cast_signed(), has_card, is_blocked];
-        self.transaction.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?)", row).map(drop)
+        self.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?)", row)
     }
 
     /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.
@@ -263,22 +259,20 @@ impl<'a> Batch<'a> {
     }
 
     fn left(&self, group: GroupName) -> Result<(), Error> {
-        let statements = [
-            "UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?",
-            "DELETE FROM subscriptions WHERE talk = ?",
-            "DELETE FROM backlogs WHERE talk = ?",
-        ];
-        statements.iter().try_for_each(|sql| self.transaction.execute(sql, [group.as_str()]).map(drop))
+        let name = [group.as_str()];
+        self.execute("UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?", name)?;
+        self.execute("DELETE FROM subscriptions WHERE talk = ?", name)?;
+        self.execute("DELETE FROM backlogs WHERE talk = ?", name)
     }
 
     fn backlog(&self, group: GroupName, user: UserName, first: Option<MessageId>) -> Result<(), Error> {
         let (group, user) = (group.as_str(), user.as_str());
         let Some((incarnation, joined, count)) = first.map(id_columns) else {
             let sql = "DELETE FROM backlogs WHERE talk = ? AND user = ?";
-            return self.transaction.execute(sql, [group, user]).map(drop);
+            return self.execute(sql, [group, user]);
         };
         let sql = "INSERT OR REPLACE INTO backlogs VALUES (?, ?, ?, ?, ?)";
-        self.transaction.execute(sql, params![group, user, incarnation, joined, count]).map(drop)
+        self.execute(sql, params![group, user, incarnation, joined, count])
     }
 
     /// Records that this node is in a group. The group keeps its place in the order of joining.
@@ -293,28 +287,21 @@ impl<'a> Batch<'a> {
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";
         let key = key.map(GroupKey::to_bytes);
-        self.transaction.execute(sql, params![order.as_str(), last, number, key]).map(drop)
+        self.execute(sql, params![order.as_str(), last, number, key])
     }
 
     fn set_fact(&self, name: &str, value: Option<impl ToSql>) -> Result<(), Error> {
-        let written = match value {
-            Some(value) => {
-                self.transaction.execute("INSERT OR REPLACE INTO facts VALUES (?, ?)", params![name, value])
-            }
-            None => self.transaction.execute("DELETE FROM facts WHERE name = ?", [name]),
-        };
-        written.map(drop)
-    }
-
-    fn token_known(&self, tracker: SocketAddr, token: TrackerToken) -> Result<(), Error> {
-        self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
+        match value {
+            Some(value) => self.execute("INSERT OR REPLACE INTO facts VALUES (?, ?)", params![name, value]),
+            None => self.execute("DELETE FROM facts WHERE name = ?", [name]),
+        }
     }
 
     fn peer_seen(&mut self, peer: &PeerAddress) -> Result<(), Error> {
         let sql = "INSERT OR REPLACE INTO met (name, address) VALUES (?, ?)";
-        self.transaction.execute(sql, params![peer.user.as_str(), peer.address.to_string()])?;
+        self.execute(sql, params![peer.user.as_str(), peer.address.to_string()])?;
         let sql = "DELETE FROM met WHERE number NOT IN (SELECT number FROM met ORDER BY number DESC LIMIT ?)";
-        self.transaction.execute(sql, params![KNOWN_PEERS_MAX as i64]).map(drop)
+        self.execute(sql, params![KNOWN_PEERS_MAX as i64])
     }
 
     fn add_message(
@@ -384,7 +371,7 @@ impl<'a> Batch<'a> {
         let sql = "UPDATE talks SET shown = max(shown, message.number - (talks.number << 40)) FROM messages AS message
                    WHERE talks.number = ?1 AND message.number >> 40 = ?1
                    AND message.incarnation = ?2 AND message.joined = ?3 AND message.count = ?4";
-        self.transaction.execute(sql, params![number, incarnation, joined, count]).map(drop)
+        self.execute(sql, params![number, incarnation, joined, count])
     }
 
     fn stored(&mut self, chat: Chat) -> Result<&mut StoredChat, Error> {

@@ -1,5 +1,6 @@
 //! Reads the lines of conversations as they are shown: with their amendments, and without hidden users.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
@@ -11,7 +12,7 @@ use crate::model::journal_record::{
 };
 use crate::model::payload::{self, extra::Extra};
 use crate::model::rows::{Placement, Quote};
-use crate::model::{Amending, Chat, HistoryPart, Original};
+use crate::model::{Amending, Chat, HistoryPart, Original, fold};
 
 /// The most bytes of text in one answer.
 const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
@@ -185,15 +186,23 @@ pub(super) fn query(
 /// It reads each conversation from its end. An index (SQLite's FTS5) would cost time and room with every delivery, for a
 /// request that is rare.
 pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMessage>, Error> {
+    let has_all_words = |line: &HistoryEntry| {
+        let folded = fold(&line.text.safe());
+        !line.text.is_withdrawn() && query.words.iter().all(|word| folded.contains(word.as_str()))
+    };
     let mut found = Vec::new();
-    for talk in Talk::all(db)? {
-        let lines = talk.latest(query.last, &query.hidden, |line| query.matches(&line.text))?;
-        for mut message in lines.into_iter().rev() {
+    for talk in Talk::all(db)?.into_iter().rev() {
+        // Each conversation keeps its order. Times only interleave different ones, since a clock can be wrong: a
+        // message counts as no newer than those that follow it.
+        let mut at = u64::MAX;
+        for mut message in talk.latest(query.last, &query.hidden, has_all_words)? {
+            at = at.min(message.at);
             talk.add_quote(&mut message, &query.hidden)?;
-            found.push(FoundMessage { chat: talk.chat, message });
+            found.push((at, FoundMessage { chat: talk.chat, message }));
         }
     }
-    Ok(query.latest(found))
+    found.sort_by_key(|(at, _)| Reverse(*at));
+    Ok(found.into_iter().take(query.last).rev().map(|(_, found)| found).collect())
 }
 
 /// Returns a message, and the highest version among the amendments that `me` has made to it.

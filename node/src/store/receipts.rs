@@ -46,15 +46,8 @@ impl Talk<'_> {
             "DELETE FROM receipts WHERE talk = ? AND incarnation = ? AND joined = ? AND user = ? AND state = ?
              AND last >= ? AND first <= ? RETURNING first, last",
         )?;
-        let mut neighbours = delete.query(params![
-            self.number,
-            incarnation,
-            joined,
-            user.as_str(),
-            receipt as u8,
-            before,
-            after
-        ])?;
+        let adjacent = params![self.number, incarnation, joined, user.as_str(), receipt as u8, before, after];
+        let mut neighbours = delete.query(adjacent)?;
         while let Some(neighbour) = neighbours.next()? {
             first = first.min(neighbour.get(0)?);
             last = last.max(neighbour.get(1)?);

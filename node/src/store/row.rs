@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::identity::AuthorProof;
-use rusqlite::types::{FromSql, Type};
+use rusqlite::types::Type;
 use rusqlite::{Error, Row};
 
 use crate::model::journal_record::HistoryEntry;
@@ -31,11 +31,7 @@ pub(super) fn pending_invitation(row: &Row<'_>) -> Result<(GroupName, Vec<Socket
 }
 
 pub(super) fn number(row: &Row<'_>, column: usize) -> Result<u64, Error> {
-    get::<i64>(row, column).map(i64::cast_unsigned)
-}
-
-pub(super) fn get<T: FromSql>(row: &Row<'_>, column: usize) -> Result<T, Error> {
-    row.get(column)
+    row.get::<_, i64>(column).map(i64::cast_unsigned)
 }
 
 /// Returns the column of an author's signature.
@@ -45,7 +41,7 @@ pub(super) fn proof_column(proof: Option<&AuthorProof>) -> Option<Vec<u8>> {
 
 /// Reads the column of an author's signature.
 pub(super) fn author_proof(row: &Row<'_>, column: usize) -> Result<Option<Arc<AuthorProof>>, Error> {
-    let Some(bytes) = get::<Option<Vec<u8>>>(row, column)? else { return Ok(None) };
+    let Some(bytes) = row.get::<_, Option<Vec<u8>>>(column)? else { return Ok(None) };
     let proof = postcard::from_bytes(&bytes);
     let proof = proof.map_err(|_| Error::InvalidColumnType(column, "proof".to_owned(), Type::Blob))?;
     Ok(Some(Arc::new(proof)))
@@ -53,7 +49,7 @@ pub(super) fn author_proof(row: &Row<'_>, column: usize) -> Result<Option<Arc<Au
 
 /// Reads a member's subscription to a group's messages while away.
 pub(super) fn subscription(row: &Row<'_>, column: usize) -> Result<Subscription, Error> {
-    let subscription = Subscription::decode(&get::<Vec<u8>>(row, column)?);
+    let subscription = Subscription::decode(&row.get::<_, Vec<u8>>(column)?);
     subscription.ok_or_else(|| Error::InvalidColumnType(column, "subscription".to_owned(), Type::Blob))
 }
 
@@ -65,7 +61,7 @@ pub(super) fn chat(row: &Row<'_>, column: usize) -> Result<Chat, Error> {
 
 /// Reads the message id in the first three columns.
 pub(super) fn message_id(row: &Row<'_>) -> Result<MessageId, Error> {
-    let sender = MemberId { incarnation: Incarnation(number(row, 0)?), join: get(row, 1)? };
+    let sender = MemberId { incarnation: Incarnation(number(row, 0)?), join: row.get(1)? };
     Ok(MessageId { sender, count: number(row, 2)? })
 }
 
@@ -75,10 +71,10 @@ pub(super) const ENTRY: &str =
 
 /// Reads a message as it was written.
 pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
-    let (id, payload) = (message_id(row)?, get::<Vec<u8>>(row, 6)?.into());
+    let (id, payload) = (message_id(row)?, row.get::<_, Vec<u8>>(6)?.into());
     let text = match chat {
         Chat::Group(_) => {
-            group_codec::decode(&payload).written(get::<Option<i64>>(row, 9)?.map(i64::cast_unsigned))
+            group_codec::decode(&payload).written(row.get::<_, Option<i64>>(9)?.map(i64::cast_unsigned))
         }
         Chat::User(_) => private_codec::text(id, payload),
     };
