@@ -27,7 +27,7 @@ pub enum BadFaultRule {
     Part(String),
     /// A part that appears twice.
     #[error("{0} is given twice; to combine faults, add them one by one")]
-    Twice(&'static str),
+    Twice(String),
     /// Neither a name nor an address.
     #[error("from= takes a user name or an IP address, perhaps with a port")]
     From,
@@ -121,46 +121,33 @@ impl FromStr for FaultRule {
     type Err = BadFaultRule;
 
     fn from_str(text: &str) -> Result<FaultRule, BadFaultRule> {
-        let mut seen: Vec<&'static str> = Vec::new();
+        let text = text.to_ascii_lowercase();
+        let mut seen = Vec::new();
         let zero = Duration::ZERO;
         let (loss, dup) = (Fraction::default(), Fraction::default());
         let mut spec = FaultRule { from: None, cut: false, loss, delay: zero, jitter: zero, dup };
-        for part in text.to_ascii_lowercase().split(',') {
+        for part in text.split(',') {
             let (key, value) = match part.split_once('=') {
                 Some((key, value)) => (key, Some(value)),
                 None => (part, None),
             };
-            let name = match (key, value) {
-                ("from", Some(value)) => {
-                    spec.from = Some(value.parse()?);
-                    "from"
-                }
-                ("delay", Some(value)) => {
-                    spec.delay = duration("delay", value)?;
-                    "delay"
-                }
-                ("jitter", Some(value)) => {
-                    spec.jitter = duration("jitter", value)?;
-                    "jitter"
-                }
+            match (key, value) {
+                ("from", Some(value)) => spec.from = Some(value.parse()?),
+                ("delay", Some(value)) => spec.delay = duration("delay", value)?,
+                ("jitter", Some(value)) => spec.jitter = duration("jitter", value)?,
                 ("loss", Some(value)) => {
-                    spec.loss = Fraction::parse(value).ok_or(BadFaultRule::Fraction("loss"))?;
-                    "loss"
+                    spec.loss = Fraction::parse(value).ok_or(BadFaultRule::Fraction("loss"))?
                 }
                 ("dup", Some(value)) => {
-                    spec.dup = Fraction::parse(value).ok_or(BadFaultRule::Fraction("dup"))?;
-                    "dup"
+                    spec.dup = Fraction::parse(value).ok_or(BadFaultRule::Fraction("dup"))?
                 }
-                ("cut", None) => {
-                    spec.cut = true;
-                    "cut"
-                }
+                ("cut", None) => spec.cut = true,
                 _ => return Err(BadFaultRule::Part(part.chars().take(24).collect())),
-            };
-            if seen.contains(&name) {
-                return Err(BadFaultRule::Twice(name));
             }
-            seen.push(name);
+            if seen.contains(&key) {
+                return Err(BadFaultRule::Twice(key.to_owned()));
+            }
+            seen.push(key);
         }
         let changes = spec.faults().next().is_some() || spec.duplication().is_some();
         changes.then_some(spec).ok_or(BadFaultRule::Nothing)

@@ -25,7 +25,7 @@ const EXCERPT_BYTES: usize = 1_024;
 ///
 /// The bytes are private on purpose, so that [`Text::safe`] is the only way to read the text. Cloning shares the
 /// bytes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Text {
     bytes: Bytes,
     reply_to: Option<MessageId>,
@@ -63,16 +63,7 @@ impl Text {
 
     /// Creates a text that offers no file, whatever it looks like.
     pub fn plain(bytes: Bytes) -> Text {
-        Text {
-            bytes,
-            reply_to: None,
-            offer: None,
-            revision: None,
-            written_at: None,
-            display_name: None,
-            quote: None,
-            announcement: None,
-        }
+        Text { bytes, ..Text::default() }
     }
 
     pub(crate) fn announcing(words: &'static str) -> Text {

@@ -2,7 +2,7 @@
 //!
 //! Members that do not know a kind yet say so in place of the message, and pass it on to others like any other one.
 
-use bytes::{BufMut as _, Bytes, BytesMut};
+use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use decury::chat;
@@ -64,10 +64,7 @@ pub(crate) fn extra(payload: &Bytes) -> Option<Extra> {
 }
 
 fn with_kind(kind: u8, content: &[u8]) -> Bytes {
-    let mut payload = BytesMut::with_capacity(1 + content.len());
-    payload.put_u8(kind);
-    payload.put_slice(content);
-    payload.freeze()
+    [&[kind], content].concat().into()
 }
 
 /// Encodes a text that answers another message.

@@ -35,11 +35,7 @@ const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a message's payload.
 pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
-    let mut payload = BytesMut::with_capacity(1 + MessageId::BYTES + text.len());
-    payload.put_u8(WITH_ID);
-    payload.put_slice(&id.to_bytes());
-    payload.put_slice(text);
-    payload.freeze()
+    [&[WITH_ID][..], &id.to_bytes(), text].concat().into()
 }
 
 /// Decodes the id and the text of a payload. Returns `None` if it is malformed.
@@ -73,10 +69,8 @@ pub(crate) fn is_follow_text(text: &[u8]) -> bool {
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
 ///
 /// That may change between two attempts to post the letter. Outside the seal, the parts of both attempts still fit.
-pub(crate) fn envelope(after: MessageId) -> BytesMut {
-    let mut bytes = BytesMut::from(AFTER);
-    bytes.put_slice(&after.to_bytes());
-    bytes
+pub(crate) fn envelope(after: MessageId) -> Vec<u8> {
+    [AFTER, &after.to_bytes()].concat()
 }
 
 /// Splits a letter into the message that its envelope names, if it has one, and the sealed bytes.

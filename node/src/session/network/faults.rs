@@ -51,11 +51,6 @@ impl FaultInjector {
         }
     }
 
-    /// Returns the rules in force.
-    fn rules(&self) -> &[FaultRule] {
-        &self.rules
-    }
-
     /// Changes the rules as the user asks, and lists those in force.
     pub(crate) fn change(
         &mut self,
@@ -72,7 +67,7 @@ impl FaultInjector {
             Some(FaultChange::Clear) => self.clear(now),
             Some(FaultChange::Add(_)) | None => {}
         }
-        core.emit(SessionEvent::Faults { re, rules: self.rules().to_vec() });
+        core.emit(SessionEvent::Faults { re, rules: self.rules.clone() });
     }
 
     /// Adds a rule. Returns false if there are too many.
@@ -305,6 +300,6 @@ mod tests {
         let rule = "loss=0.5".parse().unwrap();
         assert!((0..RULES_MAX).all(|_| injector.add(rule)));
         assert!(!injector.add(rule));
-        assert_eq!(injector.rules().len(), RULES_MAX);
+        assert_eq!(injector.rules.len(), RULES_MAX);
     }
 }
