@@ -20,7 +20,6 @@ mod page_json;
 mod page_lines;
 mod page_socket;
 mod public_url;
-mod recent;
 mod reception;
 mod request;
 mod response;

@@ -29,9 +29,9 @@ pub(super) fn ready(
     is_lean: bool,
 ) -> Vec<u8> {
     if !is_lean {
-        about["users"] = json!(snapshot.users());
-        about["blocked"] = json!(snapshot.blocked());
-        about["unconfirmed"] = snapshot.unconfirmed().map(MessageId::to_string).collect();
+        about["users"] = json!(Vec::from_iter(snapshot.users.keys()));
+        about["blocked"] = json!(snapshot.blocked);
+        about["unconfirmed"] = snapshot.unconfirmed.keys().map(MessageId::to_string).collect();
     }
     with_fields(plain(snapshot, at, event), about.as_object().cloned().unwrap_or_default())
 }
@@ -66,12 +66,7 @@ pub(super) fn update(update: &Update) -> Vec<u8> {
         #[serde(flatten)]
         update: &'a Update,
     }
-    let mut line = Vec::new();
-    if let Err(error) = serde_json::to_writer(&mut line, &Line { event: "timeline", update }) {
-        log::error!("internal error: cannot format an update: {error}");
-    }
-    line.push(b'\n');
-    line
+    line_of(&Line { event: "timeline", update })
 }
 
 /// Returns the line that ends a standing notice.
@@ -116,9 +111,7 @@ pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
 
 fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> PageFields {
     let mut fields = PageFields::new();
-    if let SessionEvent::Notice { re: None, .. } = event
-        && let Some(number) = snapshot.standing(notice)
-    {
+    if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
     if !lines::of(event, snapshot.names()).is_empty() {
@@ -136,7 +129,7 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
 fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text) -> PageFields {
     let safe = text.safe();
     let is_mention = Me::new(snapshot.me(), snapshot.names()).is_mentioned(from, text);
-    let flags = [("mention", is_mention), ("first_of_view", snapshot.is_first_of_view(id))];
+    let flags = [("mention", is_mention), ("first_of_view", snapshot.first_of_view.contains(&id))];
     let flags = flags.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| (name.to_owned(), json!(true)));
     flags.chain(if markup::applies_to(text) { parts(&safe) } else { None }).collect()
 }
@@ -174,7 +167,7 @@ fn plain(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
 /// Adds fields to the object on a line.
 fn with_fields(line: Vec<u8>, fields: PageFields) -> Vec<u8> {
     match line.strip_suffix(b"}\n") {
-        Some(start) if !fields.is_empty() => [start, b",", &line_of(&Value::Object(fields))[1..]].concat(),
+        Some(start) if !fields.is_empty() => [start, b",", &line_of(&fields)[1..]].concat(),
         _ => line,
     }
 }
@@ -187,6 +180,11 @@ fn with_messages(line: Vec<u8>, fields: impl Iterator<Item = PageFields>) -> Vec
     line_of(&event)
 }
 
-pub(super) fn line_of(event: &Value) -> Vec<u8> {
-    format!("{event}\n").into_bytes()
+pub(super) fn line_of(event: &impl Serialize) -> Vec<u8> {
+    let mut line = Vec::new();
+    if let Err(error) = serde_json::to_writer(&mut line, event) {
+        log::error!("internal error: cannot format an event: {error}");
+    }
+    line.push(b'\n');
+    line
 }

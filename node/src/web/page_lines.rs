@@ -111,8 +111,7 @@ pub(super) fn read(
 fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>), &'static str> {
     const USAGE: &str = "expected a command, or an object with \"typed\" or \"offer\", and \"in\"";
     let input: PageInput = serde_json::from_str(message).map_err(|_| USAGE)?;
-    let chat =
-        input.chat.as_deref().map(|key| chat(key).ok_or("\"in\" must be #GROUP or @USER")).transpose()?;
+    let chat = input.chat.map(Chat::try_from).transpose().map_err(|_| "\"in\" must be #GROUP or @USER")?;
     let reply_to =
         input.reply_to.map(|id| id.parse()).transpose().map_err(|_| "\"reply_to\" must be an id")?;
     if let Some((id, chat)) = input.read.zip(chat) {
@@ -137,14 +136,6 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         None => LineMeaning::Command,
     };
     Ok((command, Some(meaning)))
-}
-
-fn chat(key: &str) -> Option<Chat> {
-    match key.split_at_checked(1)? {
-        ("#", group) => group.parse().ok().map(Chat::Group),
-        ("@", user) => user.parse().ok().map(Chat::User),
-        _ => None,
-    }
 }
 
 /// Keeps a page from naming paths, since its secret address must not be enough to read and write any file. A page also has

@@ -67,13 +67,6 @@ pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, 
     (Some(event), for_pages)
 }
 
-/// Makes an event the answer to this line.
-pub(super) fn answer(event: &mut SessionEvent, line: u64) {
-    if let Some(re) = event.re_mut() {
-        *re = Some(line);
-    }
-}
-
 /// Whether an event concerns only the front end that asked for it.
 pub(super) fn is_answer(event: &SessionEvent) -> bool {
     match event {

@@ -202,9 +202,7 @@ impl PageServer {
             }
             let mut has_asked = false;
             for asker in askers.iter().filter(|asker| asker.page == page.number) {
-                let mut event = event.clone();
-                routing::answer(&mut event, asker.line);
-                page.unsent.extend(seat.line(at, &event));
+                page.unsent.extend(page_json::answering(line.as_deref().unwrap_or_default(), asker.line));
                 has_asked = true;
             }
             if !has_asked && !is_answer && (!is_lean || page_json::is_for_lean(&seat.snapshot, &event)) {

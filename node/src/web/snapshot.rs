@@ -1,12 +1,12 @@
 //! The state with which every page begins: it tells the page what has happened before it connected.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::recent::Recent;
 use decury::endpoint::ViewInfo;
 
-use super::recent::RecentMap;
 use crate::model::{Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title};
 use crate::timeline::standing::StandingNotices;
 use crate::ui::naming;
@@ -15,28 +15,31 @@ use crate::ui::naming;
 const FILES_MAX: usize = 2_000;
 /// The number of receipts, and of messages that began a view.
 const MESSAGES_MAX: usize = 1_000;
+/// The number of users and of conversations. It exceeds the session's.
+const USERS_MAX: usize = 8_192;
 
 /// The user, the groups with their latest views, and whatever else the history does not have.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Snapshot {
     ready: Option<(u64, SessionEvent)>,
     groups: BTreeMap<GroupName, JoinedGroup>,
     nearby: Option<(u64, SessionEvent)>,
     files: BTreeMap<u32, FileStates>,
-    users: RecentMap<UserName, ()>,
+    /// The users with whom there may be a private conversation.
+    pub(super) users: Recent<UserName, ()>,
     /// The latest news about each of the last private messages from this node.
-    receipts: VecDeque<(MessageId, u64, SessionEvent)>,
+    receipts: Recent<MessageId, (u64, SessionEvent)>,
     /// The last private messages from this node that have no receipt yet.
-    unconfirmed: VecDeque<MessageId>,
+    pub(super) unconfirmed: Recent<MessageId, ()>,
     /// The last messages that were the first ones of their views.
-    first_of_view: VecDeque<MessageId>,
+    pub(super) first_of_view: Recent<MessageId, ()>,
     /// The last message that the user has read in each conversation.
-    read: RecentMap<Chat, MessageId>,
-    notices: StandingNotices,
+    read: Recent<Chat, MessageId>,
+    pub(super) notices: StandingNotices,
     names: Names,
-    blocked: BTreeSet<UserName>,
+    pub(super) blocked: BTreeSet<UserName>,
     /// The members of all views so far.
-    seen: RecentMap<UserName, ()>,
+    seen: Recent<UserName, ()>,
 }
 
 #[derive(Debug)]
@@ -51,6 +54,26 @@ struct JoinedGroup {
 /// The latest state of a file here (`None`), and at each user who fetches it from here.
 type FileStates = BTreeMap<Option<UserName>, (u64, FileReport)>;
 
+impl Default for Snapshot {
+    fn default() -> Snapshot {
+        Snapshot {
+            ready: None,
+            groups: BTreeMap::new(),
+            nearby: None,
+            files: BTreeMap::new(),
+            users: Recent::new(USERS_MAX),
+            receipts: Recent::new(MESSAGES_MAX),
+            unconfirmed: Recent::new(MESSAGES_MAX),
+            first_of_view: Recent::new(MESSAGES_MAX),
+            read: Recent::new(USERS_MAX),
+            notices: StandingNotices::default(),
+            names: Names::default(),
+            blocked: BTreeSet::new(),
+            seen: Recent::new(USERS_MAX),
+        }
+    }
+}
+
 impl Snapshot {
     /// Returns the state that former sessions have left.
     pub(crate) fn restore(restored: &Restored) -> Snapshot {
@@ -62,7 +85,9 @@ impl Snapshot {
             snapshot.read.insert(chat, id);
         }
         restored.files.iter().for_each(|file| snapshot.note_file(0, file));
-        restored.outbox.iter().for_each(|message| push_bounded(&mut snapshot.unconfirmed, message.id));
+        for message in &restored.outbox {
+            snapshot.unconfirmed.insert(message.id, ());
+        }
         snapshot.names = naming::restore(restored);
         snapshot
     }
@@ -89,7 +114,7 @@ impl Snapshot {
     pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
         self.note_people(event);
         if let SessionEvent::PrivateSent { id, .. } = event {
-            push_bounded(&mut self.unconfirmed, *id);
+            self.unconfirmed.insert(*id, ());
         }
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
@@ -118,9 +143,8 @@ impl Snapshot {
             SessionEvent::Stored { id, .. }
             | SessionEvent::Receipt { id, .. }
             | SessionEvent::Error { id: Some(id), .. } => {
-                self.unconfirmed.retain(|other| other != id);
-                self.receipts.retain(|(other, ..)| other != id);
-                push_bounded(&mut self.receipts, (*id, at, event.clone()));
+                self.unconfirmed.remove(id);
+                self.receipts.insert(*id, (at, event.clone()));
             }
             _ => {}
         }
@@ -150,14 +174,6 @@ impl Snapshot {
     /// Whether this user or another one is known by this login name.
     pub(super) fn knows(&self, user: UserName) -> bool {
         self.me() == Some(user) || self.users.contains(&user) || self.seen.contains(&user)
-    }
-
-    pub(super) fn unconfirmed(&self) -> impl Iterator<Item = &MessageId> {
-        self.unconfirmed.iter()
-    }
-
-    pub(super) fn blocked(&self) -> &BTreeSet<UserName> {
-        &self.blocked
     }
 
     /// Returns the name under which this node's user is shown.
@@ -190,7 +206,7 @@ impl Snapshot {
 
     fn note_message(&mut self, group: GroupName, id: MessageId) {
         if self.groups.get_mut(&group).is_some_and(|group| !std::mem::replace(&mut group.has_message, true)) {
-            push_bounded(&mut self.first_of_view, id);
+            self.first_of_view.insert(id, ());
         }
     }
 
@@ -218,21 +234,6 @@ impl Snapshot {
         if let Some((_, SessionEvent::Ready { user, .. })) = self.ready { Some(user) } else { None }
     }
 
-    /// Returns the users with whom there may be a private conversation.
-    pub(super) fn users(&self) -> Vec<UserName> {
-        self.users.iter().map(|(user, ())| user).collect()
-    }
-
-    /// Whether a message is known to be the first one of its view.
-    pub(super) fn is_first_of_view(&self, id: MessageId) -> bool {
-        self.first_of_view.contains(&id)
-    }
-
-    /// Returns the number of a notice that still holds.
-    pub(super) fn standing(&self, notice: &Notice) -> Option<u64> {
-        self.notices.number_of(notice)
-    }
-
     /// Returns the place of a file on this node's disk.
     pub(super) fn path_of(&self, file: u32) -> Option<PathBuf> {
         self.files.get(&file)?.get(&None)?.1.path.clone()
@@ -246,7 +247,7 @@ impl Snapshot {
         let files = self.files.values().flat_map(BTreeMap::values);
         let files =
             files.map(|(at, file)| (*at, SessionEvent::File { re: None, file: Box::new(file.clone()) }));
-        let receipts = self.receipts.iter().map(|(_, at, event)| (*at, event.clone()));
+        let receipts = self.receipts.iter().map(|(_, receipt)| receipt.clone());
         let names = self
             .names
             .shown()
@@ -257,14 +258,7 @@ impl Snapshot {
             .map(|(&group, it)| (it.at, SessionEvent::Titled { group, from: None, title: it.title.clone() }));
         let groups =
             self.ready.iter().cloned().chain(names).chain(joined).chain(titles).chain(self.nearby.clone());
-        let read = self.read.iter().map(|(chat, id)| (0, SessionEvent::Read { re: None, chat, id }));
+        let read = self.read.iter().map(|(&chat, &id)| (0, SessionEvent::Read { re: None, chat, id }));
         groups.chain(read).chain(files).chain(receipts).chain(self.notices.events())
     }
-}
-
-fn push_bounded<T>(last: &mut VecDeque<T>, item: T) {
-    if last.len() == MESSAGES_MAX {
-        last.pop_front();
-    }
-    last.push_back(item);
 }
