@@ -5,10 +5,12 @@ use portable_pty::CommandBuilder;
 
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::pseudo_terminal::{PseudoTerminal, is_usual};
+use crate::web::SocketPage;
 
 const CTRL_K: &str = "\x0b";
 const CTRL_Q: &str = "\x11";
 const F2: &str = "\x1bOQ";
+const F4: &str = "\x1bOS";
 const PAGE_UP: &str = "\x1b[5~";
 
 fn screen_of(world: &TestWorld, tracker: &RunningTracker, variables: &[(&str, &str)]) -> PseudoTerminal {
@@ -347,4 +349,29 @@ fn neither_the_screen_nor_line_mode_quotes_a_blocked_user() {
         bob.types("!re eve stop it");
         ann.shows(hidden);
     }
+}
+
+#[test]
+fn a_knock_is_answered_from_its_menu() {
+    let world = TestWorld::new();
+    let arguments = "--ui tui --no-tracker --join camp --web 127.0.0.1:0 --web-url http://camp.example/";
+    let mut ann = PseudoTerminal::start(&world, "ann", &Vec::from_iter(arguments.split(' ')), &[]);
+    ann.shows("#camp · 1 here");
+    ann.press(F4);
+    ann.shows("Esc close");
+    let screen = ann.screen(|screen| screen.contents());
+    let (_, advice) = screen.split_once("the proxy must").unwrap();
+    let address = advice.split_whitespace().find(|word| word.starts_with("127.0.0.1:")).unwrap();
+    ann.press("!visitors on\r");
+    ann.shows("show as text");
+    ann.press("\t");
+    ann.shows("show the QR code");
+    let screen = ann.screen(|screen| screen.contents());
+    let (_, secret) = screen.lines().next().unwrap().split_once('#').unwrap();
+    let mut pia = SocketPage::at(&format!("http://{address}"), secret.trim());
+    pia.types(r#"{"knock":"Pia"}"#);
+    ann.shows("Pia wants to join #camp as pia.");
+    ann.press("\t\r");
+    ann.shows("· 1 visitor");
+    ann.hides("wants to join");
 }

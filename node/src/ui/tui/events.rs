@@ -56,6 +56,7 @@ impl App {
                 Some(_) => _ = self.state.join_links.insert(group),
                 None => _ = self.state.join_links.remove(&group),
             },
+            SessionEvent::Receipt { by, .. } => self.notices.remove(&self.absence(Some(by))),
             SessionEvent::PrivateSent { to, id, .. } => self.receivers.insert(id, to),
             SessionEvent::Amended { from, change: Change::Unsend, .. }
                 if self.state.model.me() == Some(from) =>
@@ -125,9 +126,9 @@ impl App {
                 if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
             // The marks say the rest. These words would quote a text that the user may withdraw.
             (SessionEvent::Receipt { .. }, _) => {}
-            (SessionEvent::Stored { to, .. }, _) => self.note_absence(Some(*to)),
+            (SessionEvent::Stored { to, .. }, _) => self.note(self.absence(Some(*to))),
             (SessionEvent::Error { code: ErrorCode::NotHere, id: Some(id), .. }, _) => {
-                self.note_absence(self.receivers.get(id).copied())
+                self.note(self.absence(self.receivers.get(id).copied()))
             }
             (SessionEvent::File { file, .. }, _) if !is_answer || file.state == FileState::Running => {}
             (SessionEvent::Help { topic: None, .. }, Some(words)) => {
@@ -160,9 +161,9 @@ impl App {
         }
     }
 
-    fn note_absence(&mut self, user: Option<UserName>) {
+    fn absence(&self, user: Option<UserName>) -> String {
         let name = user.map_or("a receiver".to_owned(), |user| self.state.name(user));
-        self.note(format!("{name} is away; your messages wait until they are back"));
+        format!("{name} is away; your messages wait until they are back")
     }
 
     fn show_code(&mut self, words: String, text: &str) {

@@ -26,13 +26,17 @@ pub(super) struct Notices {
 
 impl Notices {
     pub(super) fn add(&mut self, now: u64, text: String) {
-        if self.news.front().is_some_and(|(_, last)| *last == text) {
-            self.news.pop_front();
-            self.unseen = self.unseen.saturating_sub(1);
-        }
+        self.remove(&text);
         self.news.push_front((now, text));
         self.news.truncate(NEWS_MAX);
         self.unseen = self.news.len().min(self.unseen + 1);
+    }
+
+    pub(super) fn remove(&mut self, text: &str) {
+        if let Some(index) = self.news.iter().position(|(_, news)| news == text) {
+            self.news.remove(index);
+            self.unseen -= usize::from(index < self.unseen);
+        }
     }
 
     /// Notes that the user has entered a line.

@@ -216,8 +216,10 @@ fn no_note_quotes_a_private_message_that_waits() {
         id: Some(id),
         text: "\"oops\" waits".to_owned(),
     });
-    stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(Text::plain("oops".into())) });
     stage.shows("bob is away");
+    stage.lacks("oops");
+    stage.hears(SessionEvent::Receipt { id, by: bob, late: Some(Text::plain("oops".into())) });
+    stage.lacks("bob is away");
     stage.lacks("oops");
 }
 
