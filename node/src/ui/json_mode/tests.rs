@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{Incarnation, MemberId, ViewId};
-use decury::endpoint::{MissingNumber, ViewMember, WaitsFor};
+use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
+use decury::endpoint::{HeldMessage, Message, MissingNumber, Spread, ViewInfo, ViewMember, WaitsFor};
 use decury::identity::UserKey;
 use decury::order::Order;
-use decury_tracker::protocol::figures::{Percentiles, Tally};
+use decury_tracker::protocol::figures::{Figures, Percentiles, Tally};
 
 use super::*;
-use crate::model::{ErrorCode, FileOffer, Notice, Obstacle, Text, sample};
+use crate::model::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
