@@ -82,6 +82,7 @@ test('a new connection keeps the rows and the place, and the page sends no line 
   isCut = false;
   await button(page, '# lobby 60 new').waitFor();
   await row(page, 'news').first().waitFor();
+  await page.locator('.new + .msg:not(.first)').waitFor();
   assert.ok(Math.abs((await read.boundingBox()).y - top) < 2);
   await button(page, 'Latest messages').click();
   await page.waitForFunction(() => document.title === '#lobby');

@@ -97,7 +97,8 @@ function itemRows(items) {
   /** @type {(key: string, text: string, attributes?: object) => void} */
   const addLine = (key, text, attributes) => {
     rows.push([`${key} ${text}`, () => make('p', { class: 'soft', ...attributes }, text)]);
-    previous = undefined;
+    // The marker comes and goes, and must not change the row below it.
+    if (key !== 'unread') previous = undefined;
   };
   for (const [index, { key, at, content }] of items.entries()) {
     if (at && new Date(at / 1000).toDateString() !== day) {

@@ -39,7 +39,7 @@ function hasRead(views, later, earlier) {
 }
 
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
-export function relate(all, picked) {
+function relate(all, picked) {
   const [place, views] = [all.indexOf(picked), viewsOf(all)];
   const isRead = (message, index) => (index < place ? hasRead(views, picked, message) : hasRead(views, message, picked));
   const crossing = all.filter((message, index) => hasClock(message) && !isRead(message, index));
