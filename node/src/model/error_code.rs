@@ -1,7 +1,10 @@
 //! Error codes, as programs read them.
 
-/// The reason why a line or a task of the node failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+use serde::Serialize;
+
+/// The reason why a line or a task of the node failed. Programs read the names of the variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum ErrorCode {
     /// Unknown command, or a wrong argument.
     BadCommand,

@@ -216,9 +216,7 @@ impl PageServer {
         let seat = self.namesake(group, &knock);
         let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
         match self.reception.knock(now, group, &knock, seat, is_taken) {
-            Err((code, text)) => {
-                self.say(stream, &json!({ "event": "error", "code": code.as_str(), "text": text }))
-            }
+            Err((code, text)) => self.say(stream, &json!({ "event": "error", "code": code, "text": text })),
             Ok(Visitor { name, display_name, secret, .. }) => {
                 if let Some(Connection::Caller { name: its, until, .. }) = self.connections.get_mut(&stream) {
                     (*its, *until) = (Some(name), now + ANSWER_WITHIN);
