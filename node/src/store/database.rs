@@ -16,13 +16,13 @@ use decury_cli::database::{DatabaseError, explain};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
-use rusqlite::{Connection, Error, MAIN_DB, Row, params};
+use rusqlite::{Connection, Error, MAIN_DB, OptionalExtension as _, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
 use super::reading::Talk;
 use super::row::{
-    COUNT_BITS, author_proof, chat, message_id, number, parsed, pending_invitation, subscription,
+    COUNT_BITS, author_proof, bytes, chat, message_id, number, parsed, pending_invitation, subscription,
 };
 use super::{limit, offered_files};
 use crate::model::group_facts::StoredFacts;
@@ -39,11 +39,12 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 const MEMORY_PAGES: u32 = 1 << 18;
 /// Room for all statements that are prepared once.
 const STATEMENTS: usize = 64;
+const FACT: &str = "SELECT value FROM facts WHERE name = ?";
 
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
 #[derive(Debug)]
 pub struct Database {
-    connection: Connection,
+    pub(super) connection: Connection,
     pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
     history: u64,
@@ -234,8 +235,7 @@ fn start(db: &Connection, me: UserName, history: u64, fresh: &UserSecret) -> Res
 fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
     let sql = "INSERT OR IGNORE INTO facts VALUES ('public_key', ?)";
     start.execute(sql, params![user.key().0])?;
-    let public: [u8; 32] =
-        start.query_row("SELECT value FROM facts WHERE name = 'public_key'", [], |row| row.get(0))?;
+    let public: [u8; 32] = start.query_row(FACT, ["public_key"], |row| row.get(0))?;
     if public == user.key().0 {
         return Ok(());
     }
@@ -244,60 +244,50 @@ fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
 
 fn tracker_tokens(db: &Connection) -> Result<BTreeMap<SocketAddr, TrackerToken>, Error> {
     let sql = "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'";
-    list(db, sql, |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?)))).map(BTreeMap::from_iter)
+    list(db, sql, |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))))
 }
 
 /// Reads the state that a session starts with.
 fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
-    let user: [u8; 32] = db.query_row("SELECT value FROM facts WHERE name = 'user'", [], |row| row.get(0))?;
-    let trackers =
-        list(db, "SELECT host, key FROM trackers", |row| Ok((parsed(row, 0)?, TrackerKey(row.get(1)?))))?;
-    let known_users = list(db, "SELECT name, key, verified FROM users", |row| {
-        Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
-    })?;
-    let current = list(db, "SELECT value FROM facts WHERE name = 'current'", |row| parsed(row, 0))?;
-    let groups = list(
-        db,
-        "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",
-        |row| Ok(StoredGroup { group: parsed(row, 0)?, order: parsed(row, 1)?, key: key(row, 2)? }),
-    )?;
-    let port = list(db, "SELECT value FROM facts WHERE name = 'port'", |row| row.get(0))?;
-    let adopted = list(db, "SELECT value FROM facts WHERE name = 'tracker'", |row| parsed(row, 0))?;
-    let pending = list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?;
-    let known_peers = list(
-        db,
-        &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
-        |row| Ok(PeerAddress { user: parsed(row, 0)?, address: parsed(row, 1)? }),
-    )?;
-    let outbox =
-        list(db, "SELECT incarnation, joined, count, recipient, text FROM outbox ORDER BY number", |row| {
-            Ok(UnconfirmedMessage {
-                id: message_id(row)?,
-                to: parsed(row, 3)?,
-                text: row.get::<_, Vec<u8>>(4)?.into(),
-            })
-        })?;
-    let last_private = list(db, "SELECT incarnation, joined, count, name FROM heard ORDER BY at", |row| {
-        Ok((parsed(row, 3)?, message_id(row)?))
-    })?;
+    let user: [u8; 32] = db.query_row(FACT, ["user"], |row| row.get(0))?;
     Ok(Restored {
         user: UserSecret::from_bytes(&user),
-        trackers,
-        adopted: adopted.into_iter().next(),
+        trackers: list(db, "SELECT host, key FROM trackers", |row| {
+            Ok((parsed(row, 0)?, TrackerKey(row.get(1)?)))
+        })?,
+        adopted: db.query_row(FACT, ["tracker"], |row| parsed(row, 0)).optional()?,
+        current: db.query_row(FACT, ["current"], |row| parsed(row, 0)).optional()?,
+        port: db.query_row(FACT, ["port"], |row| row.get(0)).optional()?,
         tracker_tokens: tracker_tokens(db)?,
-        pending: pending.into_iter().collect(),
-        known_users,
-        groups,
-        current: current.into_iter().next(),
-        known_peers,
-        port: port.into_iter().next(),
+        pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
+        known_users: list(db, "SELECT name, key, verified FROM users", |row| {
+            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
+        })?,
+        groups: list(
+            db,
+            "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",
+            |row| Ok(StoredGroup { group: parsed(row, 0)?, order: parsed(row, 1)?, key: key(row, 2)? }),
+        )?,
+        known_peers: list(
+            db,
+            &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
+            |row| Ok(PeerAddress { user: parsed(row, 0)?, address: parsed(row, 1)? }),
+        )?,
         former: former(db)?,
         unsent: unsent(db)?,
         senders: senders(db)?,
-        outbox,
-        last_private,
+        outbox: list(
+            db,
+            "SELECT incarnation, joined, count, recipient, text FROM outbox ORDER BY number",
+            |row| Ok(UnconfirmedMessage { id: message_id(row)?, to: parsed(row, 3)?, text: bytes(row, 4)? }),
+        )?,
+        last_private: list(db, "SELECT incarnation, joined, count, name FROM heard ORDER BY at", |row| {
+            Ok((parsed(row, 3)?, message_id(row)?))
+        })?,
         unshown: unshown(db, me)?,
-        read: read(db)?,
+        read: list(db, "SELECT kind, name, read FROM talks WHERE read IS NOT NULL", |row| {
+            Ok((chat(row, 0)?, parsed(row, 2)?))
+        })?,
         files: offered_files::all(db)?,
         excess: None,
         people: people(db)?,
@@ -305,32 +295,18 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         written: written(db)?,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
             Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
-        })?
-        .into_iter()
-        .collect(),
+        })?,
         subscriptions: list(db, "SELECT talk, user, subscription FROM subscriptions", |row| {
             Ok(((parsed(row, 0)?, parsed(row, 1)?), subscription(row, 2)?))
-        })?
-        .into_iter()
-        .collect(),
+        })?,
     })
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
     list(db, "SELECT talk, group_order, secret, text FROM unsent ORDER BY number", |row| {
         let order = row.get::<_, Option<String>>(1)?.map(|_| parsed(row, 1)).transpose()?;
-        Ok(UnsentLine {
-            group: parsed(row, 0)?,
-            order,
-            key: key(row, 2)?,
-            payload: row.get::<_, Vec<u8>>(3)?.into(),
-        })
+        Ok(UnsentLine { group: parsed(row, 0)?, order, key: key(row, 2)?, payload: bytes(row, 3)? })
     })
-}
-
-fn read(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
-    let sql = "SELECT kind, name, read FROM talks WHERE read IS NOT NULL";
-    Ok(list(db, sql, |row| Ok((chat(row, 0)?, parsed(row, 2)?)))?.into_iter().collect())
 }
 
 fn people(db: &Connection) -> Result<Vec<Person>, Error> {
@@ -342,11 +318,10 @@ fn people(db: &Connection) -> Result<Vec<Person>, Error> {
 }
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
-    let all = list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
+    list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
         let facts = StoredFacts::decode(&row.get::<_, Vec<u8>>(1)?);
         Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
-    });
-    Ok(all?.into_iter().collect())
+    })
 }
 
 /// Reads when the messages that other members may get were written.
@@ -356,7 +331,7 @@ fn written(db: &Connection) -> Result<BTreeMap<MessageId, u64>, Error> {
          WHERE t.joined > 0 AND m.written IS NOT NULL
          AND m.number BETWEEN (t.number << 40) + max(0, t.last - {STORE_MESSAGES}) AND (t.number << 40) + t.last"
     );
-    Ok(list(db, &sql, |row| Ok((message_id(row)?, number(row, 3)?)))?.into_iter().collect())
+    list(db, &sql, |row| Ok((message_id(row)?, number(row, 3)?)))
 }
 
 /// Reads the key of a secret group.
@@ -368,7 +343,7 @@ fn key(row: &Row<'_>, column: usize) -> Result<Option<GroupKey>, Error> {
 fn former(db: &Connection) -> Result<BTreeMap<GroupName, Former>, Error> {
     let sql =
         "SELECT name, coalesce(group_order, ''), number, since, joined > 0, secret FROM talks WHERE kind = 0";
-    let chats = list(db, sql, |row| {
+    let chats: Vec<_> = list(db, sql, |row| {
         let (name, order): (GroupName, String) = (parsed(row, 0)?, row.get(1)?);
         let order = order.parse().unwrap_or_default();
         let group = StoredGroup { group: name, order, key: key(row, 5)? }.id();
@@ -382,10 +357,7 @@ fn former(db: &Connection) -> Result<BTreeMap<GroupName, Former>, Error> {
             |row| message_id(row).map(|MessageId { sender, count }| (sender, count)),
         )?;
         let messages = if is_joined { last_messages(db, number, since)? } else { Vec::new() };
-        all.insert(
-            name,
-            Former { group, is_complete: is_joined, known: known.into_iter().collect(), messages },
-        );
+        all.insert(name, Former { group, is_complete: is_joined, known, messages });
     }
     Ok(all)
 }
@@ -395,7 +367,7 @@ fn senders(db: &Connection) -> Result<BTreeMap<GroupName, Vec<MemberId>>, Error>
     let sql =
         "SELECT incarnation, known.joined, count, name FROM known JOIN talks ON talk = number ORDER BY at";
     let mut senders: BTreeMap<GroupName, Vec<MemberId>> = BTreeMap::new();
-    for (group, last) in list(db, sql, |row| Ok((parsed(row, 3)?, message_id(row)?)))? {
+    for (group, last) in list::<_, Vec<_>>(db, sql, |row| Ok((parsed(row, 3)?, message_id(row)?)))? {
         senders.entry(group).or_default().push(last.sender);
     }
     Ok(senders)
@@ -432,7 +404,7 @@ fn stored_message(row: &Row<'_>) -> Result<StoredMessage, Error> {
 fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error> {
     let sql = "SELECT kind, name, coalesce(group_order, ''), (number << 40) + shown, (number + 1) << 40
                FROM talks WHERE shown < last ORDER BY kind, name";
-    let chats = list(db, sql, |row| {
+    let chats: Vec<_> = list(db, sql, |row| {
         let order: String = row.get(2)?;
         Ok((chat(row, 0)?, order.parse().unwrap_or_default(), row.get::<_, i64>(3)?, row.get::<_, i64>(4)?))
     })?;
@@ -469,10 +441,10 @@ fn tidy(connection: &Connection) -> Result<(), Error> {
     Ok(())
 }
 
-fn list<T>(
+fn list<T, C: FromIterator<T>>(
     connection: &Connection,
     sql: &str,
     read: impl FnMut(&Row<'_>) -> Result<T, Error>,
-) -> Result<Vec<T>, Error> {
+) -> Result<C, Error> {
     connection.prepare(sql)?.query_map([], read)?.collect()
 }

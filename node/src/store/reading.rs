@@ -6,7 +6,7 @@ use std::ops::Range;
 use decury::base::id::{MessageId, UserName};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
-use super::row::{COUNT_BITS, ENTRY, chat, chat_key, entry, id_columns, message_id, parsed};
+use super::row::{COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
 use crate::model::journal_record::{
     FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery,
 };
@@ -121,9 +121,7 @@ impl<'a> Talk<'a> {
              WHERE number >> 40 = ? AND amends = ? AND amends > ''",
         )?;
         let rows = select.query_map(params![self.number, id.to_string()], |row| {
-            let Some(Extra::Amendment(amendment)) =
-                payload::hidden(self.chat, &row.get::<_, Vec<u8>>(5)?.into())
-            else {
+            let Some(Extra::Amendment(amendment)) = payload::hidden(self.chat, &bytes(row, 5)?) else {
                 return Ok(None);
             };
             Ok(Some(Amending { id: message_id(row)?, from: parsed(row, 3)?, proven: row.get(4)?, amendment }))

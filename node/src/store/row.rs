@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::identity::AuthorProof;
 use rusqlite::types::Type;
@@ -28,6 +29,10 @@ pub(super) fn pending_invitation(row: &Row<'_>) -> Result<(GroupName, Vec<Socket
     let group = words.next().and_then(|group| group.parse().ok());
     let addresses = words.map(|address| address.parse().ok()).collect();
     group.zip(addresses).ok_or_else(|| Error::InvalidColumnType(0, text.clone(), Type::Text))
+}
+
+pub(super) fn bytes(row: &Row<'_>, column: usize) -> Result<Bytes, Error> {
+    row.get::<_, Vec<u8>>(column).map(Bytes::from)
 }
 
 pub(super) fn number(row: &Row<'_>, column: usize) -> Result<u64, Error> {
@@ -71,7 +76,7 @@ pub(super) const ENTRY: &str =
 
 /// Reads a message as it was written.
 pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
-    let (id, payload) = (message_id(row)?, row.get::<_, Vec<u8>>(6)?.into());
+    let (id, payload) = (message_id(row)?, bytes(row, 6)?);
     let text = match chat {
         Chat::Group(_) => {
             group_codec::decode(&payload).written(row.get::<_, Option<i64>>(9)?.map(i64::cast_unsigned))

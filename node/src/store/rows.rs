@@ -164,7 +164,6 @@ mod tests {
     fn receipts_keep_their_holes_merge_and_go_with_their_messages() {
         let (scratch, bob) = (StoreDir::new(), name("bob"));
         let mut database = scratch.open(1_000);
-        let db = Connection::open(scratch.file()).unwrap();
         let chat = Chat::User(bob);
         let sent = |n: u64| JournalRecord::PrivateSent { to: bob, id: id(1, 0, 100 * n), text: "x".into() };
         let receipt = |n: u64| {
@@ -172,34 +171,35 @@ mod tests {
             JournalRecord::Receipt { chat, user: bob, range, receipt: Receipt::Delivered }
         };
         write(&mut database, (1..=5).map(sent).chain([1, 2, 5, 4, 99].map(receipt)));
-        let third = Talk::of(&db, chat).unwrap().unwrap().receipts(id(1, 0, 300)).unwrap();
-        assert_eq!((third[&bob], count(&db, "receipts")), (Receipt::Sent, 2));
+        let third = Talk::of(&database.connection, chat).unwrap().unwrap().receipts(id(1, 0, 300)).unwrap();
+        assert_eq!((third[&bob], count(&database.connection, "receipts")), (Receipt::Sent, 2));
         write(&mut database, [receipt(3)]);
-        assert_eq!(count(&db, "receipts"), 1);
+        assert_eq!(count(&database.connection, "receipts"), 1);
         write(&mut database, (6..50).map(sent));
-        assert_eq!(count(&db, "receipts"), 0);
+        assert_eq!(count(&database.connection, "receipts"), 0);
     }
 
     #[test]
     fn lines_windows_and_counts_are_bounded() {
         let (scratch, group) = (StoreDir::new(), name("lobby"));
         let mut database = scratch.open(PLENTY);
-        let db = Connection::open(scratch.file()).unwrap();
         let line = JournalRecord::Line { group, line: SystemLine::Gap };
         write(&mut database, (1..=1_100).map(|n| delivered("lobby", id(2, 0, n), &"x".repeat(4_096))));
         write(&mut database, [line.clone(), line.clone()]);
-        assert_eq!(count(&db, "lines"), 1);
+        assert_eq!(count(&database.connection, "lines"), 1);
         let aged = "WITH RECURSIVE old(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM old WHERE n < ?)
                     INSERT INTO lines (message, at, content) SELECT 1 << 40, 0, n FROM old";
-        db.execute(aged, [LINES_MAX]).unwrap();
+        database.connection.execute(aged, [LINES_MAX]).unwrap();
         write(&mut database, [line]);
-        assert_eq!(count(&db, "lines"), LINES_MAX);
+        assert_eq!(count(&database.connection, "lines"), LINES_MAX);
 
         let position = Position { chat: Chat::Group(group), around: None, reach: usize::MAX };
         let me = Me::new(Some(name("ann")), &Names::default());
-        let answer =
-            read(&db, &RowQuery { positions: vec![position], counted: None, me, hidden: Vec::new() })
-                .unwrap();
+        let answer = read(
+            &database.connection,
+            &RowQuery { positions: vec![position], counted: None, me, hidden: Vec::new() },
+        )
+        .unwrap();
         let window = &answer.windows[&position];
         assert!(matches!(window.rows.last(), Some(Row::Line { .. })) && !window.has_start);
         assert_eq!(
