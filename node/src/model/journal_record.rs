@@ -329,6 +329,15 @@ pub struct ExportRequest {
     pub path: PathBuf,
 }
 
+/// The result of an export.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Exported {
+    /// The number of messages in the file.
+    pub count: usize,
+    /// The number of earlier messages that are no longer stored.
+    pub missing: u64,
+}
+
 /// A search in all conversations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchQuery {

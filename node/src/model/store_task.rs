@@ -5,7 +5,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use super::amendment::Original;
 use super::chat::Chat;
 use super::journal_record::{
-    ExportRequest, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery,
+    ExportRequest, Exported, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery,
     StoreTrouble,
 };
 use super::review::Review;
@@ -68,16 +68,9 @@ pub enum StoreReply {
     History(HistoryResult),
     /// The answer to the oldest search, in the place of its request among those for the history.
     Found(Result<Vec<FoundMessage>, StoreTrouble>),
-    /// The answer to the oldest export, in the place of its request among those for the history: the number of messages,
-    /// or the reason why the file cannot be written.
-    Exported(Result<usize, String>),
-    /// The same answer if the store has dropped the group's oldest messages.
-    ExportedRest {
-        /// The number of messages in the file.
-        count: usize,
-        /// The number of dropped messages.
-        missing: u64,
-    },
+    /// The answer to the oldest export, in the place of its request among those for the history: what was
+    /// written, or the reason why the file cannot be.
+    Exported(Result<Exported, String>),
     /// The answer to the oldest lookup: the message, and the highest version among the user's own amendments of it.
     LookedUp(Result<Option<(Original, u64)>, StoreTrouble>),
     /// What the screens show.

@@ -9,7 +9,7 @@ use decury_cli::{private_file, typed_path};
 use super::shiviz::ShivizLog;
 use super::transcript::Transcript;
 use crate::model::StoreReply;
-use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
+use crate::model::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
 /// Takes the next message of an export.
 type Add<'a> = &'a mut dyn FnMut(HistoryEntry) -> io::Result<()>;
@@ -30,10 +30,7 @@ pub(super) fn export(
             _ => format!("{}: {error}", path.display()),
         })
     });
-    match written {
-        Ok(count) if missing > 0 => StoreReply::ExportedRest { count, missing },
-        written => StoreReply::Exported(written),
-    }
+    StoreReply::Exported(written.map(|count| Exported { count, missing }))
 }
 
 fn write(

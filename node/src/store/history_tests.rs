@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, answer, delivered, history, id, name, secret, write};
-use crate::model::journal_record::{ExportRequest, SearchQuery};
+use crate::model::journal_record::{ExportRequest, Exported, SearchQuery};
 use crate::model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
 
 /// Returns the texts that a search finds.
@@ -68,9 +68,10 @@ fn an_export_has_all_stored_messages_and_counts_the_dropped_ones() {
         (reply, fs::read_to_string(request.path).ok().map(|log| log.lines().count()))
     };
     assert!(matches!(export("a", true), (StoreReply::Exported(Err(_)), None)));
-    assert_eq!(export("a", false), (StoreReply::ExportedRest { count: 200, missing: 3 }, Some(402)));
-    assert_eq!(export("b", false), (StoreReply::Exported(Ok(1)), Some(4)));
-    assert_eq!(export("c", false), (StoreReply::Exported(Ok(0)), Some(2)));
+    let wrote = |count, missing| StoreReply::Exported(Ok(Exported { count, missing }));
+    assert_eq!(export("a", false), (wrote(200, 3), Some(402)));
+    assert_eq!(export("b", false), (wrote(1, 0), Some(4)));
+    assert_eq!(export("c", false), (wrote(0, 0), Some(2)));
 }
 
 #[test]

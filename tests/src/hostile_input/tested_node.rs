@@ -68,7 +68,7 @@ impl TestedNode {
                 }
                 StoreTask::Query(_) => StoreReply::History(Ok(None)),
                 StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(None)),
-                StoreTask::Export(_) => StoreReply::Exported(Ok(0)),
+                StoreTask::Export(_) => StoreReply::Exported(Ok(Default::default())),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
                 StoreTask::Holdings(group) => StoreReply::Holdings(group, Default::default()),
                 StoreTask::Rows(_) | StoreTask::Quote(..) => unreachable!("the node has no screen"),

@@ -6,7 +6,8 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 
 use crate::model::journal_record::{
-    ExportRequest, FoundMessage, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery, StoreTrouble,
+    ExportRequest, Exported, FoundMessage, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery,
+    StoreTrouble,
 };
 use crate::model::{Chat, ErrorCode, HistoryPart, JournalRecord, Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Part};
@@ -80,12 +81,12 @@ impl HistoryQueries {
         core.journal.request(StoreTask::Export(request));
     }
 
-    /// Reports an export, which lacks this many `missing` messages.
-    pub(crate) fn handle_exported(&mut self, core: &mut Core, exported: Result<usize, String>, missing: u64) {
+    /// Reports the result of an export.
+    pub(crate) fn handle_exported(&mut self, core: &mut Core, exported: Result<Exported, String>) {
         self.is_exporting = false;
         let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
         match exported {
-            Ok(count) => core.notice(re, Notice::Exported { count, missing }),
+            Ok(Exported { count, missing }) => core.notice(re, Notice::Exported { count, missing }),
             Err(why) => core.error(re, ErrorCode::StoreUnavailable, format!("nothing was exported: {why}")),
         }
     }

@@ -89,10 +89,7 @@ impl Session {
             StoreReply::Quote(chat, quote) => core.handle_quote(chat, quote),
             StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, now, group, stored),
             StoreReply::Reviewed(review) => self.handle_review(*review),
-            StoreReply::Exported(exported) => self.history.handle_exported(core, exported, 0),
-            StoreReply::ExportedRest { count, missing } => {
-                self.history.handle_exported(core, Ok(count), missing)
-            }
+            StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),
             StoreReply::Working { lost } => core.notice(None, Notice::StoreBack { lost }),
         }

@@ -513,7 +513,7 @@ impl SessionNode {
         {
             busy = true;
             if matches!(task, StoreTask::Export(_)) {
-                self.session.handle_store_reply(now, StoreReply::Exported(Ok(0)));
+                self.session.handle_store_reply(now, StoreReply::Exported(Ok(Default::default())));
                 continue;
             }
             let is_record = matches!(task, StoreTask::Append(_));
