@@ -123,6 +123,11 @@ impl Timeline {
     }
 
     pub(crate) fn handle_record(&mut self, record: &JournalRecord) {
+        // A file that is no longer on offer makes room without an event.
+        if let JournalRecord::FileForgotten { number } = *record {
+            self.is_stale = true;
+            self.reported.forget_file(number);
+        }
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
             self.is_stale = true;
             self.changed.insert(chat);

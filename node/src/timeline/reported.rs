@@ -61,11 +61,7 @@ impl Reported {
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
                 self.group(*group).absent.retain(|absent| absent != user);
             }
-            SessionEvent::File { file, .. } if file.is_forgotten => {
-                self.files.remove(&file.number);
-                self.heard.retain(|(number, _), _| *number != file.number);
-            }
-            SessionEvent::File { file, .. } => {
+            SessionEvent::File { file, .. } if !file.is_forgotten => {
                 self.files.entry(file.number).or_default().insert(file.by, FileReport::clone(file));
                 self.heard.extend(file.by.map(|by| ((file.number, by), None)));
             }
@@ -77,6 +73,11 @@ impl Reported {
         }
         let is_member = |user| self.groups.values().any(|group| group.members.contains(&user));
         self.notices.apply(0, event, event.re().is_some(), is_member);
+    }
+
+    pub(super) fn forget_file(&mut self, number: u32) {
+        self.files.remove(&number);
+        self.heard.retain(|(its, _), _| *its != number);
     }
 
     fn group(&mut self, group: GroupName) -> &mut Group {

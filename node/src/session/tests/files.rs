@@ -268,3 +268,26 @@ fn the_oldest_of_too_many_offers_ends_with_a_report() {
     let oldest = wait_for(&mut world, 0, FileState::Cancelled);
     assert!(oldest.number == 1 && oldest.is_forgotten && path.exists());
 }
+
+#[test]
+fn screens_forget_a_cancelled_file_that_makes_room() {
+    let ann = ScratchDir::new();
+    let mut world = SessionWorld::with(&["ann"]);
+    world.join(0, "!j old");
+    offer(&mut world, 0, "old", &ann.write("a", 1));
+    wait_for(&mut world, 0, FileState::Offered);
+    world.submit(0, Command::CancelFile { number: 1 });
+    let shown_number = |world: &mut SessionWorld| {
+        let scene = super::timeline::open(world, 0, "#old");
+        scene.items.iter().find_map(|item| item.message()?.file.as_ref()).unwrap().number
+    };
+    assert_eq!(shown_number(&mut world), Some(1));
+    world.join(0, "!j lobby");
+    let path = ann.write("b", 1);
+    for _ in 0..1_000 {
+        world.nodes[0].events.clear();
+        offer(&mut world, 0, "lobby", &path);
+        wait_for(&mut world, 0, FileState::Offered);
+    }
+    assert_eq!(shown_number(&mut world), None);
+}

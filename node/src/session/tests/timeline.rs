@@ -31,7 +31,7 @@ fn follow(world: &mut SessionWorld, node: usize, scene: &mut Scene) {
     }
 }
 
-fn open(world: &mut SessionWorld, node: usize, chat: &str) -> Scene {
+pub(super) fn open(world: &mut SessionWorld, node: usize, chat: &str) -> Scene {
     show(world, node, &[Request::Open(Some(end_of(chat, 300)))])
 }
 
