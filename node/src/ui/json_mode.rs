@@ -210,10 +210,10 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.optional("count", notice.count()).field("text", notice.worded(names));
         }
         SessionEvent::Error { code, id, text, .. } => {
-            object.field("code", code.as_str());
+            object.field("code", code);
             object.optional("id", id.map(|id| id.to_string())).field("text", text);
         }
-        SessionEvent::Refused { code, text } => _ = object.field("code", code.as_str()).field("text", text),
+        SessionEvent::Refused { code, text } => _ = object.field("code", code).field("text", text),
         SessionEvent::Figures { figures, .. } => _ = object.flatten(Readable::from(&**figures)),
         SessionEvent::Bye { figures, why } => {
             object.flatten(Readable::from(&**figures)).optional("why", why.as_ref());
