@@ -168,6 +168,7 @@ impl ActiveView {
         };
         let delivered = last.into_iter().enumerate().filter(|&(_, index)| index > 0);
         delivered.clone().for_each(|(sender, index)| self.multicast.delivered(now, sender, index));
+        self.multicast.set_behind_history(now, out.behind_history() as u64);
         delivered.count() > 0
     }
 

@@ -90,6 +90,11 @@ impl Deliveries {
         self.backlog
     }
 
+    /// Returns how much of the current view waits behind history, in fragments.
+    pub(super) fn behind_history(&self) -> usize {
+        self.waiting_size.min(self.size().saturating_sub(self.backlog))
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.ready.is_empty() && self.waiting.is_empty()
     }

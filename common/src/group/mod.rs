@@ -249,6 +249,9 @@ impl Group {
         if let Some(live) = self.live.as_mut().filter(|_| backlog > 0) {
             live.multicast.set_backlog(self.now, self.deliveries.backlog() as u64);
         }
+        if let Some(live) = &mut self.live {
+            live.multicast.set_behind_history(self.now, self.deliveries.behind_history() as u64);
+        }
         if item.is_some() {
             self.note_reading();
         }

@@ -159,6 +159,8 @@ pub struct Multicast {
     backlog: u64,
     /// Fragments that are delivered, but that the other members are to count as unread.
     withheld: u64,
+    /// Delivered fragments of this view that wait behind history. A stay that ends first drops them.
+    behind_history: u64,
     acks: AckSchedule,
     fetch: Option<Fetch>,
     counters: Counters,
@@ -186,6 +188,7 @@ impl Multicast {
             stability: StabilityMatrix::new(me, members),
             backlog: 0,
             withheld: 0,
+            behind_history: 0,
             acks: AckSchedule::new(me, members),
             fetch: None,
             counters: Counters::default(),
@@ -210,6 +213,13 @@ impl Multicast {
     /// If the number has fallen, the other members are informed soon.
     pub fn set_backlog(&mut self, now: Instant, backlog: u64) {
         if std::mem::replace(&mut self.backlog, backlog) > backlog {
+            self.acks.read(now);
+        }
+    }
+
+    /// Updates how many fragments of this view wait behind history. Acknowledgements count them as undelivered.
+    pub(crate) fn set_behind_history(&mut self, now: Instant, fragments: u64) {
+        if std::mem::replace(&mut self.behind_history, fragments) > fragments {
             self.acks.read(now);
         }
     }

@@ -92,7 +92,7 @@ impl Multicast {
             return false;
         }
         let shows_reading = peer.is_reading && !peer.has_shown_reading;
-        let withheld = self.withheld.saturating_add(u64::from(shows_reading));
+        let withheld = self.withheld.saturating_add(self.behind_history + u64::from(shows_reading));
         let of = self.windows.iter().map(|window| {
             let ack = window.ack();
             Ack { undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(withheld), ..ack }
