@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
-use decury::endpoint::{Endpoint, WaitsFor};
 use decury_node::model::rows::{Key, Receipt};
 use decury_node::model::{Chat, JournalRecord, StoreTask};
 use decury_node::timeline::{Content, Delivery, Scene};
@@ -19,8 +18,6 @@ pub(crate) struct Ledger {
     /// The messages that sessions have given to their stores.
     received: BTreeSet<MessageCopy>,
     durable: BTreeSet<MessageCopy>,
-    /// The messages that have waited in a node while it was catching up. It has acknowledged them.
-    held: BTreeSet<MessageCopy>,
     /// The users who have ever blocked a correspondent. They confirm private messages that they drop, to hide that.
     blocks: BTreeSet<(UserName, Chat)>,
     /// The receipts that each author has seen last.
@@ -47,13 +44,6 @@ impl Ledger {
             self.blocks.insert((user, Chat::User(person.name)));
         }
         self.received.extend(copy_in(user, task));
-    }
-
-    pub(super) fn note_held(&mut self, user: UserName, endpoint: &Endpoint) {
-        for group in endpoint.groups() {
-            let held = endpoint.held(group).into_iter().filter(|held| held.waits_for == WaitsFor::Past);
-            self.held.extend(held.map(|held| (user, Chat::Group(group), held.id)));
-        }
     }
 
     pub(super) fn note_commit(&mut self, user: UserName, tasks: &[StoreTask]) {
@@ -103,17 +93,13 @@ impl Ledger {
                 if !is_claimed || copies.contains(&copy) {
                     continue;
                 }
-                let excuse = if self.blocks.contains(&(receiver, there)) {
-                    "excused: a blocked author gets receipts"
-                } else if self.held.contains(&copy) {
-                    "excused: delivered to a node that is catching up"
-                } else {
+                if !self.blocks.contains(&(receiver, there)) {
                     return Err((
                         "marks are true",
                         format!("{receiver} lacks {id} of {chat:?}: {message:?}"),
                     ));
-                };
-                *self.reached.entry(excuse).or_default() += 1;
+                }
+                *self.reached.entry("excused: a blocked author gets receipts").or_default() += 1;
             }
             if message.author == user {
                 self.marks.insert((user, chat, id), message.receipts.clone());

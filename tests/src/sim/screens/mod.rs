@@ -119,7 +119,6 @@ impl Screens {
         writing: impl IntoIterator<Item = &'a StoreTask>,
         context: &mut HostContext<'_>,
     ) {
-        self.ledger.borrow_mut().note_held(self.user(), session.endpoint());
         let mut verdict = if self.are_open { self.follow(session, context.now) } else { Ok(()) };
         if verdict.is_ok() && std::mem::take(&mut self.must_compare) && !session.is_over() {
             let probe = Probe {
