@@ -24,3 +24,7 @@ mod user_files;
 mod wake;
 #[cfg(feature = "io")]
 mod web;
+
+#[cfg(feature = "io")]
+#[doc(hidden)]
+pub use web::answer_request;

@@ -240,3 +240,13 @@ impl Drop for Pages {
         }
     }
 }
+
+/// Reads a request as the page's server does, for the fuzzer. Returns the response, if one follows at once.
+pub fn answer_request(bytes: &[u8]) -> Option<Vec<u8>> {
+    let access = Access::new(([127, 0, 0, 1], 80).into(), None, &[0; 32], false);
+    match request::answer(&access, &files::SITE, bytes) {
+        request::HttpAnswer::Whole(response) => Some(response.encode(0)),
+        request::HttpAnswer::Socket { response, .. } => Some(response),
+        request::HttpAnswer::Later | request::HttpAnswer::Transfer(_) => None,
+    }
+}

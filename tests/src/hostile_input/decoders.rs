@@ -87,6 +87,14 @@ pub(super) fn tracker_stream(bytes: &[u8]) {
     }
 }
 
+/// Reads a browser's request. Nothing of it may break a line of the response's headers.
+pub(super) fn http(bytes: &[u8]) {
+    let response = decury_node::answer_request(bytes).unwrap_or_default();
+    for line in response.split_inclusive(|byte| *byte == b'\n').take_while(|line| *line != b"\r\n") {
+        assert!(line.strip_suffix(b"\r\n").is_some_and(|line| !line.contains(&b'\r')), "{line:?}");
+    }
+}
+
 pub(super) fn invitation(bytes: &[u8]) {
     text::<Invitation>(bytes);
 }
