@@ -1,5 +1,7 @@
 //! Parsers for the arguments of commands.
 
+use std::str::FromStr;
+
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MESSAGE_MAX;
@@ -11,17 +13,17 @@ use super::words::{
 };
 use crate::model::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::model::{
-    Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, Chat, Command, ErrorCode, FaultChange,
-    HistoryPart, HostName, MessageRef, fold, sanitise,
+    Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, BadShortText, Change, Chat, Command,
+    DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management, MessageRef, PeopleCommand,
+    Response, fold, sanitise,
 };
 
 /// The text after a command's name.
 pub(super) struct Arguments<'a> {
     /// The usage of the command, for errors.
     pub(super) usage: &'static str,
-    pub(super) words: std::str::SplitWhitespace<'a>,
-    /// The whole text after the name, as it was typed.
-    pub(super) text: &'a str,
+    /// What no parser has taken yet, as it was typed.
+    pub(super) rest: &'a str,
 }
 
 /// Creates a private message from the typed receiver and text, or a message to a group if the receiver begins with `#`.
@@ -45,7 +47,7 @@ pub(super) fn message(to: Option<Chat>, text: &str) -> Result<Command, CommandEr
 }
 
 /// Replaces the unsafe characters in each line of a message, and checks its length.
-pub(super) fn safe_text(text: &str) -> Result<Bytes, CommandError> {
+fn safe_text(text: &str) -> Result<Bytes, CommandError> {
     let safe = text.lines().map(sanitise).collect::<Vec<_>>().join("\n");
     match (safe.len() <= MESSAGE_MAX, text.len() <= MESSAGE_MAX) {
         (true, _) => Ok(safe.into()),
@@ -62,7 +64,31 @@ pub(super) fn too_long() -> CommandError {
     (ErrorCode::TooLong, format!("longer than {MESSAGE_MAX} bytes; message not sent"))
 }
 
-impl Arguments<'_> {
+pub(super) fn manage(group: Option<GroupName>, what: Management) -> Command {
+    Command::People(PeopleCommand::Manage(group, what))
+}
+
+pub(super) fn amend(message: Option<MessageRef>, change: Change) -> Command {
+    Command::People(PeopleCommand::Respond { chat: None, message, response: Response::Amend(change) })
+}
+
+impl<'a> Arguments<'a> {
+    /// Takes the next word, and one blank after it.
+    pub(super) fn word(&mut self) -> Option<&'a str> {
+        let (word, rest) = split_word(self.rest);
+        self.rest = rest;
+        (!word.is_empty()).then_some(word)
+    }
+
+    /// Returns the next word without taking it. It is empty at the end.
+    pub(super) fn peek(&self) -> &'a str {
+        split_word(self.rest).0
+    }
+
+    pub(super) fn take_rest(&mut self) -> &'a str {
+        std::mem::take(&mut self.rest)
+    }
+
     pub(super) fn wrong(&self, reason: &str) -> CommandError {
         (ErrorCode::BadCommand, format!("{reason}; usage: {}", self.usage))
     }
@@ -76,40 +102,35 @@ impl Arguments<'_> {
     }
 
     pub(super) fn user(&mut self) -> Result<UserName, CommandError> {
-        let user = self.words.next().ok_or_else(|| self.wrong("no user given"))?;
+        let user = self.word().ok_or_else(|| self.wrong("no user given"))?;
         user_name(user).map_err(|(_, why)| self.wrong(&why))
     }
 
     /// Parses a user, and a code that may have blanks between its digits.
-    pub(super) fn verify(mut self) -> Result<Command, CommandError> {
+    pub(super) fn verify(&mut self) -> Result<Command, CommandError> {
         let user = self.user()?;
-        let code: String = self.words.collect::<Vec<_>>().join(" ");
+        let code: String = self.take_rest().split_whitespace().collect::<Vec<_>>().join(" ");
         Ok(Command::Verify { user, code: (!code.is_empty()).then_some(code) })
     }
 
     /// Parses a pattern. It takes the whole text after the name, since a regular expression may contain blanks.
     /// After it, `after NAME` may follow.
-    pub(super) fn users(self) -> Result<Command, CommandError> {
-        let (text, after) = continuation(self.text.trim());
-        let pattern = match text {
-            "" => None,
-            text => {
-                let words: Vec<&str> = text.split_whitespace().collect();
-                if let [_, rest, ..] = words[..]
-                    && !text.starts_with('/')
-                {
-                    return Err(self.unexpected(rest));
-                }
-                let pattern = text.strip_prefix('@').unwrap_or(text);
-                Some(pattern.parse().map_err(|bad: BadPattern| self.wrong(&bad.to_string()))?)
-            }
-        };
-        Ok(Command::Users { pattern, after })
+    pub(super) fn users(&mut self) -> Result<Command, CommandError> {
+        let (text, after) = continuation(self.take_rest().trim());
+        if text.is_empty() {
+            return Ok(Command::Users { pattern: None, after });
+        }
+        if let Some(second) = text.split_whitespace().nth(1).filter(|_| !text.starts_with('/')) {
+            return Err(self.unexpected(second));
+        }
+        let pattern = text.strip_prefix('@').unwrap_or(text);
+        let pattern = pattern.parse().map_err(|bad: BadPattern| self.wrong(&bad.to_string()))?;
+        Ok(Command::Users { pattern: Some(pattern), after })
     }
 
     /// Parses a message's id, `last`, or the name of the user whose latest message is meant.
     pub(super) fn message(&mut self) -> Result<MessageRef, CommandError> {
-        let word = self.words.next().ok_or_else(|| self.wrong("no message given"))?;
+        let word = self.word().ok_or_else(|| self.wrong("no message given"))?;
         if is_keyword(word, "last") {
             return Ok(MessageRef::Last);
         }
@@ -118,12 +139,10 @@ impl Arguments<'_> {
     }
 
     /// Parses the message to answer, perhaps behind its group, and the whole text after the following blank.
-    pub(super) fn reply(mut self) -> Result<Command, CommandError> {
-        let has_group = self.words.clone().next().is_some_and(|word| bare(word).starts_with('#'));
-        let group = if has_group { Some(self.group()?) } else { None };
+    pub(super) fn reply(&mut self) -> Result<Command, CommandError> {
+        let group = if bare(self.peek()).starts_with('#') { Some(self.group()?) } else { None };
         let to = self.message()?;
-        let text =
-            without_margins((0..=usize::from(has_group)).fold(self.text, |text, _| split_word(text).1));
+        let text = without_margins(self.take_rest());
         match if text.contains('\n') { text } else { text.trim_start() } {
             "" => Err(self.wrong("no text given")),
             text => Ok(Command::Reply { group, to, text: safe_text(text)? }),
@@ -131,13 +150,10 @@ impl Arguments<'_> {
     }
 
     /// Parses a text in JSON's notation, perhaps behind its receiver.
-    pub(super) fn quoted(self) -> Result<Command, CommandError> {
-        let (receiver, quoted) = match split_word(self.text) {
-            (first, rest) if !first.starts_with(is_quote) && !rest.trim().is_empty() => {
-                (Some(first), rest.trim())
-            }
-            _ => (None, self.text.trim()),
-        };
+    pub(super) fn quoted(&mut self) -> Result<Command, CommandError> {
+        let has_receiver = !self.peek().starts_with(is_quote) && self.rest.split_whitespace().count() > 1;
+        let receiver = if has_receiver { self.word() } else { None };
+        let quoted = self.take_rest().trim();
         if !quoted.starts_with('"') {
             return Err(self.wrong("expected a text in straight double quotation marks"));
         }
@@ -151,8 +167,8 @@ impl Arguments<'_> {
     }
 
     /// Parses the format of an export, and the whole text after it as the file's path.
-    pub(super) fn export(self) -> Result<Command, CommandError> {
-        let (format, rest) = split_word(self.text);
+    pub(super) fn export(&mut self) -> Result<Command, CommandError> {
+        let (format, rest) = split_word(self.take_rest());
         let formats =
             [("text", ExportFormat::Text), ("json", ExportFormat::Json), ("shiviz", ExportFormat::Shiviz)];
         match (formats.into_iter().find(|(name, _)| is_keyword(format, name)), path(rest)) {
@@ -164,17 +180,16 @@ impl Arguments<'_> {
     }
 
     /// Parses the conversation to switch to.
-    pub(super) fn switch(mut self) -> Result<Command, CommandError> {
-        let command = match self.words.clone().next().is_some_and(|word| bare(word).starts_with('@')) {
-            true => Command::TalkTo { user: self.user()? },
-            false => Command::Switch { group: self.group()? },
-        };
-        self.end(command)
+    pub(super) fn switch(&mut self) -> Result<Command, CommandError> {
+        match bare(self.peek()).starts_with('@') {
+            true => Ok(Command::TalkTo { user: self.user()? }),
+            false => Ok(Command::Switch { group: self.group()? }),
+        }
     }
 
     /// Parses the receivers that a name may mean, and the whole text after it as the file's path.
-    pub(super) fn send_file(self) -> Result<Command, CommandError> {
-        let (name, rest) = split_word(self.text);
+    pub(super) fn send_file(&mut self) -> Result<Command, CommandError> {
+        let (name, rest) = split_word(self.take_rest());
         match path(rest) {
             "" => Err(self.wrong("expected a receiver and a file")),
             path => Ok(Command::SendFile { chats: chats(name)?, path: path.into() }),
@@ -182,23 +197,23 @@ impl Arguments<'_> {
     }
 
     /// Parses a file's number, if there is one, and the whole text after it as a path.
-    pub(super) fn accept_file(self) -> Result<Command, CommandError> {
-        let (first, rest) = split_word(self.text);
-        let (number, path) =
-            first.parse().map_or((None, path(self.text)), |number| (Some(number), path(rest)));
+    pub(super) fn accept_file(&mut self) -> Result<Command, CommandError> {
+        let text = self.take_rest();
+        let (first, rest) = split_word(text);
+        let (number, path) = first.parse().map_or((None, path(text)), |number| (Some(number), path(rest)));
         Ok(Command::AcceptFile { number, path: (!path.is_empty()).then(|| path.into()) })
     }
 
     /// Parses the number of a file.
     pub(super) fn file_number(&mut self) -> Result<u32, CommandError> {
-        let word = self.words.next().ok_or_else(|| self.wrong("no number given"))?;
+        let word = self.word().ok_or_else(|| self.wrong("no number given"))?;
         bare(word)
             .parse()
             .map_err(|_| self.wrong(&format!("{} is not the number of a file", shortened(word))))
     }
 
     pub(super) fn host(&mut self) -> Result<HostName, CommandError> {
-        let word = self.words.next().ok_or_else(|| self.wrong("no address given"))?;
+        let word = self.word().ok_or_else(|| self.wrong("no address given"))?;
         let why = match bare(word).parse() {
             Ok(HostName::Address(at)) if at.ip().is_unspecified() => "it names no particular computer",
             Ok(host) => return Ok(host),
@@ -209,20 +224,20 @@ impl Arguments<'_> {
 
     /// Parses which messages the bell rings for.
     pub(super) fn alerts(&mut self) -> Result<Alerts, CommandError> {
-        let word = bare(self.words.next().unwrap_or_default());
+        let word = bare(self.word().unwrap_or_default());
         word.parse().map_err(|bad: BadAlerts| self.wrong(&bad.to_string()))
     }
 
     /// Parses the word `on` or `off`.
     pub(super) fn on_or_off(&mut self) -> Result<bool, CommandError> {
-        self.words.next().and_then(on_or_off).ok_or_else(|| self.wrong("expected on or off"))
+        self.word().and_then(on_or_off).ok_or_else(|| self.wrong("expected on or off"))
     }
 
     /// Parses an invitation anywhere in the text, or a group with its order and `--secret`.
-    pub(super) fn join(mut self) -> Result<Command, CommandError> {
+    pub(super) fn join(&mut self) -> Result<Command, CommandError> {
         let is_option = |word: &&str| is_secret_option(word) || word.parse::<Order>().is_ok();
-        let words: Vec<&str> = self.words.by_ref().collect();
-        match (self.text.parse(), &words[..]) {
+        let words: Vec<&str> = self.rest.split_whitespace().collect();
+        match (self.take_rest().parse(), &words[..]) {
             (Ok(_), [_, option]) if is_option(option) => return Err(self.unexpected(option)),
             (Ok(invitation), _) => return Ok(Command::Accept { invitation: Box::new(invitation) }),
             // A group may be called like the prefix, and have an order behind it.
@@ -249,7 +264,7 @@ impl Arguments<'_> {
 
     /// Parses an optional group.
     pub(super) fn group_or_none(&mut self) -> Result<Option<GroupName>, CommandError> {
-        self.words.next().map(|word| self.named_group(word)).transpose()
+        self.word().map(|word| self.named_group(word)).transpose()
     }
 
     fn named_group(&self, word: &str) -> Result<GroupName, CommandError> {
@@ -261,16 +276,15 @@ impl Arguments<'_> {
 
     /// Parses `before ID` or `after ID`, if that comes next.
     fn history_part(&mut self, part: &mut HistoryPart) {
-        let mut rest = self.words.clone();
-        let (Some(word), Some(Ok(id))) = (rest.next(), rest.next().map(|id| bare(id).parse())) else {
-            return;
-        };
+        let (word, rest) = split_word(self.rest);
+        let (id, rest) = split_word(rest);
+        let Ok(id) = bare(id).parse() else { return };
         *part = match (is_keyword(word, "before"), is_keyword(word, "after")) {
             (true, _) => HistoryPart::Before(id),
             (_, true) => HistoryPart::After(id),
             _ => return,
         };
-        self.words = rest;
+        self.rest = rest;
     }
 
     /// Parses a history request: the conversation, the number of messages and the part.
@@ -281,7 +295,7 @@ impl Arguments<'_> {
         let mut part = HistoryPart::Latest;
         let [first, second] = [(); 2].map(|()| {
             self.history_part(&mut part);
-            self.words.next()
+            self.word()
         });
         self.history_part(&mut part);
         let (name, number) = match (first, second) {
@@ -300,14 +314,14 @@ impl Arguments<'_> {
     }
 
     /// Parses the words of a search.
-    pub(super) fn find(self) -> Result<Command, CommandError> {
-        let words: Vec<String> = fold(self.text).split_whitespace().map(str::to_owned).collect();
+    pub(super) fn find(&mut self) -> Result<Command, CommandError> {
+        let words: Vec<String> = fold(self.take_rest()).split_whitespace().map(str::to_owned).collect();
         if words.is_empty() { Err(self.wrong("no words given")) } else { Ok(Command::Find { words }) }
     }
 
     /// Parses a receiver's name, and the whole text after the following blank.
-    pub(super) fn private(self) -> Result<Command, CommandError> {
-        let (user, text) = split_word(self.text);
+    pub(super) fn private(&mut self) -> Result<Command, CommandError> {
+        let (user, text) = split_word(self.take_rest());
         match (user, text.trim()) {
             ("", _) => Err(self.wrong("no user given")),
             (_, "") => Err(self.wrong("no text given")),
@@ -315,28 +329,84 @@ impl Arguments<'_> {
         }
     }
 
-    pub(super) fn fault_change(&self, word: &str) -> Result<FaultChange, CommandError> {
+    pub(super) fn fault_change(&mut self) -> Result<Option<FaultChange>, CommandError> {
+        let Some(word) = self.word() else { return Ok(None) };
         if is_keyword(word, "clear") {
-            return Ok(FaultChange::Clear);
+            return Ok(Some(FaultChange::Clear));
         }
-        bare(word).parse().map(FaultChange::Add).map_err(|bad: BadFaultRule| self.wrong(&bad.to_string()))
+        let rule = bare(word).parse().map_err(|bad: BadFaultRule| self.wrong(&bad.to_string()))?;
+        Ok(Some(FaultChange::Add(rule)))
     }
 
     /// Parses a group and whether to store its messages, in either order.
-    pub(super) fn keep(mut self) -> Result<Command, CommandError> {
-        let (first, second) = (self.words.next(), self.words.next());
+    pub(super) fn keep(&mut self) -> Result<Command, CommandError> {
+        let (first, second) = (self.word(), self.word());
         let (group, is_on) = match (first.and_then(on_or_off), second.and_then(on_or_off)) {
             (_, Some(is_on)) => (first, is_on),
             (Some(is_on), None) => (second, is_on),
             (None, None) => return Err(self.wrong("expected a group, and on or off")),
         };
         let group = self.named_group(group.ok_or_else(|| self.wrong("no group given"))?)?;
-        self.end(Command::Keep { group, is_on })
+        Ok(Command::Keep { group, is_on })
     }
 
-    pub(super) fn end(mut self, command: Command) -> Result<Command, CommandError> {
-        match self.words.next() {
-            None => Ok(command),
+    /// Parses a name, a title or a reaction. A hyphen stands for none.
+    pub(super) fn short_text<T: FromStr<Err = BadShortText>>(
+        &mut self,
+        code: ErrorCode,
+    ) -> Result<Option<T>, CommandError> {
+        match self.take_rest().trim() {
+            "" => Err(self.wrong("no text given")),
+            "-" => Ok(None),
+            text => text.parse().map(Some).map_err(|bad: BadShortText| match bad {
+                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_string()),
+                _ => (code, bad.to_string()),
+            }),
+        }
+    }
+
+    pub(super) fn react(&mut self) -> Result<Command, CommandError> {
+        let message = self.message()?;
+        self.rest = match self.rest.trim() {
+            "+1" => "👍",
+            "-1" => "👎",
+            "<3" => "❤️",
+            emoji => emoji,
+        };
+        Ok(amend(Some(message), Change::React(self.short_text(ErrorCode::BadText)?)))
+    }
+
+    /// Parses the id of a message, or `last` or the user's own name for the latest one.
+    pub(super) fn own_message(&mut self) -> Result<Option<MessageRef>, CommandError> {
+        let is_last = is_keyword(self.peek(), "last");
+        self.message().map(|message| (!is_last).then_some(message))
+    }
+
+    pub(super) fn edit(&mut self) -> Result<Command, CommandError> {
+        let message = self.own_message()?;
+        match without_margins(self.take_rest()) {
+            "" => Err(self.wrong("no text given")),
+            text => Ok(amend(message, Change::Edit(safe_text(text)?))),
+        }
+    }
+
+    pub(super) fn about_member(&mut self, what: fn(UserName) -> Management) -> Result<Command, CommandError> {
+        let user = self.user()?;
+        Ok(manage(self.group_or_none()?, what(user)))
+    }
+
+    pub(super) fn door(&mut self, request: fn(String) -> DoorRequest) -> Result<Command, CommandError> {
+        let name = bare(self.take_rest().trim()).trim_start_matches('@');
+        if name.is_empty() {
+            return Err(self.wrong("no name given"));
+        }
+        Ok(Command::People(PeopleCommand::Door(request(sanitise(name).chars().take(128).collect()))))
+    }
+
+    /// Refuses what the command's parser has left.
+    pub(super) fn end(mut self) -> Result<(), CommandError> {
+        match self.word() {
+            None => Ok(()),
             Some(word) => Err(self.unexpected(word)),
         }
     }

@@ -1,14 +1,14 @@
 //! The table of commands: names, usage, meaning and parser. Help uses the same table.
 
-mod people;
-
 use std::fmt::Write as _;
 
-use super::arguments::Arguments;
+use super::arguments::{Arguments, amend, manage};
 use super::naming::Naming;
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened, user_name};
-use crate::model::{Chat, Command, ErrorCode};
+use crate::model::{Change, Chat, Command, DoorRequest, ErrorCode, Management, PeopleCommand};
+
+type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
 /// A command's description.
 pub(super) struct CommandSpec {
@@ -23,7 +23,7 @@ pub(super) struct CommandSpec {
     about: &'static str,
     example: &'static str,
     /// The parser of the command's arguments. `None` marks a command of a later version.
-    parse: Option<fn(Arguments<'_>) -> Result<Command, CommandError>>,
+    parse: Option<Parser>,
 }
 
 /// All commands, in the order in which help lists them.
@@ -55,10 +55,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!invite [GROUP]",
         about: "show an invitation to a group (default: the current one); send it to the people who should join",
         example: "!invite lobby",
-        parse: Some(|mut arguments| {
-            let group = arguments.group_or_none()?;
-            arguments.end(Command::Invite { group })
-        }),
+        parse: Some(|arguments| Ok(Command::Invite { group: arguments.group_or_none()? })),
     },
     CommandSpec {
         names: &["p", "msg"],
@@ -77,7 +74,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!g",
         about: "list all groups, with their order and number of members",
         example: "!g",
-        parse: Some(|arguments| arguments.end(Command::Groups)),
+        parse: Some(|_| Ok(Command::Groups)),
     },
     CommandSpec {
         names: &["lm", "members"],
@@ -86,10 +83,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!lm [GROUP]",
         about: "list the members of a group (default: the current one), and how each is connected",
         example: "!lm lobby",
-        parse: Some(|mut arguments| {
-            let group = arguments.group_or_none()?;
-            arguments.end(Command::Members { group })
-        }),
+        parse: Some(|arguments| Ok(Command::Members { group: arguments.group_or_none()? })),
     },
     CommandSpec {
         names: &["u", "list"],
@@ -108,10 +102,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!why [GROUP]",
         about: "show which messages of a group (default: the current one) have arrived but must wait, and for what",
         example: "!why",
-        parse: Some(|mut arguments| {
-            let group = arguments.group_or_none()?;
-            arguments.end(Command::Why { group })
-        }),
+        parse: Some(|arguments| Ok(Command::Why { group: arguments.group_or_none()? })),
     },
     CommandSpec {
         names: &["info"],
@@ -121,10 +112,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show which members have the latest message of USER in the current group, or the one with this ID (from \
                 json mode); on the page one click shows the same",
         example: "!info bob",
-        parse: Some(|mut arguments| {
-            let message = arguments.message()?;
-            arguments.end(Command::Info { message })
-        }),
+        parse: Some(|arguments| Ok(Command::Info { message: arguments.message()? })),
     },
     CommandSpec {
         names: &["progress"],
@@ -133,10 +121,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!progress on|off",
         about: "report, in json mode and on the page, how far each new message comes at each member",
         example: "!progress on",
-        parse: Some(|mut arguments| {
-            let is_on = arguments.on_or_off()?;
-            arguments.end(Command::Progress { is_on })
-        }),
+        parse: Some(|arguments| Ok(Command::Progress { is_on: arguments.on_or_off()? })),
     },
     CommandSpec {
         names: &["notify"],
@@ -145,10 +130,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!notify off|mentions|all",
         about: "ring the terminal's bell for no messages, for private ones and those that name you, or for all",
         example: "!notify off",
-        parse: Some(|mut arguments| {
-            let of = arguments.alerts()?;
-            arguments.end(Command::Notify { of })
-        }),
+        parse: Some(|arguments| Ok(Command::Notify { of: arguments.alerts()? })),
     },
     CommandSpec {
         names: &["re", "reply"],
@@ -186,7 +168,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!files",
         about: "list the files that you and others have offered, with their numbers",
         example: "!files",
-        parse: Some(|arguments| arguments.end(Command::Files)),
+        parse: Some(|_| Ok(Command::Files)),
     },
     CommandSpec {
         names: &["accept"],
@@ -204,10 +186,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!cancel N",
         about: "stop getting the file with this number, or stop offering it",
         example: "!cancel 3",
-        parse: Some(|mut arguments| {
-            let number = arguments.file_number()?;
-            arguments.end(Command::CancelFile { number })
-        }),
+        parse: Some(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? })),
     },
     CommandSpec {
         names: &["export"],
@@ -237,10 +216,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show the last N messages (default: 20) of a group (default: the current one), or of your chat with USER; \
                 before ID shows those before a message, and after ID the first ones after it",
         example: "!h lobby 50",
-        parse: Some(|mut arguments| {
-            let request = arguments.history()?;
-            arguments.end(request)
-        }),
+        parse: Some(|arguments| arguments.history()),
     },
     CommandSpec {
         names: &["keep"],
@@ -259,10 +235,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!e [GROUP]",
         about: "leave a group (default: the current one), and do not rejoin it at the next start",
         example: "!e lobby",
-        parse: Some(|mut arguments| {
-            let group = arguments.group_or_none()?;
-            arguments.end(Command::Leave { group })
-        }),
+        parse: Some(|arguments| Ok(Command::Leave { group: arguments.group_or_none()? })),
     },
     CommandSpec {
         names: &["peer"],
@@ -271,10 +244,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!peer ADDR",
         about: "connect to a peer at ADDR, a host with a port; it introduces the other peers that it knows",
         example: "!peer 192.0.2.7:40715",
-        parse: Some(|mut arguments| {
-            let host = arguments.host()?;
-            arguments.end(Command::Peer { host })
-        }),
+        parse: Some(|arguments| Ok(Command::Peer { host: arguments.host()? })),
     },
     CommandSpec {
         names: &["verify"],
@@ -292,7 +262,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!s",
         about: "show statistics: messages, throughput and latency, in total and for each group",
         example: "!s",
-        parse: Some(|arguments| arguments.end(Command::Figures)),
+        parse: Some(|_| Ok(Command::Figures)),
     },
     CommandSpec {
         names: &["fault"],
@@ -301,10 +271,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!fault [SPEC|clear]",
         about: "simulate a bad network: delay, lose, duplicate or cut incoming data; alone, list the active faults",
         example: "!fault from=ann,delay=500ms,jitter=100ms,loss=0.1",
-        parse: Some(|mut arguments| {
-            let change = arguments.words.next().map(|word| arguments.fault_change(word)).transpose()?;
-            arguments.end(Command::Fault { change })
-        }),
+        parse: Some(|arguments| Ok(Command::Fault { change: arguments.fault_change()? })),
     },
     CommandSpec {
         names: &["delete"],
@@ -314,13 +281,13 @@ static COMMANDS: &[CommandSpec] = &[
         about: "delete your own account at the tracker, with all that belongs to it, and quit; to confirm, type your name \
                 twice",
         example: "!delete ann",
-        parse: Some(|mut arguments| {
+        parse: Some(|arguments| {
             let name = arguments.user()?;
-            let is_confirmed = arguments.words.clone().next().is_some();
+            let is_confirmed = !arguments.peek().is_empty();
             if is_confirmed && arguments.user()? != name {
                 return Err(arguments.wrong("the two names differ"));
             }
-            arguments.end(Command::DeleteAccount { name, is_confirmed })
+            Ok(Command::DeleteAccount { name, is_confirmed })
         }),
     },
     CommandSpec {
@@ -330,11 +297,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!help [COMMAND]",
         about: "list all commands, or explain one with an example",
         example: "!help j",
-        parse: Some(|mut arguments| {
-            let topic = arguments.words.next();
-            let command = help(topic)?;
-            arguments.end(command)
-        }),
+        parse: Some(|arguments| help(arguments.word())),
     },
     CommandSpec {
         names: &["q", "quit", "logout"],
@@ -343,15 +306,156 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!q",
         about: "leave all groups, sign out and quit; the next start rejoins them",
         example: "!q",
-        // Other programs take a group or a farewell here.
-        parse: Some(|_| Ok(Command::Quit)),
+        parse: Some(|arguments| {
+            // Other programs take a group or a farewell here.
+            arguments.take_rest();
+            Ok(Command::Quit)
+        }),
     },
     later(&["lab"], "!lab", "simulate a network"),
+    CommandSpec {
+        names: &["nick"],
+        brief: "choose the name that others see",
+        aliases: &[],
+        usage: "!nick TEXT",
+        about: "choose the name that others see, of up to 32 characters in any script; !nick - shows your login name again",
+        example: "!nick José",
+        parse: Some(|arguments| {
+            Ok(Command::People(PeopleCommand::Nick(arguments.short_text(ErrorCode::BadName)?)))
+        }),
+    },
+    CommandSpec {
+        names: &["topic"],
+        brief: "give the group a title",
+        aliases: &[],
+        usage: "!topic TEXT",
+        about: "give the current group a title of up to 100 characters; !topic - removes it",
+        example: "!topic Summer camp",
+        parse: Some(|arguments| {
+            Ok(manage(None, Management::Title(arguments.short_text(ErrorCode::BadText)?)))
+        }),
+    },
+    CommandSpec {
+        names: &["react"],
+        brief: "react to a message",
+        aliases: &[],
+        usage: "!react USER|last|ID EMOJI",
+        about: "react to the latest message of USER or of anyone, or to the one with this ID; +1 and <3 stand for their emoji, and - takes \
+                your reaction back",
+        example: "!react bob +1",
+        parse: Some(|arguments| arguments.react()),
+    },
+    CommandSpec {
+        names: &["edit"],
+        brief: "change your message",
+        aliases: &[],
+        usage: "!edit last|ID text",
+        about: "change the text of your last message, or of the one with this ID",
+        example: "!edit last at eight, not seven",
+        parse: Some(|arguments| arguments.edit()),
+    },
+    CommandSpec {
+        names: &["unsend"],
+        brief: "withdraw your message",
+        aliases: &[],
+        usage: "!unsend last|ID",
+        about: "withdraw your last message, or the one with this ID; the others' nodes erase it",
+        example: "!unsend last",
+        parse: Some(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend))),
+    },
+    CommandSpec {
+        names: &["block"],
+        brief: "stop hearing a user",
+        aliases: &[],
+        usage: "!block USER",
+        about: "hide the messages and files of USER, and drop private ones; USER is not told, and still reads your groups",
+        example: "!block eve",
+        parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, true)))),
+    },
+    CommandSpec {
+        names: &["unblock"],
+        brief: "hear a user again",
+        aliases: &[],
+        usage: "!unblock USER",
+        about: "show the messages of USER again",
+        example: "!unblock eve",
+        parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, false)))),
+    },
+    CommandSpec {
+        names: &["remove"],
+        brief: "take a user out of a secret group",
+        aliases: &[],
+        usage: "!remove USER [GROUP]",
+        about: "take USER out of a secret group for good, if you are its founder or an admin; the others get a new key",
+        example: "!remove eve",
+        parse: Some(|arguments| arguments.about_member(Management::Remove)),
+    },
+    CommandSpec {
+        names: &["admin"],
+        brief: "let a member remove others",
+        aliases: &[],
+        usage: "!admin USER [GROUP]",
+        about: "let USER remove others from a secret group that you have founded; only removing USER takes that back",
+        example: "!admin bob",
+        parse: Some(|arguments| arguments.about_member(Management::Admin)),
+    },
+    CommandSpec {
+        names: &["secret"],
+        brief: "make an open group secret",
+        aliases: &[],
+        usage: "!secret [USER]",
+        about: "continue the current group as a secret one of yours; all who are here get an invitation, except the users that \
+                you name or have blocked",
+        example: "!secret eve",
+        parse: Some(|arguments| {
+            let users = arguments.take_rest().split_whitespace().map(user_name);
+            Ok(manage(None, Management::Secure(users.collect::<Result<_, _>>()?)))
+        }),
+    },
+    CommandSpec {
+        names: &["visitors"],
+        brief: "let phones and browsers join",
+        aliases: &[],
+        usage: "!visitors on|off [GROUP]",
+        about: "show a QR code with which phones and browsers in your network can ask to join a group through this computer; \
+                off ends the code, and admitted visitors stay",
+        example: "!visitors on",
+        parse: Some(|arguments| {
+            let is_on = arguments.on_or_off()?;
+            Ok(manage(arguments.group_or_none()?, Management::Visitors(is_on)))
+        }),
+    },
+    CommandSpec {
+        names: &["admit"],
+        brief: "admit a visitor",
+        aliases: &[],
+        usage: "!admit NAME",
+        about: "admit a person who wants to join from a browser",
+        example: "!admit pia",
+        parse: Some(|arguments| arguments.door(DoorRequest::Admit)),
+    },
+    CommandSpec {
+        names: &["deny"],
+        brief: "refuse a visitor",
+        aliases: &[],
+        usage: "!deny NAME",
+        about: "refuse a person who wants to join from a browser, or send a visitor away and delete that visitor's data",
+        example: "!deny pia",
+        parse: Some(|arguments| arguments.door(DoorRequest::Deny)),
+    },
+    CommandSpec {
+        names: &["link"],
+        brief: "open your page on your phone",
+        aliases: &[],
+        usage: "!link [off]",
+        about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off",
+        example: "!link",
+        parse: Some(|arguments| {
+            let is_on = arguments.peek().is_empty() || arguments.on_or_off()?;
+            Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(is_on))))
+        }),
+    },
 ];
-
-fn commands() -> impl Iterator<Item = &'static CommandSpec> + Clone {
-    COMMANDS.iter().chain(people::COMMANDS)
-}
 
 const fn later(names: &'static [&'static str], usage: &'static str, about: &'static str) -> CommandSpec {
     CommandSpec { names, aliases: &[], usage, brief: about, about, example: usage, parse: None }
@@ -359,7 +463,7 @@ const fn later(names: &'static [&'static str], usage: &'static str, about: &'sta
 
 /// Returns the names of the commands in this version.
 pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
-    commands().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
+    COMMANDS.iter().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
 }
 
 /// Returns the possible values of an argument, as the command's usage names them: `GROUP`, `USER`, or words to choose
@@ -386,7 +490,9 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
     }
     let resolved = naming.resolve(spec.names[0], text)?;
     let text = resolved.as_ref().map_or(text, |resolved| &resolved.arguments);
-    let mut command = parse(Arguments { usage: spec.usage, words: text.split_whitespace(), text })?;
+    let mut arguments = Arguments { usage: spec.usage, rest: text };
+    let mut command = parse(&mut arguments)?;
+    arguments.end()?;
     if let Command::SendFile { chats, .. } | Command::History { chats, .. } = &mut command
         && let Some(group) = resolved.and_then(|resolved| resolved.group)
     {
@@ -439,7 +545,7 @@ pub(super) fn is_near_group_change(name: &str) -> bool {
 }
 
 fn group_changes() -> impl Iterator<Item = &'static str> {
-    let specs = commands().filter(|spec| changes_group(spec));
+    let specs = COMMANDS.iter().filter(|spec| changes_group(spec));
     specs.flat_map(|spec| spec.names.iter().chain(spec.aliases)).copied()
 }
 
@@ -448,7 +554,7 @@ fn changes_group(spec: &CommandSpec) -> bool {
 }
 
 /// Creates the error for a command of a later version.
-pub(super) fn not_yet(usage: &str, about: &str) -> CommandError {
+fn not_yet(usage: &str, about: &str) -> CommandError {
     (ErrorCode::NotInThisVersion, format!("{usage} ({about}) is not available in this version"))
 }
 
@@ -486,15 +592,11 @@ fn overview() -> String {
     for spec in everyday() {
         _ = writeln!(text, "  {:<width$}  {}", spec.usage, spec.brief);
     }
-    let others = commands().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
-    for (label, some) in
-        ["more:"].into_iter().chain(std::iter::repeat("")).zip(Vec::from_iter(others).chunks(8))
-    {
-        _ = writeln!(
-            text,
-            "{label:5} {}",
-            Vec::from_iter(some.iter().map(|spec| format!("!{}", spec.names[0]))).join(" ")
-        );
+    let others = COMMANDS.iter().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
+    let others: Vec<_> = others.map(|spec| format!("!{}", spec.names[0])).collect();
+    for (row, names) in others.chunks(8).enumerate() {
+        let label = if row == 0 { "more:" } else { "" };
+        _ = writeln!(text, "{label:5} {}", names.join(" "));
     }
     text + "!help COMMAND explains one; !!x sends a text that begins with !, //x one with /"
 }
@@ -502,7 +604,7 @@ fn overview() -> String {
 /// Finds a command by any of its names, in capitals or not.
 fn find(name: &str) -> Option<&'static CommandSpec> {
     let is_meant = |known: &&str| known.eq_ignore_ascii_case(name);
-    commands().find(|spec| spec.names.iter().chain(spec.aliases).any(is_meant))
+    COMMANDS.iter().find(|spec| spec.names.iter().chain(spec.aliases).any(is_meant))
 }
 
 /// Creates the error for an unknown command.
@@ -520,7 +622,8 @@ mod tests {
 
     #[test]
     fn no_two_commands_share_a_name() {
-        let mut names: Vec<_> = commands().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
+        let mut names: Vec<_> =
+            COMMANDS.iter().flat_map(|spec| spec.names.iter().chain(spec.aliases)).collect();
         let all = names.len();
         names.sort();
         names.dedup();
@@ -531,7 +634,7 @@ mod tests {
     fn the_list_of_commands_fits_a_terminal() {
         let text = overview();
         assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
-        for spec in commands().filter(|spec| spec.parse.is_some()) {
+        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
             assert!(text.split_whitespace().any(|word| word.strip_prefix('!') == Some(spec.names[0])));
         }
     }
@@ -539,7 +642,7 @@ mod tests {
     #[test]
     fn every_example_of_this_version_parses() {
         let naming = Naming { names: &Default::default(), is_script: false };
-        for spec in commands().filter(|spec| spec.parse.is_some()) {
+        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
             assert!(parse('!', &spec.example[1..], naming).is_ok(), "{}", spec.example);
         }
     }
