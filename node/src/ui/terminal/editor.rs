@@ -20,7 +20,7 @@ use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Editor, Event, EventHandler, GraphemeClusterMode, Helper};
 
 use super::entry::{self, Question, Reading};
-use super::keys::{KeyWatch, LineStart, Suspend, Tab};
+use super::keys::{KeyWatch, LineStart};
 use super::line_history::{LINES_MAX, LineHistory};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
@@ -90,12 +90,12 @@ impl LineEditor {
             is_complete: Cell::new(false),
         };
         editor.set_helper(Some(drawing));
-        let tab = Tab { screen: screen.clone(), model: model.clone() };
         let line_start = Arc::new(LineStart::default());
         let keys = KeyWatch {
             line_start: line_start.clone(),
-            tab,
-            suspend: Suspend(modes),
+            screen: screen.clone(),
+            model: model.clone(),
+            modes,
             paste: None.into(),
             clock: SystemClock::start(),
         };
@@ -329,7 +329,7 @@ impl Highlighter for Drawing {
 impl Completer for Drawing {
     type Candidate = String;
 
-    /// Replaces the beginning of a name. [`Tab`] does all other completion itself.
+    /// Replaces the beginning of a name. [`KeyWatch`] does all other completion itself.
     fn complete(
         &self,
         line: &str,

@@ -20,48 +20,6 @@ const OFFERS: usize = 60;
 /// The number of pasted characters that appear one by one. The editor lays its line out again for each.
 const ECHOED_MAX: usize = 100;
 
-/// Completes without waiting for the next key, so that new output is still drawn.
-pub(super) struct Tab {
-    pub(super) screen: Arc<Screen>,
-    pub(super) model: Arc<SharedModel>,
-}
-
-impl ConditionalEventHandler for Tab {
-    fn handle(&self, _: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
-        let typed = context.line().get(..context.pos()).unwrap_or_default();
-        Some(match self.model.read(|model| complete(typed, model)) {
-            Completion::Nothing => Cmd::Noop,
-            Completion::Insert(text) => Cmd::Insert(1, text),
-            Completion::Replace(..) => Cmd::Complete,
-            Completion::Choice(all) => {
-                let more = if all.len() > OFFERS { " ..." } else { "" };
-                self.screen.add(&format!("{}{more}\n", all[..all.len().min(OFFERS)].join("  ")));
-                Cmd::Repaint
-            }
-        })
-    }
-}
-
-/// Clears the typed text on Ctrl-C. At an empty prompt, Ctrl-C ends the program.
-struct Interrupt;
-
-impl ConditionalEventHandler for Interrupt {
-    fn handle(&self, _: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
-        (!context.line().is_empty()).then_some(Cmd::Kill(Movement::WholeBuffer))
-    }
-}
-
-/// Stops the program on Ctrl-Z, and returns the terminal to the shell in its original state.
-pub(super) struct Suspend(pub(super) Arc<Modes>);
-
-impl ConditionalEventHandler for Suspend {
-    fn handle(&self, _: &Event, _: RepeatCount, _: bool, _: &EventContext<'_>) -> Option<Cmd> {
-        self.0.suspend();
-        // The thread that sees the process continue makes the editor draw its line again.
-        Some(Cmd::Noop)
-    }
-}
-
 /// How the edited line begins.
 #[derive(Debug, Default)]
 pub(super) struct LineStart {
@@ -101,23 +59,35 @@ pub(super) struct OpenPaste {
     is_after_return: bool,
 }
 
-/// Sees every key first: for pastes, for [`LineStart`], and for the keys above.
+/// Sees every key first: for pastes, for [`LineStart`], and for the keys with a special meaning.
 pub(super) struct KeyWatch {
     pub(super) line_start: Arc<LineStart>,
-    pub(super) tab: Tab,
-    pub(super) suspend: Suspend,
+    pub(super) screen: Arc<Screen>,
+    pub(super) model: Arc<SharedModel>,
+    pub(super) modes: Arc<Modes>,
     pub(super) paste: Mutex<Option<OpenPaste>>,
     pub(super) clock: SystemClock,
 }
 
+impl KeyWatch {
+    /// Completes without waiting for the next key, so that new output is still drawn.
+    fn complete(&self, context: &EventContext<'_>) -> Cmd {
+        let typed = context.line().get(..context.pos()).unwrap_or_default();
+        match self.model.read(|model| complete(typed, model)) {
+            Completion::Nothing => Cmd::Noop,
+            Completion::Insert(text) => Cmd::Insert(1, text),
+            Completion::Replace(..) => Cmd::Complete,
+            Completion::Choice(all) => {
+                let more = if all.len() > OFFERS { " ..." } else { "" };
+                self.screen.add(&format!("{}{more}\n", all[..all.len().min(OFFERS)].join("  ")));
+                Cmd::Repaint
+            }
+        }
+    }
+}
+
 impl ConditionalEventHandler for KeyWatch {
-    fn handle(
-        &self,
-        event: &Event,
-        count: RepeatCount,
-        is_positive: bool,
-        context: &EventContext<'_>,
-    ) -> Option<Cmd> {
+    fn handle(&self, event: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
         let key = *event.get(0)?;
         self.line_start
             .is_command
@@ -128,12 +98,16 @@ impl ConditionalEventHandler for KeyWatch {
             self.line_start.follow(key, context.pos() == 0);
         }
         pasted.or_else(|| match key {
-            KeyEvent(KeyCode::Tab, Modifiers::NONE) => self.tab.handle(event, count, is_positive, context),
+            KeyEvent(KeyCode::Tab, Modifiers::NONE) => Some(self.complete(context)),
+            // Clears the typed text. At an empty prompt, Ctrl-C ends the program.
             KeyEvent(KeyCode::Char('C'), Modifiers::CTRL) => {
-                Interrupt.handle(event, count, is_positive, context)
+                (!context.line().is_empty()).then_some(Cmd::Kill(Movement::WholeBuffer))
             }
+            // Stops the program, and returns the terminal to the shell in its original state.
             KeyEvent(KeyCode::Char('Z'), Modifiers::CTRL) => {
-                self.suspend.handle(event, count, is_positive, context)
+                self.modes.suspend();
+                // The thread that sees the process continue makes the editor draw its line again.
+                Some(Cmd::Noop)
             }
             _ => None,
         })
