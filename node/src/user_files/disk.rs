@@ -23,8 +23,9 @@ pub(crate) struct UserFileDisk {
     page_copies: Option<PathBuf>,
 }
 
-/// The result of a task that reads a whole file.
-pub(super) enum FileRead {
+/// What is left of a task once no whole file is to be read for it.
+pub(super) enum Work {
+    Task(FileTask),
     Reply(FileReply),
     /// This file is to be written from now on.
     Part(u32, Box<PartFile>),
@@ -36,27 +37,23 @@ pub(super) fn reads_whole_file(task: &FileTask) -> bool {
 }
 
 /// Executes a task that reads a whole file. Returns others.
-pub(super) fn read_whole_file(task: FileTask) -> Result<FileRead, FileTask> {
+pub(super) fn read_whole_file(task: FileTask) -> Work {
     match task {
         FileTask::Describe { number, path } => {
             let (path, found) = match typed_path::absolute(&path) {
                 Ok(path) => (path.clone(), describe(&path)),
                 Err(error) => (path, Err(error)),
             };
-            Ok(FileRead::Reply(FileReply::Described {
-                number,
-                path,
-                found: found.map_err(|error| explain(&error)),
-            }))
+            Work::Reply(FileReply::Described { number, path, found: found.map_err(|error| explain(&error)) })
         }
-        FileTask::Begin { number, path, former, offer } => Ok(match open(path, former, &offer) {
-            Ok(OpenedFile::Part(part)) => FileRead::Part(number, part),
+        FileTask::Begin { number, path, former, offer } => match open(path, former, &offer) {
+            Ok(OpenedFile::Part(part)) => Work::Part(number, part),
             Ok(OpenedFile::Whole { path, modified_us }) => {
-                FileRead::Reply(FileReply::Finished { number, path, modified_us })
+                Work::Reply(FileReply::Finished { number, path, modified_us })
             }
-            Err(error) => FileRead::Reply(failed(number, &error)),
-        }),
-        other => Err(other),
+            Err(error) => Work::Reply(failed(number, &error)),
+        },
+        other => Work::Task(other),
     }
 }
 
@@ -99,15 +96,19 @@ impl UserFileDisk {
     /// Executes any task, for tests without threads.
     #[cfg(test)]
     pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
-        match read_whole_file(task) {
-            Ok(FileRead::Reply(reply)) => Some(reply),
-            Ok(FileRead::Part(number, part)) => Some(self.begin(number, part)),
-            Err(task) => self.handle_short(task),
+        self.finish(read_whole_file(task))
+    }
+
+    pub(super) fn finish(&mut self, work: Work) -> Option<FileReply> {
+        match work {
+            Work::Task(task) => self.handle_short(task),
+            Work::Reply(reply) => Some(reply),
+            Work::Part(number, part) => Some(self.begin(number, part)),
         }
     }
 
     /// Begins to write a file.
-    pub(super) fn begin(&mut self, number: u32, part: Box<PartFile>) -> FileReply {
+    fn begin(&mut self, number: u32, part: Box<PartFile>) -> FileReply {
         let (done, path) = (part.done(), part.place().to_owned());
         if let Some(cancelled) = self.parts.insert(number, part) {
             cancelled.delete();
@@ -116,7 +117,7 @@ impl UserFileDisk {
     }
 
     /// Executes a task that does not read a whole file.
-    pub(super) fn handle_short(&mut self, task: FileTask) -> Option<FileReply> {
+    fn handle_short(&mut self, task: FileTask) -> Option<FileReply> {
         match task {
             FileTask::Read { number, path, bytes, modified_us, to, request, at, len } => {
                 let bytes = read(&path, (bytes, modified_us), at, len).ok().map(Into::into);

@@ -19,10 +19,9 @@ use decury::io::Waker;
 
 use crate::session::{FileReply, FileTask};
 use crate::wake::LoopWaker;
-use disk::{FileRead, read_whole_file, reads_whole_file};
 pub(crate) use disk::{UserFileDisk, explain};
+use disk::{Work, read_whole_file, reads_whole_file};
 pub(crate) use download_dir::download_dir;
-use part_file::PartFile;
 #[cfg(test)]
 pub(crate) use scratch_dir::{ScratchDir, is_same};
 
@@ -35,15 +34,9 @@ const READERS: usize = 4;
 #[derive(Debug)]
 pub(crate) struct UserFiles {
     whole_files: Sender<FileTask>,
-    pieces: Sender<PieceWork>,
+    pieces: Sender<Work>,
     replies: Receiver<FileReply>,
     loop_waker: Arc<LoopWaker>,
-}
-
-/// Work for the thread that reads and writes pieces.
-enum PieceWork {
-    Task(FileTask),
-    Begin(u32, Box<PartFile>),
 }
 
 impl UserFiles {
@@ -62,9 +55,8 @@ impl UserFiles {
             let read = move || {
                 for task in unread {
                     match read_whole_file(task) {
-                        Ok(FileRead::Reply(done)) => reply(done),
-                        Ok(FileRead::Part(number, part)) => _ = pieces.send(PieceWork::Begin(number, part)),
-                        Err(task) => _ = pieces.send(PieceWork::Task(task)),
+                        Work::Reply(done) => reply(done),
+                        work => _ = pieces.send(work),
                     }
                 }
             };
@@ -73,11 +65,9 @@ impl UserFiles {
         let read_and_write = move || {
             let mut disk = UserFileDisk::new(page_copies);
             for work in work {
-                let done = match work {
-                    PieceWork::Task(task) => disk.handle_short(task),
-                    PieceWork::Begin(number, part) => Some(disk.begin(number, part)),
-                };
-                done.into_iter().for_each(&reply);
+                if let Some(done) = disk.finish(work) {
+                    reply(done);
+                }
             }
         };
         thread::Builder::new().name("files".to_owned()).spawn(read_and_write)?;
@@ -87,7 +77,7 @@ impl UserFiles {
     pub(crate) fn put(&self, task: FileTask) {
         let is_sent = match reads_whole_file(&task) {
             true => self.whole_files.send(task).is_ok(),
-            false => self.pieces.send(PieceWork::Task(task)).is_ok(),
+            false => self.pieces.send(Work::Task(task)).is_ok(),
         };
         if !is_sent {
             log::error!("internal error: the threads for files have ended");
