@@ -68,8 +68,8 @@ impl LineReader {
         if std::mem::take(&mut self.is_utf32) {
             return Ok(Some((number, InputText::Utf32)));
         }
-        let Some((length, is_ended)) = self.read_line()? else { return Ok(None) };
-        if length > LINE_MAX {
+        let Some((is_cut, is_ended)) = self.read_line()? else { return Ok(None) };
+        if is_cut {
             return Ok(Some((number, InputText::TooLong(&self.line))));
         }
         // An input without any line feed may end its lines with carriage returns.
@@ -85,28 +85,21 @@ impl LineReader {
         Ok(Some((number, InputText::Whole(&self.line))))
     }
 
-    /// Appends the next line, as far as there is room. Returns its length, and whether a line break has ended it.
-    fn read_line(&mut self) -> io::Result<Option<(usize, bool)>> {
-        let mut length = 0_usize;
-        let is_ended = loop {
-            let chunk = match self.input.fill_buf() {
-                Ok([]) if length == 0 => return Ok(None),
-                Ok([]) => break false,
-                Ok(chunk) => chunk,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-                Err(error) => return Err(error),
-            };
-            let end = chunk.iter().position(|&b| b == self.end);
-            let part = end.unwrap_or(chunk.len());
-            self.line.extend_from_slice(&chunk[..part.min(LINE_MAX.saturating_sub(self.line.len()))]);
-            length = length.saturating_add(part);
-            self.input.consume(part + usize::from(end.is_some()));
-            if end.is_some() {
-                break true;
-            }
-        };
+    /// Appends the next line, as far as there is room. Returns whether it is cut, and whether it has reached a line break.
+    fn read_line(&mut self) -> io::Result<Option<(bool, bool)>> {
+        let room = LINE_MAX.saturating_sub(self.line.len());
+        let read = self.input.by_ref().take(room as u64 + 1).read_until(self.end, &mut self.line)?;
+        if read == 0 {
+            return Ok(None);
+        }
+        let is_ended = self.line.pop_if(|byte| *byte == self.end).is_some();
+        let is_cut = !is_ended && read > room;
+        if is_cut {
+            self.line.pop();
+            self.input.skip_until(self.end)?;
+        }
         self.count += 1;
-        Ok(Some((length, is_ended)))
+        Ok(Some((is_cut, is_ended)))
     }
 
     /// Returns how many of the next lines continue an invitation that begins in the last one.

@@ -25,7 +25,7 @@ const EVENTS: usize = 512;
 /// The memory for their texts, in bytes, with room for one more event.
 const EVENTS_BYTES: usize = 16 * 1024 * 1024;
 /// The largest number of events to write before the output is flushed.
-const FLUSH_EVERY: u64 = EVENTS as u64 / 2;
+const FLUSH_EVERY: usize = EVENTS / 2;
 
 /// The main loop's end of the reading thread.
 #[derive(Debug)]
@@ -332,18 +332,13 @@ fn show(
     bytes: &AtomicUsize,
     loop_waker: &LoopWaker,
 ) -> io::Result<()> {
-    let show = |front_end: &mut _, (at, event): (u64, Option<SessionEvent>)| {
-        let Some(event) = event else { return Ok(()) };
-        bytes.fetch_sub(text_size(&event), Ordering::AcqRel);
-        FrontEnd::show(front_end, at, &event)
-    };
-    while let Ok(next) = events.recv() {
-        show(&mut front_end, next)?;
-        let mut count = 1;
-        while count < FLUSH_EVERY
-            && let Ok(next) = events.try_recv()
-        {
-            show(&mut front_end, next)?;
+    for first in events {
+        let mut count = 0;
+        for (at, event) in [first].into_iter().chain(events.try_iter()).take(FLUSH_EVERY) {
+            if let Some(event) = event {
+                bytes.fetch_sub(text_size(&event), Ordering::AcqRel);
+                front_end.show(at, &event)?;
+            }
             count += 1;
         }
         front_end.flush()?;
