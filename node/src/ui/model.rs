@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::recent::Recent;
-use decury::order::Order;
 
 use super::naming;
 use crate::model::mentions::Me;
@@ -44,8 +43,6 @@ pub struct SharedModel {
 /// A group that this node is in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ModelGroup {
-    /// The group's order.
-    pub order: Order,
     /// The members by rank, this node's user included.
     pub members: Vec<UserName>,
     /// The members of former views.
@@ -216,7 +213,7 @@ impl Model {
             silent = before.silent;
             silent.retain(|name| members.contains(name));
         }
-        self.groups.insert(group, ModelGroup { order: view.order, members, former, silent });
+        self.groups.insert(group, ModelGroup { members, former, silent });
     }
 
     fn answer(&mut self, re: Option<u64>) {
@@ -276,6 +273,7 @@ impl<T: Ord + Copy> Remembered<T> {
 mod tests {
     use decury::base::id::{Incarnation, MemberId, ViewId};
     use decury::endpoint::{Cause, ViewInfo, ViewMember};
+    use decury::order::Order;
 
     use super::*;
 
