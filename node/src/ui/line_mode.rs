@@ -9,10 +9,9 @@ use decury::endpoint::Message;
 use unicode_bidi::Direction;
 
 use super::model::{Model, SharedModel};
-use super::print_notice::print_line;
 pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, marks, place};
-use super::{FrontEnd, colour, people_lines};
+use super::{FrontEnd, colour};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::rings;
 use crate::model::rows::Quote;
@@ -80,7 +79,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
         let line = |(chat, past): (Chat, &HistoryEntry)| {
             let time = (self.lines.settings.time)(past.text.written_at.unwrap_or(past.at));
             let (mark, text) = (marks(past.caught_up, false, past.proven), self.answer(&past.text));
-            let revisions = self.model.read(|model| people_lines::revisions(&past.text, model));
+            let revisions = self.model.read(|model| revisions(&past.text, model));
             format!("{time} {}{mark} {}: {text}{revisions}", self.place(chat), self.speaker(past.from))
         };
         let lines: Vec<String> = messages.map(line).collect();
@@ -156,7 +155,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order.
     fn write_status(&mut self, words: &str) -> io::Result<()> {
         self.messages.flush()?;
-        print_line(&mut self.status, words);
+        // A closed stderr is no reason to end.
+        _ = self.status.write_all(format!("{words}\n").as_bytes());
         Ok(())
     }
 }
@@ -182,6 +182,12 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
         _ = self.status.flush();
         self.messages.flush()
     }
+}
+
+/// Returns what follows an earlier message's text: whether it is edited, and its reactions.
+fn revisions(text: &Text, model: &Model) -> String {
+    let reactions = text.reactions().iter().map(|(user, emoji)| format!(" [{emoji} {}]", model.name(*user)));
+    text.is_edited().then(|| " (edited)".to_owned()).into_iter().chain(reactions).collect()
 }
 
 #[cfg(test)]

@@ -19,8 +19,6 @@ mod lists;
 pub mod model;
 pub mod naming;
 mod nearby_lines;
-mod people_lines;
-mod print_notice;
 mod qr_code;
 mod sleep_summary;
 mod status_lines;

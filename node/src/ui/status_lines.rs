@@ -10,9 +10,8 @@ use super::file_lines::{self, FileLines};
 use super::lists::{faults_listed, groups_listed, held_listed, members_listed, spread_listed};
 use super::model::Model;
 use super::nearby_lines::NearbyLines;
-use super::print_notice::{error_line, is_about_presence, notice_line};
 use super::sleep_summary::AbsenceSummary;
-use super::{colour, figures, people_lines, qr_code};
+use super::{colour, figures, qr_code};
 use crate::model::{Alerts, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
 use crate::timeline::lines;
 
@@ -131,61 +130,84 @@ impl StatusLines {
 
     /// Formats an event that is not a message.
     fn words(&mut self, model: &Model, at: u64, event: &SessionEvent) -> Option<String> {
-        match event {
-            SessionEvent::Ready { user, udp, tracker, .. } => Some(match tracker {
+        Some(match event {
+            SessionEvent::Ready { user, udp, tracker, .. } => match tracker {
                 Some(tracker) => format!("you are {user}, at {udp}, signed in at {tracker}"),
                 None => format!("you are {user}, at {udp}; {}", self.without_tracker()),
-            }),
+            },
             SessionEvent::Current { group: Some(group), .. } if here(model, *group) == 0 => {
-                Some(format!("joining #{group}; what you type is sent when you are in"))
+                format!("joining #{group}; what you type is sent when you are in")
             }
-            SessionEvent::Current { group: Some(group), .. } => Some(talking_to(model, *group)),
-            SessionEvent::Joined { group, current, is_open, .. } => {
-                Some(joined(model, *group, *current, *is_open))
-            }
+            SessionEvent::Current { group: Some(group), .. } => talking_to(model, *group),
+            SessionEvent::Joined { group, current, is_open, .. } => joined(model, *group, *current, *is_open),
             SessionEvent::View { group, joined, left, cause, .. } => {
-                Some(self.changes(model, *group, joined, left, *cause))
+                self.changes(model, *group, joined, left, *cause)
             }
             // Only a command leaves a group for good.
             SessionEvent::Left { re: None, group } => {
-                Some(format!("you are no longer connected to #{group}"))
+                format!("you are no longer connected to #{group}")
             }
-            SessionEvent::Left { group, .. } => Some(format!("you have left #{group}")),
+            SessionEvent::Left { group, .. } => format!("you have left #{group}"),
             SessionEvent::Current { group: None, .. } => {
-                Some("no current group; use !j GROUP to join one, or !w GROUP to switch".to_owned())
+                "no current group; use !j GROUP to join one, or !w GROUP to switch".to_owned()
             }
-            SessionEvent::Files { files, .. } => Some(file_lines::listed(model.me(), model.names(), files)),
-            SessionEvent::Groups { groups, .. } => Some(groups_listed(groups)),
-            SessionEvent::Users { users, more_after, .. } => Some(self.users(model, users, *more_after)),
-            SessionEvent::Members { group, members, .. } => Some(members_listed(*group, members, model)),
-            SessionEvent::Held { group, waiting, .. } => Some(held_listed(*group, waiting, model)),
-            SessionEvent::Info { members, .. } => Some(spread_listed(members, model)),
-            SessionEvent::Invite { group, text, .. } => Some(self.invitation_with_code(*group, text)),
+            SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files),
+            SessionEvent::Groups { groups, .. } => groups_listed(groups),
+            SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after),
+            SessionEvent::Members { group, members, .. } => members_listed(*group, members, model),
+            SessionEvent::Held { group, waiting, .. } => held_listed(*group, waiting, model),
+            SessionEvent::Info { members, .. } => spread_listed(members, model),
+            SessionEvent::Invite { group, text, .. } => {
+                self.with_code(text, format!("{}\n{text}", self.invitation(*group, text)))
+            }
             SessionEvent::History { re: Some(_), chat, messages } if messages.is_empty() => {
-                Some(format!("{}: no earlier messages", place(model, *chat)))
+                format!("{}: no earlier messages", place(model, *chat))
             }
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
-                Some("no stored message contains that".to_owned())
+                "no stored message contains that".to_owned()
             }
-            SessionEvent::Figures { figures, .. } => Some(figures::table(figures)),
-            SessionEvent::Faults { rules, .. } => Some(faults_listed(rules)),
-            SessionEvent::Help { text, .. } => Some(text.clone()),
-            SessionEvent::Notice { notice, .. } => notice_line(notice, model),
-            SessionEvent::Error { re, text, .. } => Some(error_line(*re, text, self.settings.interactive)),
-            SessionEvent::Bye { figures, why } => model.me().map(|_| self.farewell(figures, why.as_deref())),
+            SessionEvent::Figures { figures, .. } => figures::table(figures),
+            SessionEvent::Faults { rules, .. } => faults_listed(rules),
+            SessionEvent::Help { text, .. } => text.clone(),
+            SessionEvent::Notice { notice, .. } => notice_line(notice, model)?,
+            // An error names the input line, unless a user has just typed that.
+            SessionEvent::Error { re: Some(re), text, .. } if !self.settings.interactive => {
+                format!("line {re}: {text}")
+            }
+            SessionEvent::Error { text, .. } => text.clone(),
+            SessionEvent::Bye { figures, why } => {
+                model.me().map(|_| self.farewell(figures, why.as_deref()))?
+            }
             // A refusal ends the program, which reports it itself.
-            SessionEvent::Refused { .. } => None,
-            SessionEvent::Stored { to, text, .. } => Some(stored(&model.short_name(*to), text.excerpt())),
+            SessionEvent::Refused { .. } => return None,
+            SessionEvent::Stored { to, text, .. } => {
+                format!("{} is away, and will receive {} when back", model.short_name(*to), text.excerpt())
+            }
             SessionEvent::Receipt { by, late: Some(text), .. } => {
-                Some(format!("{} has received {}", model.short_name(*by), text.excerpt()))
+                format!("{} has received {}", model.short_name(*by), text.excerpt())
             }
             SessionEvent::Sent { .. }
             | SessionEvent::Progress { .. }
             | SessionEvent::PrivateSent { .. }
-            | SessionEvent::Receipt { late: None, .. } => None,
-            SessionEvent::Talking { .. } | SessionEvent::Titled { .. } | SessionEvent::Entrance { .. } => {
-                let terminal = self.settings.interactive.then_some(self.settings.dims);
-                people_lines::words(event, model, terminal)
+            | SessionEvent::Receipt { late: None, .. } => return None,
+            SessionEvent::Talking { user, .. } => {
+                format!("you are talking to {} in private - !help", model.name(*user))
+            }
+            SessionEvent::Titled { group, from: None, title: Some(title) } => {
+                format!("the title of #{group} is: {title}")
+            }
+            SessionEvent::Titled { group, from: Some(from), title: Some(title) } => {
+                format!("{} has set the title of #{group}: {title}", model.name(*from))
+            }
+            SessionEvent::Titled { group, title: None, .. } => format!("#{group} has no title"),
+            SessionEvent::Entrance { group: Some(group), url: None, .. } => {
+                format!("no one new can ask to join #{group} from a browser; !deny NAME sends a visitor away")
+            }
+            SessionEvent::Entrance { group: None, url: None, .. } => {
+                "the link to your page no longer works".to_owned()
+            }
+            SessionEvent::Entrance { group, url: Some(url), .. } => {
+                self.with_code(url, entrance(*group, url))
             }
             SessionEvent::Message { .. }
             | SessionEvent::History { .. }
@@ -194,10 +216,10 @@ impl StatusLines {
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
             | SessionEvent::Door { .. }
-            | SessionEvent::Private { .. } => None,
-            SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file),
-            SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups),
-        }
+            | SessionEvent::Private { .. } => return None,
+            SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file)?,
+            SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups)?,
+        })
     }
 
     fn changes(
@@ -260,9 +282,8 @@ impl StatusLines {
         format!("{who} can join #{group}, with {program} 'decury:...' or with !j decury:...")
     }
 
-    /// Formats an invitation: the text to copy, and at a terminal a QR code of it.
-    fn invitation_with_code(&self, group: GroupName, text: &str) -> String {
-        let words = format!("{}\n{text}", self.invitation(group, text));
+    /// At a terminal, puts the QR code of an invitation or an address before the words about it.
+    fn with_code(&self, text: &str, words: String) -> String {
         match qr_code::draw(text, self.settings.dims).filter(|_| self.settings.interactive) {
             // The code would push a text before it off a small screen.
             Some(code) => format!("{code}\n{words}"),
@@ -271,8 +292,41 @@ impl StatusLines {
     }
 }
 
-fn stored(to: &str, excerpt: impl std::fmt::Display) -> String {
-    format!("{to} is away, and will receive {excerpt} when back")
+/// Returns the line for a notice, unless other lines say the same.
+fn notice_line(notice: &Notice, model: &Model) -> Option<String> {
+    let was_silent = |group, user| model.group(group).is_some_and(|group| group.silent.contains(user));
+    match notice {
+        // The summary of the pause has already covered this.
+        Notice::Settled => None,
+        // The next view, or the last one, shows that the member is back.
+        Notice::PeerBack { group, user } if !was_silent(*group, user) => None,
+        _ => Some(notice.worded(model.names())),
+    }
+}
+
+/// Whether an event only reports that members come or go.
+fn is_about_presence(event: &SessionEvent) -> bool {
+    use Notice::{PeerBack, PeerSuspected};
+    matches!(
+        event,
+        SessionEvent::View { .. }
+            | SessionEvent::Notice { notice: PeerSuspected { .. } | PeerBack { .. }, .. }
+    )
+}
+
+pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
+    let (what, own) = match group {
+        Some(group) => {
+            (format!("to ask to join #{group}"), "this computer can read all that its visitors write")
+        }
+        None => ("to talk as you".to_owned(), "whoever has this address acts as you, until !link off"),
+    };
+    let network = if url.starts_with("https:") {
+        ""
+    } else {
+        "\nthe connection is not encrypted, so the network can read all members' messages"
+    };
+    format!("scan the code or open this address {what}: {url}\n{own}{network}")
 }
 
 pub(super) fn place(model: &Model, chat: Chat) -> String {

@@ -8,7 +8,7 @@ use super::{App, Output, menus};
 use crate::model::mentions::rings;
 use crate::model::{Change, Chat, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
 use crate::timeline::{lines, standing};
-use crate::ui::people_lines::entrance;
+use crate::ui::status_lines::entrance;
 
 impl App {
     /// Handles an event that happened at `at` (microseconds since 1970).
