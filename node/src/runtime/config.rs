@@ -30,7 +30,7 @@ pub(super) fn session_config(
         addresses: network.addresses().clone(),
         trackers: trackers.to_vec(),
         tracker_choice: args.tracker_choice(),
-        port: network.port(),
+        port: network.bound().port(),
         peers: args.peer.clone(),
         discover: network.is_discovering(),
         lists_nearby: args.program == Program::Decury && args.discover,

@@ -3,8 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury::identity::UserSecret;
-use decury::io::{Waker, random_bytes};
 use decury_cli::data_dir::{DataDir, DataError};
 use decury_cli::private_file;
 use tempfile::TempDir;
@@ -12,9 +10,7 @@ use tempfile::TempDir;
 use super::error::RunError;
 use crate::cli::NodeArgs;
 use crate::cli::remembered;
-use crate::model::Restored;
 use crate::store::data_dir::default_path;
-use crate::store::{STORE_FILE, Store};
 
 /// A place in which no system can create a directory.
 const NOWHERE: &str = "/proc/<no temporary directory>";
@@ -51,17 +47,6 @@ impl DataLocation {
     /// Returns the directory of the files that pages upload.
     pub(super) fn uploads(&self) -> PathBuf {
         self.folder(crate::web::UPLOADS)
-    }
-
-    pub(super) fn store(
-        &self,
-        name: UserName,
-        history: u64,
-        waker: Waker,
-    ) -> Result<(Store, Restored), RunError> {
-        let fresh = UserSecret::from_bytes(&random_bytes()?);
-        let file = self.path().map(|path| path.join(STORE_FILE));
-        Ok(Store::open(file.as_deref(), name, history, &fresh, waker)?)
     }
 
     /// Returns the directory of the visitors.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use decury::base::id::GroupName;
 use decury::io::Driver;
-use decury_cli::platform::terminal::{self, Stdout};
+use decury_cli::platform::terminal;
 use decury_cli::typed_path;
 use jiff::tz::TimeZone;
 
@@ -101,9 +101,9 @@ pub(crate) fn last_lines(Beginning { ui, restored, group, .. }: &Beginning<'_>) 
 pub(crate) fn start(
     driver: &Driver,
     args: &NodeArgs,
-    beginning: Beginning<'_>,
+    beginning: &Beginning<'_>,
 ) -> io::Result<FrontEndHandles> {
-    let Beginning { ui, trackers, data, restored, seeks_peers, group } = beginning;
+    let Beginning { ui, data, restored, seeks_peers, group, .. } = *beginning;
     let (interactive, colours) = (terminal::is_interactive(), terminal::has_colours());
     let dims = colours && io::stderr().is_terminal();
     let settings = LineSettings {
@@ -112,7 +112,7 @@ pub(crate) fn start(
         colours,
         dims,
         alerts: args.notify,
-        trackers,
+        trackers: beginning.trackers.clone(),
         seeks_peers,
         time: local_time::shown,
         clock: local_time::clock,
@@ -128,17 +128,16 @@ pub(crate) fn start(
         status::divert(move |line| notes.note(line));
         return Ok(FrontEndHandles { output, input, terminal: Some(TakenTerminal::Full(screen)) });
     }
-    let stdout = terminal::stdout()?;
     if ui == Ui::Line && terminal::can_edit() && !stays_in_background(args) {
-        return edited(driver, settings, stdout, data, restored, group);
+        return edited(driver, settings, beginning);
     }
-    let messages = BufWriter::with_capacity(OUTPUT_BYTES, stdout);
+    let messages = BufWriter::with_capacity(OUTPUT_BYTES, terminal::stdout()?);
     let output = match ui {
         Ui::Json => OutputThread::spawn(driver.waker(), JsonMode::new(messages)),
-        _ => {
-            let model = Arc::new(SharedModel::default());
-            OutputThread::spawn(driver.waker(), LineMode::new(messages, io::stderr(), settings, model))
-        }
+        _ => OutputThread::spawn(
+            driver.waker(),
+            LineMode::new(messages, io::stderr(), settings, Arc::default()),
+        ),
     }?;
     let input = InputThread::spawn(driver.waker(), || terminal::Stdin)?;
     Ok(FrontEndHandles { output, input, terminal: None })
@@ -171,20 +170,13 @@ pub(crate) fn forget_typed(data: &Path) {
     }
 }
 
-fn edited(
-    driver: &Driver,
-    settings: LineSettings,
-    stdout: Stdout,
-    data: Option<&Path>,
-    restored: &Restored,
-    group: Option<GroupName>,
-) -> io::Result<FrontEndHandles> {
+fn edited(driver: &Driver, settings: LineSettings, beginning: &Beginning<'_>) -> io::Result<FrontEndHandles> {
     let terminal = Terminal::take()?;
-    let screen = Arc::new(Screen::new(stdout));
+    let screen = Arc::new(Screen::new(terminal::stdout()?));
     let model = Arc::new(SharedModel::default());
-    model.update(|model| *model = Model::restore(restored));
-    model.expect(None, group);
-    let past = typed_before(data);
+    model.update(|model| *model = Model::restore(beginning.restored));
+    model.expect(None, beginning.group);
+    let past = typed_before(beginning.data);
     let mut editor =
         LineEditor::new(screen.clone(), terminal.modes(), model.clone(), past, settings.colours)?;
     let (stopped, modes, mut caller) = (screen.clone(), terminal.modes(), editor.caller()?);

@@ -67,8 +67,7 @@ pub(super) fn run(
     let file = is_kept.then(|| guest.home.join(STORE_FILE));
     let (store, mut restored) = Store::open(file.as_deref(), name, VISITOR_HISTORY, &fresh, driver.waker())?;
     let args = options(host, &guest.invitations);
-    let network = MachineNetwork::open(&mut driver, &args, restored.port)
-        .map_err(|error| RunError::Bind(args.bind, error))?;
+    let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
     let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
     config.input_can_wait = false;
     let uploads = guest.home.join(UPLOADS);

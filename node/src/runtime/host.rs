@@ -1,7 +1,6 @@
 //! What only the user who has started the program has: input and output, signals, trackers and visitors.
 
 use std::collections::VecDeque;
-use std::net::{Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -47,7 +46,7 @@ pub(super) struct Host {
     /// The connections to trackers.
     pub(super) streams: Streams,
     pub(super) signals: Signals,
-    pub(super) first: VecDeque<InputLine>,
+    pub(super) first: VecDeque<Command>,
     /// The input, or `None` once it has ended.
     pub(super) input: Option<InputThread>,
     pub(super) output: OutputThread,
@@ -55,8 +54,6 @@ pub(super) struct Host {
     pub(super) taken_terminal: Option<TakenTerminal>,
     /// The pages in browsers.
     pub(super) pages: Pages,
-    /// The address of the UDP socket, at which visitors reach this node.
-    pub(super) bound: SocketAddr,
     /// The user, and the data directory.
     pub(super) recall: Option<(UserName, PathBuf)>,
     pub(super) own_tracker: OwnTracker,
@@ -174,7 +171,7 @@ impl Host {
                 return;
             }
             let request = match (self.first.pop_front(), &self.input) {
-                (Some(request), _) => request,
+                (Some(command), _) => InputLine { re: None, command },
                 (None, None) => return,
                 (None, Some(input)) => match input.take(node.session.names()) {
                     Read::Request(request) => request,
@@ -220,14 +217,15 @@ impl Host {
         self.own_tracker.handle_event(event);
         if self.offer_groups && knows_tracker(event) {
             self.offer_groups = false;
-            self.first.push_back(InputLine { re: None, command: Command::Groups });
+            self.first.push_back(Command::Groups);
         }
         match event {
             SessionEvent::Bye { why, .. } => *why = self.why.take(),
-            SessionEvent::Joined { .. } => self.invite_visitors(node),
-            SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
-                self.bound = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), node.network.port());
-                self.invite_visitors(node);
+            SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
+                let groups = node.session.endpoint().groups();
+                for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
+                    self.pages.invite(guest::local_invitation(invitation, node.network.bound()));
+                }
             }
             SessionEvent::Amended { from, change: Change::Unsend, .. } => {
                 if let Some((me, path)) = &self.recall
@@ -240,31 +238,21 @@ impl Host {
         }
     }
 
-    fn invite_visitors(&mut self, node: &MainLoop) {
-        let groups = node.session.endpoint().groups();
-        for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
-            self.pages.invite(guest::local_invitation(invitation, self.bound));
-        }
-    }
-
     /// Runs the loop, and ends the program once all output is written or the time for that is over.
     pub(super) fn run(mut self, mut node: MainLoop) -> Result<(), RunError> {
         let show_until = node.run(&mut self)?;
         if let Some(taken_terminal) = &mut self.taken_terminal {
             taken_terminal.clear();
         }
-        let refused = match node.session.ended() {
-            Some(Ending::Refused(why)) => Some(why.clone()),
-            Some(Ending::Asked) | None => None,
-        };
+        let ending = node.session.ended().cloned();
         let is_kept = self.recall.is_some();
         let has_more = node.session.has_events();
         let (output, shown) = self.output.close(show_until.since(node.driver.clock().now()));
         node.close(shown);
-        match (output, refused) {
+        match (output, ending) {
             (OutputEnd::Failed(error), _) => return Err(RunError::Output(error)),
-            (_, Some(why)) => return Err(RunError::Refused(why)),
-            (OutputEnd::Complete, None) if !has_more => {}
+            (_, Some(Ending::Refused(why))) => return Err(RunError::Refused(why)),
+            (OutputEnd::Complete, _) if !has_more => {}
             _ if is_kept => return Err(RunError::Unread("; the next start shows the messages")),
             _ => return Err(RunError::Unread("")),
         }

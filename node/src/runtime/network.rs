@@ -1,6 +1,5 @@
 //! The node's network access: UDP socket, own addresses, local discovery and name lookups.
 
-use std::io;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
@@ -10,6 +9,7 @@ use decury::io::{Driver, LocalNetwork, Resolver, dialable, is_own};
 use decury::machine::Wakeup;
 use mio::Token;
 
+use super::error::RunError;
 use crate::cli::NodeArgs;
 use crate::model::Program;
 use crate::session::Session;
@@ -38,16 +38,12 @@ pub(crate) struct MachineNetwork {
 
 impl MachineNetwork {
     /// Binds the UDP socket, if possible to the usual port or that of the `former` run, where known peers look for this node.
-    pub(crate) fn open(
-        driver: &mut Driver,
-        args: &NodeArgs,
-        former: Option<u16>,
-    ) -> io::Result<MachineNetwork> {
+    pub(super) fn open(driver: &mut Driver, args: &NodeArgs, former: Option<u16>) -> Result<Self, RunError> {
         let usual = (args.program == Program::Decury && args.bind.port() == 0).then_some(USUAL_PORT);
         let mut ports = usual.into_iter().chain(former.filter(|_| args.bind.port() == 0));
         let bound = match ports.find_map(|port| driver.bind_udp(SocketAddr::new(args.bind.ip(), port)).ok()) {
             Some(bound) => bound,
-            None => driver.bind_udp(args.bind)?,
+            None => driver.bind_udp(args.bind).map_err(|error| RunError::Bind(args.bind, error))?,
         };
         if usual.is_some_and(|usual| usual != bound.port()) {
             print_status(&format!(
@@ -81,9 +77,9 @@ impl MachineNetwork {
         &self.addresses
     }
 
-    /// Returns the UDP socket's port.
-    pub(crate) fn port(&self) -> u16 {
-        self.bound.port()
+    /// Returns the UDP socket's address.
+    pub(crate) fn bound(&self) -> SocketAddr {
+        self.bound
     }
 
     /// Whether this node announces itself in the local network.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use decury::base::id::UserName;
+use decury::identity::UserSecret;
 use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
 use decury_cli::platform::{open_in_browser, terminal};
@@ -21,9 +22,10 @@ use super::network::MachineNetwork;
 use super::own_tracker::OwnTracker;
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
-use crate::model::{Command, InputLine, Invitation, PeopleCommand, Program, Restored};
+use crate::model::{Command, Invitation, PeopleCommand, Program, Restored};
 use crate::session::Session;
 use crate::status::print_status;
+use crate::store::{STORE_FILE, Store};
 use crate::user_files::UserFiles;
 use crate::web::{Certificate, Guest, Guests, PagePlace, Pages, delete_unused_uploads};
 
@@ -38,8 +40,66 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let remembering = data.path().filter(|_| args.program == Program::Decury);
     let mut settings = remembering.map(Remembered::read).unwrap_or_default();
     settings.exchange(&mut args);
-    let (host, node) = start(&args, name, &data, (remembering, settings))?;
-    host.run(node)
+    let args = &args;
+
+    let mut driver = Driver::new()?;
+    let streams = Streams::new(&driver)?;
+    let fresh = UserSecret::from_bytes(&random_bytes()?);
+    let file = data.path().map(|path| path.join(STORE_FILE));
+    let (store, mut restored) = Store::open(file.as_deref(), name, args.history, &fresh, driver.waker())?;
+    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
+    let trackers = own_tracker.trackers(args);
+    let network = MachineNetwork::open(&mut driver, args, restored.port)?;
+    let waker = driver.waker();
+    let signals = Signals::catch(move || waker.wake())?;
+
+    let config = session_config(args, name, data.path().is_some(), &restored, &network, &trackers)?;
+    let mut first = first_requests(args, &restored);
+    // The sign-in precedes the invitation's request.
+    restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
+    // The name of a secret group means that group, and its key is only in the store.
+    restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
+    let names_peers = !args.peer.is_empty() || args.invitation.is_some();
+    let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
+    let group = args.groups().next_back().or(restored.current);
+    let anywhere = group.is_some() || !restored.groups.is_empty();
+    let ui = front_end::choose(args);
+    let offer_groups = !anywhere && !config.lists_nearby && ui == Ui::Line && terminal::is_interactive();
+    delete_unused_uploads(&data.uploads(), &restored.files);
+    let (pages, page) = serve_pages(args, network.bound().port(), &data, &restored, &mut settings, &driver)?;
+    if let Some(directory) = remembering {
+        settings.save(args, directory, name, page.as_deref());
+    }
+    let beginning = Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group };
+    if let Some(command) = front_end::last_lines(&beginning) {
+        first.push_front(command);
+    }
+    let FrontEndHandles { output, input, terminal } = front_end::start(&driver, args, &beginning)?;
+    let files = UserFiles::start(driver.waker(), data.uploads())?;
+    let mut session = Session::new(config, restored, driver.now());
+    if ui == Ui::Line {
+        session.resolve_quotes();
+    }
+    let host = Host {
+        program: args.program,
+        streams,
+        signals,
+        first,
+        input: Some(input),
+        output,
+        taken_terminal: terminal,
+        pages,
+        recall: data.path().map(|path| (name, path.to_owned())),
+        own_tracker,
+        stay: args.stay,
+        quit: false,
+        why: None,
+        offer_groups,
+        stalled: false,
+        stuck_since: None,
+        waiting_since: None,
+    };
+    host.run(MainLoop { driver, network, session, store, files })
 }
 
 /// Opens the page of the user's node that runs already, if that is all that the options ask for.
@@ -61,75 +121,6 @@ pub(super) fn show(url: &str) {
     _ = open_in_browser(url).inspect_err(|error| log::info!("cannot open the page: {error}"));
 }
 
-fn start(
-    args: &NodeArgs,
-    name: UserName,
-    data: &DataLocation,
-    (remembering, mut settings): (Option<&Path>, Remembered),
-) -> Result<(Host, MainLoop), RunError> {
-    let mut driver = Driver::new()?;
-    let streams = Streams::new(&driver)?;
-    let (store, mut restored) = data.store(name, args.history, driver.waker())?;
-    let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
-    let trackers = own_tracker.trackers(args);
-    let network = MachineNetwork::open(&mut driver, args, restored.port);
-    let network = network.map_err(|error| RunError::Bind(args.bind, error))?;
-    let waker = driver.waker();
-    let signals = Signals::catch(move || waker.wake())?;
-
-    let config = session_config(args, name, data.path().is_some(), &restored, &network, &trackers)?;
-    let mut first = first_requests(args, &restored);
-    // The sign-in precedes the invitation's request.
-    restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
-    // The name of a secret group means that group, and its key is only in the store.
-    restored.groups.retain(|place| place.key.is_some() || args.groups().all(|group| group != place.group));
-    let names_peers = !args.peer.is_empty() || args.invitation.is_some();
-    let seeks_peers = !restored.known_peers.is_empty() || names_peers || network.is_discovering();
-    let group = args.groups().next_back().or(restored.current);
-    let anywhere = group.is_some() || !restored.groups.is_empty();
-    let ui = front_end::choose(args);
-    let offer_groups = !anywhere && !config.lists_nearby && ui == Ui::Line && terminal::is_interactive();
-    delete_unused_uploads(&data.uploads(), &restored.files);
-    let (pages, page) = serve_pages(args, network.port(), data, &restored, &mut settings, &driver)?;
-    if let Some(directory) = remembering {
-        settings.save(args, directory, name, page.as_deref());
-    }
-    let beginning = Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group };
-    front_end::last_lines(&beginning)
-        .into_iter()
-        .for_each(|command| first.push_front(InputLine { re: None, command }));
-    let FrontEndHandles { output, input, terminal: taken_terminal } =
-        front_end::start(&driver, args, beginning)?;
-    let files = UserFiles::start(driver.waker(), data.uploads())?;
-    let mut session = Session::new(config, restored, driver.now());
-    if ui == Ui::Line {
-        session.resolve_quotes();
-    }
-    let mut bound = args.bind;
-    bound.set_port(network.port());
-    let host = Host {
-        program: args.program,
-        streams,
-        signals,
-        first,
-        input: Some(input),
-        output,
-        taken_terminal,
-        pages,
-        bound,
-        recall: data.path().map(|path| (name, path.to_owned())),
-        own_tracker,
-        stay: args.stay,
-        quit: false,
-        why: None,
-        offer_groups,
-        stalled: false,
-        stuck_since: None,
-        waiting_since: None,
-    };
-    Ok((host, MainLoop { driver, network, session, store, files }))
-}
-
 /// Starts to serve the page if the user or a visitor wants it. Prints and returns the address of the user's own.
 fn serve_pages(
     args: &NodeArgs,
@@ -147,8 +138,7 @@ fn serve_pages(
             log::error!("the session of the visitor {name} has ended: {error}");
         }
     };
-    let (guests, warning) = Guests::open(data.visitors(), Arc::new(run));
-    warning.iter().for_each(|line| print_status(line));
+    let guests = Guests::open(data.visitors(), Arc::new(run));
     let files = args.web_cert.as_ref().zip(args.web_key.as_ref());
     let certificate = files.map(|(chain, key)| Certificate::read(chain, key)).transpose()?;
     let (port, fresh) = (settings.web_port.unwrap_or(udp_port), random_bytes()?);
@@ -187,7 +177,7 @@ fn moved(port: u16) -> String {
 }
 
 /// Returns the requests to process before the first input line.
-fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
+fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<Command> {
     // With the default order, a node that returns before the others would found a second group of that name.
     let stored = |group| restored.groups.iter().find(|place| place.group == group).map(|place| place.order);
     let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
@@ -197,9 +187,5 @@ fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<InputLine> {
     let is_named = restored.people.iter().any(|person| person.key == restored.user.key());
     let nick = args.name.as_ref().and_then(|name| name.display.clone()).filter(|_| !is_named);
     let nick = nick.map(|name| Command::People(PeopleCommand::Nick(Some(name))));
-    nick.into_iter()
-        .chain(args.join.iter().map(join))
-        .chain(accepted)
-        .map(|command| InputLine { re: None, command })
-        .collect()
+    nick.into_iter().chain(args.join.iter().map(join)).chain(accepted).collect()
 }
