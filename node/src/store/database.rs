@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -242,11 +241,6 @@ fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
     Err(Error::FromSqlConversionFailure(0, Type::Blob, "the user's key has changed by itself".into()))
 }
 
-fn tracker_tokens(db: &Connection) -> Result<BTreeMap<SocketAddr, TrackerToken>, Error> {
-    let sql = "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'";
-    list(db, sql, |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))))
-}
-
 /// Reads the state that a session starts with.
 fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     let user: [u8; 32] = db.query_row(FACT, ["user"], |row| row.get(0))?;
@@ -258,7 +252,11 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         adopted: db.query_row(FACT, ["tracker"], |row| parsed(row, 0)).optional()?,
         current: db.query_row(FACT, ["current"], |row| parsed(row, 0)).optional()?,
         port: db.query_row(FACT, ["port"], |row| row.get(0)).optional()?,
-        tracker_tokens: tracker_tokens(db)?,
+        tracker_tokens: list(
+            db,
+            "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'",
+            |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
+        )?,
         pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
         known_users: list(db, "SELECT name, key, verified FROM users", |row| {
             Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
@@ -343,23 +341,17 @@ fn key(row: &Row<'_>, column: usize) -> Result<Option<GroupKey>, Error> {
 fn former(db: &Connection) -> Result<BTreeMap<GroupName, Former>, Error> {
     let sql =
         "SELECT name, coalesce(group_order, ''), number, since, joined > 0, secret FROM talks WHERE kind = 0";
-    let chats: Vec<_> = list(db, sql, |row| {
-        let (name, order): (GroupName, String) = (parsed(row, 0)?, row.get(1)?);
-        let order = order.parse().unwrap_or_default();
+    list(db, sql, |row| {
+        let name = parsed(row, 0)?;
+        let order = row.get::<_, String>(1)?.parse().unwrap_or_default();
+        let number: i64 = row.get(2)?;
+        let is_joined = row.get(4)?;
         let group = StoredGroup { group: name, order, key: key(row, 5)? }.id();
-        Ok((name, group, row.get::<_, i64>(2)?, row.get::<_, i64>(3)?, row.get::<_, bool>(4)?))
-    })?;
-    let mut all = BTreeMap::new();
-    for (name, group, number, since, is_joined) in chats {
-        let known = list(
-            db,
-            &format!("SELECT incarnation, joined, count FROM known WHERE talk = {number}"),
-            |row| message_id(row).map(|MessageId { sender, count }| (sender, count)),
-        )?;
-        let messages = if is_joined { last_messages(db, number, since)? } else { Vec::new() };
-        all.insert(name, Former { group, is_complete: is_joined, known, messages });
-    }
-    Ok(all)
+        let sql = format!("SELECT incarnation, joined, count FROM known WHERE talk = {number}");
+        let known = list(db, &sql, |row| message_id(row).map(|id| (id.sender, id.count)))?;
+        let messages = if is_joined { last_messages(db, number, row.get(3)?)? } else { Vec::new() };
+        Ok((name, Former { group, is_complete: is_joined, known, messages }))
+    })
 }
 
 /// Reads the known senders of each group, the oldest first.
@@ -404,24 +396,22 @@ fn stored_message(row: &Row<'_>) -> Result<StoredMessage, Error> {
 fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error> {
     let sql = "SELECT kind, name, coalesce(group_order, ''), (number << 40) + shown, (number + 1) << 40
                FROM talks WHERE shown < last ORDER BY kind, name";
-    let chats: Vec<_> = list(db, sql, |row| {
-        let order: String = row.get(2)?;
-        Ok((chat(row, 0)?, order.parse().unwrap_or_default(), row.get::<_, i64>(3)?, row.get::<_, i64>(4)?))
-    })?;
     let mut select = db.prepare(
         "SELECT incarnation, joined, count, sender, clock, text, proven, proof FROM messages
          WHERE number > ?1 AND number < ?2 AND sender IS NOT ?3 ORDER BY number DESC LIMIT ?4",
     )?;
-    let mut all = Vec::new();
-    for (chat, order, after, end) in chats {
+    let mut all: Vec<_> = list(db, sql, |row| {
+        let chat = chat(row, 0)?;
+        let order = row.get::<_, String>(2)?.parse().unwrap_or_default();
+        let after: i64 = row.get(3)?;
+        let end: i64 = row.get(4)?;
         let except = matches!(chat, Chat::User(_)).then_some(me.as_str());
         let rows = select.query_map(params![after, end, except, UNSHOWN_MAX as i64 + 1], stored_message)?;
         let mut messages = rows.collect::<Result<Vec<StoredMessage>, Error>>()?;
         messages.reverse();
-        if !messages.is_empty() {
-            all.push(UnshownMessages { chat, order, messages });
-        }
-    }
+        Ok(UnshownMessages { chat, order, messages })
+    })?;
+    all.retain(|unshown| !unshown.messages.is_empty());
     Ok(all)
 }
 

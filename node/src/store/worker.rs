@@ -129,12 +129,11 @@ impl Worker {
                 self.write();
             }
             Err(error) => {
-                let trouble = trouble(&error);
                 let lost = match self.failed.take() {
                     Some(failed) => failed.lost,
                     None => {
                         log::error!("cannot write to the data file: {error}");
-                        self.reply(StoreReply::Trouble(trouble));
+                        self.reply(StoreReply::Trouble(trouble(&error)));
                         0
                     }
                 };
