@@ -16,8 +16,6 @@ use super::public_url::{PublicUrl, WebOrigin};
 pub(super) struct Access {
     /// The addresses at which this server listens, the best one first.
     own: Vec<WebOrigin>,
-    /// The address that the user has asked for, as `own` was when the server began.
-    first: Option<WebOrigin>,
     /// The port, while the server listens at all addresses of this computer, which can change.
     open_at: Option<u16>,
     /// The address at which phones reach this server.
@@ -36,10 +34,8 @@ impl Access {
         is_secure: bool,
     ) -> Access {
         let secret = BASE64URL_NOPAD.encode(secret);
-        let mut access =
-            Access { own: Vec::new(), first: None, open_at: None, nearby: None, is_secure, public, secret };
+        let mut access = Access { own: Vec::new(), open_at: None, nearby: None, is_secure, public, secret };
         access.rebind(bound);
-        access.first = access.own.first().cloned();
         access
     }
 
@@ -58,7 +54,7 @@ impl Access {
 
     /// Returns the page's address with its secret. A browser never sends the part after `#`.
     pub(super) fn url(&self) -> String {
-        self.url_at(self.first.as_ref(), &self.secret)
+        self.url_at(self.own.first(), &self.secret)
     }
 
     /// Notes the address at which phones reach this server, if there is one.

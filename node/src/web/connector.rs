@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
-use decury::base::id::GroupName;
 use decury::io::Waker;
 
 use super::routing::{self, PageEvent};
@@ -32,7 +31,7 @@ pub(super) enum News {
     Update(ScreenId, Box<Update>),
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
-    Invitation(GroupName, Box<Invitation>),
+    Invitation(Box<Invitation>),
     /// The host leaves its groups, because the program ends.
     Closing,
 }

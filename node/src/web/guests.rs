@@ -1,12 +1,12 @@
 //! Runs a session for each visitor, on a thread of its own, and keeps the visitors' data.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
-use std::{fmt, fs};
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
@@ -16,7 +16,9 @@ use decury_cli::{private_file, small_text};
 use super::connector::{self, Connector, Port};
 use super::reception::{Register, Visitor};
 use super::routing::OWN_LINE;
+use super::server::SeatId;
 use crate::model::{Command, DisplayName, InputLine, Invitation};
+use crate::status::print_status;
 use crate::wake::LoopWaker;
 
 /// The file with the [`Register`]. No visitor's name has a `%`.
@@ -96,39 +98,29 @@ impl Running {
     }
 }
 
-impl fmt::Debug for Guests {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.running.keys()).finish()
-    }
-}
-
 impl Guests {
-    /// Reads the register in this directory. If it is damaged, the second part says so, and no one may come in.
-    pub(crate) fn open(directory: PathBuf, run: RunGuest) -> (Guests, Option<String>) {
+    /// Reads the register in this directory. If it is damaged, the user is told, and no one may come in.
+    pub(crate) fn open(directory: PathBuf, run: RunGuest) -> Guests {
         let path = directory.join(REGISTER);
-        let text =
-            path.exists().then(|| small_text::read(&path, REGISTER_MAX).map_err(|error| error.to_string()));
-        let read = text.map(|text| serde_json::from_str(&text?).map_err(|error| error.to_string()));
-        let (saved, warning) = match read.transpose() {
-            Ok(saved) => (saved.unwrap_or_default(), None),
-            Err(why) => (
-                Register::default(),
-                Some(format!("cannot read {} ({why}); visitors must ask again", path.display())),
-            ),
-        };
-        let guests = Guests {
+        let mut guests = Guests {
             directory,
             run,
-            saved,
+            saved: Register::default(),
             invitations: BTreeMap::new(),
             running: BTreeMap::new(),
             retries: BTreeMap::new(),
             is_closing: false,
         };
-        if warning.is_none() {
-            guests.delete_former();
+        match read_register(&path) {
+            Ok(saved) => {
+                guests.saved = saved;
+                guests.delete_former();
+            }
+            Err(why) => {
+                print_status(&format!("cannot read {} ({why}); visitors must ask again", path.display()))
+            }
         }
-        (guests, warning)
+        guests
     }
 
     /// Deletes the data of former visitors, which a crash can leave behind.
@@ -151,8 +143,8 @@ impl Guests {
         self.directory.join(format!("@{name}"))
     }
 
-    pub(super) fn invite(&mut self, group: GroupName, invitation: Invitation) {
-        self.invitations.insert(group, invitation);
+    pub(super) fn invite(&mut self, invitation: Invitation) {
+        self.invitations.insert(invitation.group, invitation);
     }
 
     /// Notes that a group's next key does not follow from its last one.
@@ -162,8 +154,8 @@ impl Guests {
         }
     }
 
-    pub(super) fn ports(&self) -> impl Iterator<Item = (UserName, &Port)> {
-        self.running.iter().map(|(name, running)| (*name, &running.port))
+    pub(super) fn ports(&self) -> impl Iterator<Item = (SeatId, &Port)> {
+        self.running.iter().map(|(name, running)| (Some(*name), &running.port))
     }
 
     /// Saves the register if it has changed. A new visitor gets no data of a former one with that name.
@@ -260,6 +252,14 @@ impl Guests {
     }
 }
 
+fn read_register(path: &Path) -> io::Result<Register> {
+    if !path.exists() {
+        return Ok(Register::default());
+    }
+    let text = small_text::read(path, REGISTER_MAX).map_err(io::Error::other)?;
+    Ok(serde_json::from_str(&text)?)
+}
+
 fn delete(home: &Path) {
     if let Err(error) = fs::remove_dir_all(home)
         && error.kind() != io::ErrorKind::NotFound
@@ -281,7 +281,7 @@ mod tests {
     fn open(scratch: &ScratchDir) -> Guests {
         let register = r#"{"visitors":[{"name":"pia","display_name":"Pia","group":"camp","secret":"s"}]}"#;
         fs::write(scratch.join(REGISTER), register).unwrap();
-        Guests::open(scratch.join(""), Arc::new(|_, _, _| {})).0
+        Guests::open(scratch.join(""), Arc::new(|_, _, _| {}))
     }
 
     #[test]
@@ -301,10 +301,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut guests = open(&scratch);
         let camp = "camp".parse().unwrap();
-        guests.invite(
-            camp,
-            Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
-        );
+        guests.invite(Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None));
         let mut driver = Driver::new().unwrap();
         let waker = LoopWaker::new(driver.waker());
         guests.update(Instant::ZERO, &waker);

@@ -63,7 +63,6 @@ pub(crate) const UPLOADS: &str = "uploads";
 const UNWRITTEN_MAX: usize = 20 * 1024 * 1024;
 
 /// The main loop's end of the thread that serves the page. The thread starts when it is first needed.
-#[derive(Debug)]
 pub(crate) struct Pages {
     place: PagePlace,
     waker: Waker,
@@ -113,23 +112,23 @@ impl Pages {
 
     /// Starts the thread. Call this only while it does not run.
     pub(crate) fn serve(&mut self) -> io::Result<OwnPage> {
-        let (PagePlace { addr, public, advertised, port, secret, certificate, uploads }, is_open) =
-            (&self.place, self.is_awaited());
-        let (driver, is_secure) = (Driver::new()?, certificate.is_some());
+        let PagePlace { addr, public, advertised, port, secret, certificate, uploads } = &self.place;
+        let is_secure = certificate.is_some();
+        let driver = Driver::new()?;
         let mut streams = Streams::new(&driver)?;
         streams.set_unwritten_max(UNWRITTEN_MAX);
         let mut listener = Listener::new(&mut streams, *addr, *port, public.is_some() && !is_secure)?;
-        let (bound, mut access) =
-            (listener.bound, Access::new(listener.bound, public.clone(), secret, is_secure));
+        let bound = listener.bound;
+        let mut access = Access::new(bound, public.clone(), secret, is_secure);
         let url = access.url();
         let own =
             OwnPage { greeting: greeting(&url, bound, public.as_ref(), is_secure), url, port: bound.port() };
-        if is_open {
+        if self.is_awaited() {
             listener.set_open(&mut streams, true)?;
             access.rebind(listener.bound);
         }
-        let (run, seed) =
-            (random_u64().map_err(io::Error::other)?, random_bytes().map_err(io::Error::other)?);
+        let run = random_u64().map_err(io::Error::other)?;
+        let seed = random_bytes().map_err(io::Error::other)?;
         let (snapshot, guests) =
             self.dormant.take().ok_or_else(|| io::Error::other("its thread could not be started"))?;
         let waker = LoopWaker::new(driver.waker());
@@ -148,14 +147,12 @@ impl Pages {
             server,
             host,
             guests,
-            uploads: uploads.clone().into(),
+            uploads: uploads.clone(),
             run,
             waker,
         };
-        self.running = Some((
-            connector,
-            std::thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?,
-        ));
+        let thread = std::thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
+        self.running = Some((connector, thread));
         Ok(own)
     }
 
@@ -166,13 +163,10 @@ impl Pages {
 
     /// Notes the invitation with which visitors join one of the user's groups.
     pub(crate) fn invite(&mut self, invitation: Invitation) {
-        match (&self.running, &mut self.dormant) {
-            (Some((connector, _)), _) => {
-                connector.tell(News::Invitation(invitation.group, Box::new(invitation)))
-            }
-            (None, dormant) => {
-                dormant.iter_mut().for_each(|(_, guests)| guests.invite(invitation.group, invitation.clone()))
-            }
+        if let Some(connector) = self.connector() {
+            connector.tell(News::Invitation(Box::new(invitation)));
+        } else if let Some((_, guests)) = &mut self.dormant {
+            guests.invite(invitation);
         }
     }
 

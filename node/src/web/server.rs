@@ -137,16 +137,15 @@ impl Page {
 impl PageServer {
     /// Creates a server without users.
     pub(super) fn new(access: Access, reception: Reception) -> PageServer {
-        let (connections, seats, actions, file_tasks, local) = Default::default();
         PageServer {
             access,
             reception,
-            connections,
-            seats,
-            actions,
-            file_tasks,
+            connections: BTreeMap::new(),
+            seats: BTreeMap::new(),
+            actions: VecDeque::new(),
+            file_tasks: VecDeque::new(),
             pages: 0,
-            local,
+            local: BTreeSet::new(),
             unix_us: 0,
             sweep_at: Instant::ZERO,
         }
@@ -174,11 +173,8 @@ impl PageServer {
     }
 
     /// Passes an event of a session on to the pages that it concerns.
-    pub(super) fn handle_event(
-        &mut self,
-        id: SeatId,
-        PageEvent { at, event, answers, is_answer, is_typed }: PageEvent,
-    ) {
+    pub(super) fn handle_event(&mut self, id: SeatId, event: PageEvent) {
+        let PageEvent { at, event, answers, is_answer, is_typed } = event;
         let Some(seat) = self.seats.get_mut(&id) else { return };
         seat.quota.handle_event(&event, answers);
         let over = seat.snapshot.apply(at, &event, is_answer);
@@ -285,11 +281,9 @@ impl PageServer {
 
     /// Disconnects a user's pages, because they have missed events. They connect again and read the history.
     pub(super) fn disconnect(&mut self, seat: SeatId) {
-        self.close_where(
-            CloseCode::Again,
-            "events are missing",
-            |it| matches!(it, Connection::Page(page) if page.seat == seat),
-        );
+        for stream in self.page_streams(|page| page.seat == seat) {
+            self.close(stream, CloseCode::Again, "events are missing");
+        }
     }
 
     /// Says goodbye to all pages, because the node ends.
@@ -306,6 +300,10 @@ impl PageServer {
             .filter(|(_, connection)| matches(connection))
             .map(|(stream, _)| *stream)
             .collect()
+    }
+
+    fn page_streams(&self, matches: impl Fn(&Page) -> bool) -> Vec<StreamId> {
+        self.streams(|it| matches!(it, Connection::Page(page) if matches(page)))
     }
 
     fn close_where(&mut self, code: CloseCode, reason: &'static str, matches: impl Fn(&Connection) -> bool) {
@@ -419,16 +417,15 @@ impl PageServer {
 
     /// Makes a socket a page of this user.
     fn admit(&mut self, now: Instant, stream: StreamId, seat: SeatId, is_linked: bool) {
+        let is_own = seat == HOST && !is_linked;
         // A phone that loses its network leaves its socket behind, so the oldest one makes room.
-        let phones = self.streams(|it| matches!(it, Connection::Page(page) if page.seat == seat && (seat != HOST || page.is_linked)));
-        if let Some(&oldest) =
-            phones.first().filter(|_| phones.len() >= VISITOR_PAGES_MAX && (seat != HOST || is_linked))
-        {
-            self.close(oldest, CloseCode::Normal, "the page is open elsewhere");
+        let phones = self.page_streams(|page| page.seat == seat && (seat != HOST || page.is_linked));
+        if !is_own && phones.len() >= VISITOR_PAGES_MAX {
+            self.close(phones[0], CloseCode::Normal, "the page is open elsewhere");
         }
-        if self.streams(|it| matches!(it, Connection::Page(page) if page.seat == seat)).len() >= PAGES_MAX {
+        if self.page_streams(|page| page.seat == seat).len() >= PAGES_MAX {
             let is_stale = |page: &Page| page.seat == seat && now.since(page.heard_at) >= STALE_AFTER;
-            match self.streams(|it| matches!(it, Connection::Page(page) if is_stale(page))).first() {
+            match self.page_streams(is_stale).first() {
                 Some(&stale) => self.close(stale, CloseCode::Normal, "the page is open elsewhere"),
                 None => return self.close(stream, CloseCode::Again, "too many pages are open"),
             }
@@ -438,7 +435,6 @@ impl PageServer {
             && let Some(user) = self.seats.get(&seat)
         {
             self.pages += 1;
-            let is_own = seat == HOST && !is_linked;
             let page = Page {
                 socket,
                 seat,

@@ -112,9 +112,11 @@ impl Snapshot {
 
     /// Notes an event that happened at this time. Returns the numbers of the standing notices that it ends.
     pub(super) fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
-        self.note_people(event);
-        if let SessionEvent::PrivateSent { id, .. } = event {
-            self.unconfirmed.insert(*id, ());
+        naming::learn(&mut self.names, event);
+        if let SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } = event {
+            for name in view.names() {
+                self.seen.insert(name, ());
+            }
         }
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
@@ -134,11 +136,24 @@ impl Snapshot {
             SessionEvent::Nearby { .. } => self.nearby = Some((at, event.clone())),
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
             SessionEvent::Message { message, .. } if !message.caught_up => {
-                self.note_message(message.group, message.id)
+                if let Some(group) = self.groups.get_mut(&message.group)
+                    && !std::mem::replace(&mut group.has_message, true)
+                {
+                    self.first_of_view.insert(message.id, ());
+                }
             }
             SessionEvent::File { file, .. } => self.note_file(at, file),
-            SessionEvent::Private { from: user, .. } | SessionEvent::PrivateSent { to: user, .. } => {
-                self.users.insert(*user, ());
+            SessionEvent::Titled { group, title, .. } => {
+                self.groups.entry(*group).and_modify(|group| group.title.clone_from(title));
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Blocked(user, is_on)), .. } => {
+                self.blocked.remove(user);
+                self.blocked.extend(is_on.then_some(*user));
+            }
+            SessionEvent::Private { from, .. } => self.users.insert(*from, ()),
+            SessionEvent::PrivateSent { to, id, .. } => {
+                self.users.insert(*to, ());
+                self.unconfirmed.insert(*id, ());
             }
             SessionEvent::Stored { id, .. }
             | SessionEvent::Receipt { id, .. }
@@ -150,25 +165,6 @@ impl Snapshot {
         }
         let is_member = |user| self.groups.values().any(|group| group.view.names().any(|name| name == user));
         self.notices.apply(at, event, is_answer, is_member)
-    }
-
-    fn note_people(&mut self, event: &SessionEvent) {
-        naming::learn(&mut self.names, event);
-        match event {
-            SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
-                for name in view.names() {
-                    self.seen.insert(name, ());
-                }
-            }
-            SessionEvent::Titled { group, title, .. } => {
-                self.groups.entry(*group).and_modify(|group| group.title.clone_from(title));
-            }
-            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Blocked(user, is_on)), .. } => {
-                self.blocked.remove(user);
-                self.blocked.extend(is_on.then_some(*user));
-            }
-            _ => {}
-        }
     }
 
     /// Whether this user or another one is known by this login name.
@@ -202,12 +198,6 @@ impl Snapshot {
     pub(super) fn stored_files(&self) -> impl Iterator<Item = &FileReport> {
         let here = self.files.values().filter_map(|states| states.get(&None)).map(|(_, file)| file);
         here.filter(|file| file.is_there() || file.state == FileState::Running)
-    }
-
-    fn note_message(&mut self, group: GroupName, id: MessageId) {
-        if self.groups.get_mut(&group).is_some_and(|group| !std::mem::replace(&mut group.has_message, true)) {
-            self.first_of_view.insert(id, ());
-        }
     }
 
     /// Notes a file's state. Like the session, this forgets the oldest file of the user who offers most.

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -36,7 +36,7 @@ pub(super) struct PageThread {
     pub(super) host: Port,
     pub(super) guests: Guests,
     /// The directory for the files of the host's pages.
-    pub(super) uploads: Box<Path>,
+    pub(super) uploads: PathBuf,
     /// Sets this run's uploads apart from those of former ones, which may still be on offer.
     pub(super) run: u64,
     pub(super) waker: Arc<LoopWaker>,
@@ -79,7 +79,7 @@ impl PageThread {
     }
 
     fn ports(&self) -> impl Iterator<Item = (SeatId, &Port)> {
-        self.guests.ports().map(|(name, port)| (Some(name), port)).chain([(HOST, &self.host)])
+        self.guests.ports().chain([(HOST, &self.host)])
     }
 
     fn turn(&mut self) -> io::Result<()> {
@@ -106,9 +106,7 @@ impl PageThread {
         self.streams.receive(&mut self.driver, &mut self.server);
         self.follow_register();
         let server = &mut self.server.inner;
-        for (seat, port) in
-            self.guests.ports().map(|(name, port)| (Some(name), port)).chain([(HOST, &self.host)])
-        {
+        for (seat, port) in self.guests.ports().chain([(HOST, &self.host)]) {
             while !port.lines.is_full()
                 && let Some(line) = server.poll_line(seat)
             {
@@ -140,16 +138,13 @@ impl PageThread {
         for news in news.try_iter().take(EVENTS) {
             match news {
                 News::Start(snapshot) => {
-                    let directory = seat.map_or(self.uploads.to_path_buf(), |name| {
-                        self.guests.home(name).join(super::UPLOADS)
-                    });
+                    let directory = match seat {
+                        Some(name) => self.guests.home(name).join(super::UPLOADS),
+                        HOST => self.uploads.clone(),
+                    };
                     let uploads = directory.join(format!("{:x}-", self.run));
-                    self.server.inner.seat(
-                        now,
-                        seat,
-                        *snapshot,
-                        PageDirectories { uploads, downloads: download_dir },
-                    );
+                    let directories = PageDirectories { uploads, downloads: download_dir };
+                    self.server.inner.seat(now, seat, *snapshot, directories);
                 }
                 News::Event(event) => {
                     if let SessionEvent::Notice {
@@ -163,7 +158,7 @@ impl PageThread {
                 }
                 News::Update(screen, update) => self.server.inner.handle_update(seat, screen, &update),
                 News::Request(re, request) => self.handle_request(re, request),
-                News::Invitation(group, invitation) => self.guests.invite(group, *invitation),
+                News::Invitation(invitation) => self.guests.invite(*invitation),
                 News::Closing => self.guests.close(),
             }
         }
@@ -174,12 +169,7 @@ impl PageThread {
         if matches!(request, DoorRequest::Visitors(_, true) | DoorRequest::Link(true)) {
             if let Err(error) = self.listener.set_open(&mut self.streams, true) {
                 let text = format!("cannot serve the page in the network: {error}");
-                return self.server.inner.report(SessionEvent::Error {
-                    re,
-                    code: ErrorCode::WebUnavailable,
-                    id: None,
-                    text,
-                });
+                return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
             }
             let bound = self.listener.bound;
             self.announced = self.listener.nearby(&self.advertised);
@@ -223,12 +213,7 @@ impl PageThread {
         if let Err(error) = self.guests.save(server.register()) {
             let text =
                 format!("cannot save the list of visitors, so a restart will not know this change: {error}");
-            server.report(SessionEvent::Error {
-                re: None,
-                code: ErrorCode::StoreUnavailable,
-                id: None,
-                text,
-            });
+            server.report_error(None, ErrorCode::StoreUnavailable, text);
         }
         if (was_open || self.listener.is_listening_unasked()) && !server.register().is_open() {
             if let Err(error) = self.listener.set_open(&mut self.streams, false) {

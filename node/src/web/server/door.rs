@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::{Connection, HOST, PageServer, SeatId, write};
-use crate::model::{Command, DoorRequest, InputLine, Notice, PeopleNotice, SessionEvent, fold};
+use crate::model::{Command, DoorRequest, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold};
 use crate::web::page_json;
 use crate::web::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
 
@@ -34,11 +34,9 @@ impl PageServer {
                 let url = is_on.then(|| self.access.url_for_others(&self.reception.link()));
                 if !is_on {
                     self.reception.unlink();
-                    self.close_where(
-                        CloseCode::Policy,
-                        "the link has ended",
-                        |it| matches!(it, Connection::Page(page) if page.is_linked),
-                    );
+                    for stream in self.page_streams(|page| page.is_linked) {
+                        self.close(stream, CloseCode::Policy, "the link has ended");
+                    }
                 }
                 return self.report(SessionEvent::Entrance { re, group: None, url });
             }
@@ -46,15 +44,19 @@ impl PageServer {
             DoorRequest::Deny(name) => self.deny(re, &name),
         };
         if let Err((code, text)) = done {
-            self.report(SessionEvent::Error { re, code, id: None, text });
+            self.report_error(re, code, text);
         }
     }
 
     /// Passes an event to the host's front ends.
-    pub(in crate::web) fn report(&mut self, event: SessionEvent) {
+    fn report(&mut self, event: SessionEvent) {
         if let Some(host) = self.seats.get_mut(&HOST) {
             host.lines.push_back(InputLine { re: None, command: Command::Report(Box::new(event)) });
         }
+    }
+
+    pub(in crate::web) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
+        self.report(SessionEvent::Error { re, code, id: None, text });
     }
 
     pub(in crate::web) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {

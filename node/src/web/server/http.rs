@@ -42,13 +42,6 @@ impl Browser {
 }
 
 impl PageServer {
-    fn browser(&mut self, stream: StreamId) -> Option<&mut Browser> {
-        match self.connections.get_mut(&stream)? {
-            Connection::Browser(browser) => Some(browser),
-            _ => None,
-        }
-    }
-
     /// Takes further bytes of a request.
     pub(super) fn handle_http(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
         let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
@@ -105,12 +98,11 @@ impl PageServer {
     }
 
     pub(super) fn respond(&mut self, stream: StreamId, mut response: HttpResponse) {
-        let unix_us = self.unix_us;
-        let Some(browser) = self.browser(stream) else { return };
+        let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
         let limit = if browser.transfer.take().is_some() { TRANSFERRED_MAX } else { SENT_MAX };
         response.keeps_alive &= browser.sent < limit;
         let stays = response.keeps_alive;
-        let bytes = response.encode(unix_us);
+        let bytes = response.encode(self.unix_us);
         browser.sent += bytes.len();
         browser.request = Vec::new();
         self.actions.extend(write(stream, bytes));
