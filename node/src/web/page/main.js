@@ -8,7 +8,7 @@ import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import './keys.js';
 import './layers.js';
-import { connect, isBlocked } from './link.js';
+import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';
 import { announce, closeAll, explain, showPassing, showStanding } from './news.js';
@@ -45,6 +45,8 @@ const INSIDE = {
     if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${view.chat} has ended`, text: CHOOSE });
     if (view.reason?.isTemporary) view.reason = { ...view.reason, title: 'Welcome back', text: CHOOSE };
     subscribe();
+    // Programs in JSON mode may rely on a page to turn this on.
+    if (!visitor) query('!progress on');
   },
   timeline(update) {
     const began = performance.now();
