@@ -74,6 +74,10 @@ fn a_private_file_is_continued_after_a_crash_of_its_receiver() {
     bob.signal("KILL");
     drop(bob);
     let bob = world.node("bob", &trackers);
+    // A busy machine may take long for the whole file.
+    for part in 1..6 {
+        bob.event("progress", |event| event["done"].as_u64() >= Some(part * 10_000_000));
+    }
     let complete = reports(&bob, "complete");
     assert_eq!(complete["path"], place.to_str().unwrap());
     assert_same(&complete, &film);

@@ -107,13 +107,13 @@ fn after_a_kill_the_next_start_has_the_history_and_knows_what_was_read() {
         text.find("line 150.").zip(text.find("─ new ─")).is_some_and(|(read, line)| read < line)
             && text.contains("unread")
     });
-    for number in (1..150).rev().step_by(10).chain([1]) {
-        let line = format!("line {number}.");
-        while !ann.screen(|screen| screen.contents().contains(&line)) {
-            let before = ann.screen(|screen| screen.contents());
-            ann.press(PAGE_UP);
-            ann.until_screen("earlier messages", |screen| screen.contents() != before);
-        }
+    let top = |screen: &vt100::Screen| {
+        let text = screen.contents();
+        (1..150).find(|number| text.contains(&format!("line {number}."))).unwrap_or(150)
+    };
+    while let before @ 2.. = ann.screen(top) {
+        ann.press(PAGE_UP);
+        ann.shows(&format!("line {}.", before - 1));
     }
 }
 
