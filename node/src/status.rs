@@ -35,6 +35,20 @@ pub(crate) fn print_status(line: &str) {
     _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
+/// The log's way to a terminal.
+pub(crate) struct StatusLog;
+
+impl io::Write for StatusLog {
+    fn write(&mut self, record: &[u8]) -> io::Result<usize> {
+        print_status(String::from_utf8_lossy(record).trim_end());
+        Ok(record.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// Passes the lines so far, and all further ones, to the screen.
 pub(crate) fn divert(screen: impl Fn(&str) -> bool + Send + 'static) {
     let (early, current) = &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner);

@@ -7,13 +7,14 @@ use std::process::ExitCode;
 use decury::base::id::UserName;
 use decury_cli::data_dir::is_memory;
 use decury_cli::platform;
+use env_logger::Target;
 use log::LevelFilter;
 
 use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name, remembered};
 use crate::identity::{self, pass_phrase};
 use crate::model::Program;
 use crate::runtime;
-use crate::status::{hide_secrets, print_status};
+use crate::status::{StatusLog, hide_secrets, print_status};
 use crate::store::data_dir;
 
 /// Exit code for a usage error.
@@ -27,7 +28,10 @@ pub fn main(program: Program) -> ExitCode {
         return decury_tracker::program::main(arguments);
     }
     let mut args = NodeArgs::read(program, arguments);
+    // An error must not overwrite the full screen. A log that the user has asked for stays on stderr.
+    let is_for_screen = io::stderr().is_terminal() && std::env::var_os("RUST_LOG").is_none();
     env_logger::Builder::new()
+        .target(if is_for_screen { Target::Pipe(Box::new(StatusLog)) } else { Target::Stderr })
         .filter_level(LevelFilter::Error)
         .parse_default_env()
         // These libraries log what is typed and what the page gets.
