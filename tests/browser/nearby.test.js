@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { button, changingUpdates, isAccessible, sees, world } from './steps.js';
+import { button, changingUpdates, isAccessible, says, sees, world, write } from './steps.js';
 
 const about = (page, text) => page.locator('header').getByText(text).waitFor();
 
@@ -56,16 +56,19 @@ test('an invitation is pending until a member answers, also after a reload', asy
   await ann.getByText('pending').first().waitFor({ state: 'detached' });
 });
 
-test('after a quit and a start, the page is back in its group with its draft', async () => {
+test('after a quit and a start, the page sends what has waited, and keeps its draft', async () => {
   const node = await world.decury('ann', '--join', 'camp');
   const ann = await world.page(node);
   await sees(ann, 'ann');
-  await ann.locator('#line').fill('half a thought');
   node.types('!q');
-  await ann.getByRole('heading', { name: 'Decury has ended' }).waitFor();
+  await ann.getByRole('status').getByText('Decury has ended').waitFor();
   await node.kill();
+  await ann.getByRole('status').getByText('Connecting to Decury').waitFor();
+  await write(ann, 'meanwhile');
+  await ann.locator('#line').fill('half a thought');
   assert.equal((await world.decury('ann')).url, node.url);
   await sees(ann, 'ann');
+  await says(ann, 'meanwhile');
   assert.equal(await ann.locator('#line').inputValue(), 'half a thought');
 });
 

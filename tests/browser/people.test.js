@@ -120,7 +120,10 @@ test('a member is blocked, and removed from a group that is made secret for that
   await page.locator('header').getByText('by invitation').waitFor();
   nodes[1].types(`!e lobby\n!j ${(await nodes[1].says(/"private".*(decury:\w+)/))[1]}`);
   await sees(page, 'ann', 'bob');
+  const bobs = await world.page(nodes[1]);
+  await sees(bobs, 'ann', 'bob');
   await about('bob', 'Remove from the group', 'Remove');
+  await bobs.getByRole('log').getByText('you have been removed').waitFor();
   await sees(page, 'ann');
   await page.reload();
   await page.getByRole('heading', { name: 'Camp', exact: true }).waitFor();

@@ -43,27 +43,24 @@ const INSIDE = {
     hideDoor();
     openOutbox(user, { changed, understood, answered, refused });
     if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${view.chat} has ended`, text: CHOOSE });
-    if (view.reason?.isTemporary) view.reason = { ...view.reason, title: 'Welcome back', text: CHOOSE };
     subscribe();
     // Programs in JSON mode may rely on a page to turn this on.
     if (!visitor) query('!progress on');
   },
   timeline(update) {
     const began = performance.now();
+    const wasIn = groupOf(view.chat)?.members.length;
     apply(update);
+    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${view.chat}`, text: CHOOSE });
     showStanding();
-    const first = !view.chat && firstChat();
+    const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);
     else draw();
     // In a flood of messages, most of the time is left for the user.
     confirmAfter(3 * (performance.now() - began));
   },
-  left({ group }) {
-    // A visitor's session also leaves when the host ends, and comes back by itself.
-    if (view.chat === `#${group}` && !me.host) shut({ title: `You have left ${view.chat}`, text: CHOOSE, left: view.chat });
-  },
   bye() {
-    if (view.reason?.left) shut({ ...view.reason, title: 'Decury has ended', text: 'Its next start brings you back to your groups.', isTemporary: true });
+    notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: 'What you write waits for its next start.' });
   },
   message: announce,
   private: announce,
@@ -78,10 +75,6 @@ const OUTSIDE = { door: showDoor, knocked: showKnocked, error: complain };
 
 /** Returns the conversation that opens by itself, if any. */
 function firstChat() {
-  if (view.reason) {
-    const { left = '', isTemporary } = view.reason;
-    return isTemporary && groupOf(left) ? left : undefined;
-  }
   const last = recall('last') ?? '';
   if (last.startsWith('@') || (!visited && groupOf(last))) return last;
   // On a phone, the list is a better start than any conversation.

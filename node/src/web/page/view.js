@@ -9,8 +9,6 @@ import { look } from './scene.js';
  * @typedef {object} Reason
  * @property {string} title
  * @property {string} text
- * @property {string} [left] The group that the node has left.
- * @property {boolean} [isTemporary] Whether the node returns to that group at its next start.
  */
 
 export const narrow = matchMedia('(max-width: 680px)');
