@@ -1,20 +1,15 @@
 //! System lines: which events leave one in a conversation, and their words.
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{Cause, HeldMessage, MissingNumber, WaitsFor};
+use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
 use crate::model::rows::SystemLine;
 use crate::model::{Names, Notice, PeopleNotice, SessionEvent};
 
-/// Returns the lines to store for an event.
-pub(crate) fn of(event: &SessionEvent, names: &Names) -> Vec<(GroupName, SystemLine)> {
+/// Returns the line to store for an event.
+pub(crate) fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
     let (group, line) = match *event {
-        SessionEvent::View { group, ref joined, ref left, cause, .. } => {
-            let gone = if cause <= Cause::Suspected { SystemLine::Lost } else { SystemLine::Left };
-            let lines = left.iter().copied().map(gone).chain(joined.iter().copied().map(SystemLine::Joined));
-            return lines.map(|line| (group, line)).collect();
-        }
         SessionEvent::Titled { group, from: Some(from), ref title } => {
             (Some(group), SystemLine::Titled(from, title.clone()))
         }
@@ -22,9 +17,9 @@ pub(crate) fn of(event: &SessionEvent, names: &Names) -> Vec<(GroupName, SystemL
         SessionEvent::Notice { ref notice, .. } if is_kept(notice) => {
             (notice.group(), SystemLine::Notice(notice.worded(names)))
         }
-        _ => return Vec::new(),
+        _ => return None,
     };
-    Vec::from_iter(group.zip(Some(line)))
+    Some((group?, line))
 }
 
 /// Whether a notice stays in its conversation, so that a screen need not show it in passing.

@@ -18,7 +18,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 
 pub(crate) use drawing::{Pending, Present};
@@ -137,6 +137,11 @@ impl Timeline {
     /// Notes a command, which may change the present without an event.
     pub(crate) fn handle_command(&mut self) {
         self.is_stale = true;
+    }
+
+    /// Returns the members that the screens list as cut off.
+    pub(crate) fn absent(&self, group: GroupName) -> &[UserName] {
+        self.reported.groups.get(&group).map_or(&[], |group| &group.absent)
     }
 
     /// Returns a message that the user has read.

@@ -114,7 +114,7 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
-    if !lines::of(event, snapshot.names()).is_empty() {
+    if lines::of(event, snapshot.names()).is_some() {
         fields.insert("logged".to_owned(), json!(true));
     }
     if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {

@@ -195,7 +195,7 @@ impl Core {
 
     fn queue(&mut self, records: u64, event: SessionEvent) {
         if !self.phase.has_ended() {
-            for (group, line) in lines::of(&event, self.names()) {
+            if let Some((group, line)) = lines::of(&event, self.names()) {
                 self.append(JournalRecord::Line { group, line });
             }
             self.timeline.handle_event(&event);

@@ -3,6 +3,7 @@
 mod commands;
 mod invitations;
 mod join;
+mod presence;
 mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +18,9 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::model::{Chat, ErrorCode, JournalRecord, MessageRef, Notice, Restored, SessionEvent};
+use crate::model::{
+    Chat, ErrorCode, JournalRecord, MessageRef, Notice, PeopleNotice, Restored, SessionEvent,
+};
 use crate::session::context::{Core, Effect, Part};
 use crate::timeline::Membership;
 pub(crate) use join::node_contact;
@@ -50,6 +53,8 @@ pub(crate) struct Groups {
     is_last_private: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
+    /// The members that are here, as far as the system lines say.
+    present: BTreeMap<GroupName, BTreeSet<UserName>>,
     /// Groups whose name conflict the user knows of.
     conflicts: BTreeSet<GroupName>,
     /// Groups whose invitations no member has answered.
@@ -263,12 +268,15 @@ impl Groups {
         is_automatic
     }
 
-    /// Notes who has written what the user sees.
+    /// Notes who has written what the user sees, and who is removed.
     pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
         match event {
             SessionEvent::Private { from, .. } => {
                 self.is_last_private = true;
                 self.latest.private.insert(*from, ());
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
+                self.present.entry(*group).and_modify(|present| _ = present.remove(user));
             }
             SessionEvent::Message { message: Message { from, .. }, .. } => {
                 self.is_last_private = false;
@@ -422,6 +430,7 @@ impl Groups {
         match again.filter(|_| !core.phase.is_over()) {
             Some(intent) => self.join(core, now, group, intent),
             None => {
+                self.present.remove(&group);
                 core.ask_to_leave(now, group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
                 if re.is_some() && !core.journal.returns_to(group) {

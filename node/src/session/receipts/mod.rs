@@ -75,8 +75,10 @@ impl Receipts {
         };
         if id.sender.incarnation == core.endpoint.incarnation() {
             if view.written.is_none() {
-                let receivers =
-                    keeper.spread(group, id).map(|(absent, _)| absent).chain(view.members.clone());
+                let receivers = keeper
+                    .spread(group, id)
+                    .map(|(absent, _)| absent)
+                    .chain([&view.members, core.timeline.absent(group)].concat());
                 view.confirmed = receivers.filter(|user| *user != from).map(|user| (user, 0)).collect();
             }
             view.written.get_or_insert(MessageRange::of(id)).last = id.count;

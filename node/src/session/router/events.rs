@@ -59,6 +59,7 @@ impl Session {
             Event::Joined { group, view } => self.handle_joined(now, group, view),
             Event::View { group, view, joined, left, cause } => {
                 self.groups.report(core, now, group, &view);
+                self.groups.record_presence(core, group, &view, &left, cause);
                 self.note_view(now, group, &view, if cause == Cause::Leave { &left } else { &[] });
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
                 if self.groups.is_member(group) {
@@ -143,6 +144,7 @@ impl Session {
             let core = &mut self.core;
             let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
             self.groups.handle_joined(core, now, group, view.clone());
+            self.groups.record_presence(core, group, &view, &[], Cause::Join);
             self.facts.show_title(core, group);
             self.facts.handle_view(core, &self.groups, now, group, &view);
             if has_letters || self.keeper.is_subscribed(core, group) {

@@ -88,8 +88,28 @@ fn a_message_is_pending_then_sent_and_delivered_once_a_lost_member_is_back() {
     let scene = open(&mut world, ANN, "#camp");
     let receipts = &scene.items.iter().find_map(Item::message).unwrap().receipts;
     assert!(receipts.values().eq(&[Receipt::Delivered, Receipt::Sent]), "{receipts:?}");
+    write(&mut world, ANN, 1);
+    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Sent; 2]);
     come_back(&mut world, CID, None);
-    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Delivered]);
+    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Delivered; 2]);
+}
+
+#[test]
+fn a_move_to_a_new_key_is_no_departure_and_no_arrival() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", ANN, Some(ANN));
+    write(&mut world, ANN, 1);
+    ask(
+        &mut world,
+        ANN,
+        PeopleCommand::Manage(None, crate::model::Management::Remove("cid".parse().unwrap())),
+    );
+    for node in [ANN, BOB, pia] {
+        let items = open(&mut world, node, "#camp").items;
+        let lines = Vec::from_iter(items.iter().map(words).skip_while(|line| line != "ann: 1"));
+        assert!(lines.iter().any(|line| line.starts_with("cid has been removed")), "{lines:?}");
+        assert!(!lines.iter().any(|line| line.ends_with(" left") || line.ends_with(" joined")), "{lines:?}");
+    }
 }
 
 #[test]

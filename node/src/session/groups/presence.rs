@@ -1,0 +1,34 @@
+//! The system lines about members that come and go. A move to a group's new key is neither.
+
+use decury::base::id::{GroupName, UserName};
+use decury::endpoint::{Cause, ViewInfo};
+
+use super::Groups;
+use crate::model::JournalRecord;
+use crate::model::rows::SystemLine;
+use crate::session::context::Core;
+
+impl Groups {
+    pub(crate) fn record_presence(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        view: &ViewInfo,
+        left: &[UserName],
+        cause: Cause,
+    ) {
+        if self.is_following(core, group) {
+            return;
+        }
+        let present = self.present.entry(group).or_insert_with(|| view.names().collect());
+        for &user in left {
+            present.remove(&user);
+            let line =
+                if cause <= Cause::Suspected { SystemLine::Lost(user) } else { SystemLine::Left(user) };
+            core.append(JournalRecord::Line { group, line });
+        }
+        for user in view.names().filter(|user| present.insert(*user)) {
+            core.append(JournalRecord::Line { group, line: SystemLine::Joined(user) });
+        }
+    }
+}
