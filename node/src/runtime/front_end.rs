@@ -1,5 +1,6 @@
 //! Starts the front end: selects it, its output and its source of input lines.
 
+use std::collections::BTreeSet;
 use std::fs::DirEntry;
 use std::io::{self, BufWriter, IsTerminal as _, Write};
 use std::path::Path;
@@ -64,6 +65,8 @@ pub(crate) struct Beginning<'a> {
     pub(crate) seeks_peers: bool,
     /// The group that typed text goes to.
     pub(crate) group: Option<GroupName>,
+    /// The groups that visitors may ask to join.
+    pub(crate) join_links: &'a BTreeSet<GroupName>,
 }
 
 /// Returns the front end that the options ask for, or line mode if the terminal cannot show it. It is never `Auto`.
@@ -122,7 +125,8 @@ pub(crate) fn start(
             tui::Settings { lines: settings, zone: TimeZone::system(), list, downloads: download_dir };
         let (file, typed) = typed_before(data);
         let open = group.or(restored.groups.last().map(|place| place.group));
-        let app = tui::App::new(settings, open.map(Chat::Group), typed);
+        let mut app = tui::App::new(settings, open.map(Chat::Group), typed);
+        app.set_join_links(beginning.join_links.clone());
         let (screen, output, input) = FullScreen::start(app, file, driver.waker())?;
         let notes = screen.clone();
         status::divert(move |line| notes.note(line));

@@ -70,7 +70,9 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     if let Some(directory) = remembering {
         settings.save(args, directory, name, page.as_deref());
     }
-    let beginning = Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group };
+    let join_links = &pages.join_links;
+    let beginning =
+        Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group, join_links };
     if let Some(command) = front_end::last_lines(&beginning) {
         first.push_front(command);
     }

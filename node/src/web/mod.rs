@@ -13,6 +13,7 @@ mod certificate;
 mod connector;
 mod files;
 mod guests;
+mod head;
 pub(crate) mod lesson;
 mod listener;
 mod page_files;
@@ -32,11 +33,13 @@ mod tls;
 mod transfer;
 mod visitor_rules;
 
+use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::thread::JoinHandle;
 
+use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_tracker::tcp::Streams;
 
@@ -70,6 +73,8 @@ pub(crate) struct Pages {
     dormant: Option<(Box<Snapshot>, Guests)>,
     running: Option<(Connector, JoinHandle<()>)>,
     is_closing: bool,
+    /// The groups whose links for visitors a former run has left working.
+    pub(crate) join_links: BTreeSet<GroupName>,
 }
 
 /// Where the page is served.
@@ -101,8 +106,9 @@ pub(crate) struct OwnPage {
 
 impl Pages {
     pub(crate) fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
+        let join_links = guests.register().doors().collect();
         let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
-        Pages { place, waker, dormant, running: None, is_closing: false }
+        Pages { place, waker, dormant, running: None, is_closing: false, join_links }
     }
 
     /// Whether a former run has left a way in for browsers in the network.

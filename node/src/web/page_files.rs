@@ -12,7 +12,6 @@ use decury_cli::private_file;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::page_json;
 use crate::model::{FileReport, FileState, file_name};
 use crate::user_files::explain;
 
@@ -185,8 +184,8 @@ impl PageFileTask {
 /// Returns the answer to a binary message: a line of JSON, and then what was read.
 pub(super) fn message(outcome: io::Result<FilePart>) -> Vec<u8> {
     match outcome {
-        Ok(part) => [page_json::line_of(&json!({ "at": part.end })), part.content].concat(),
-        Err(error) => page_json::line_of(&json!({ "error": explain(&error) })),
+        Ok(part) => [format!("{}\n", json!({ "at": part.end })).into_bytes(), part.content].concat(),
+        Err(error) => format!("{}\n", json!({ "error": explain(&error) })).into_bytes(),
     }
 }
 

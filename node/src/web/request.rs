@@ -6,6 +6,7 @@ use tungstenite::handshake::server::{Request, create_response, write_response};
 use tungstenite::http::Uri;
 
 use super::access::Access;
+use super::head::Head;
 use super::response::HttpResponse;
 use super::site::{INDEX, Site, SiteFile};
 use super::transfer::{Resource, Transfer};
@@ -38,37 +39,6 @@ pub(super) struct SocketOptions {
     pub(super) is_lean: bool,
     /// The page reads compressed updates.
     pub(super) takes_gzip: bool,
-}
-
-/// A request up to the end of its headers.
-pub(super) struct Head<'a> {
-    request: &'a httparse::Request<'a, 'a>,
-    pub(super) method: &'a str,
-    /// Its length in bytes.
-    pub(super) len: usize,
-}
-
-impl Head<'_> {
-    pub(super) fn values(&self, name: &str) -> Vec<&str> {
-        let named = self.request.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
-        named.map(|header| str::from_utf8(header.value).unwrap_or_default().trim()).collect()
-    }
-
-    /// Whether a header's list has this element.
-    pub(super) fn lists(&self, name: &str, element: &str) -> bool {
-        let mut elements = self.values(name).into_iter().flat_map(|list| list.split(','));
-        elements.any(|it| it.trim().eq_ignore_ascii_case(element))
-    }
-
-    /// Returns the length of the content, unless it is unknown or ambiguous.
-    pub(super) fn content_len(&self) -> Option<usize> {
-        match self.values("content-length")[..] {
-            _ if !self.values("transfer-encoding").is_empty() => None,
-            [] => Some(0),
-            [len] => len.parse().ok(),
-            _ => None,
-        }
-    }
 }
 
 /// Answers a request, as far as it has arrived.

@@ -7,9 +7,9 @@ use std::ops::Range;
 
 use data_encoding::BASE64URL_NOPAD;
 
+use super::head::Head;
 use super::page_files::{FilePart, PART_MAX};
 use super::page_lines::LineId;
-use super::request::Head;
 use super::response::HttpResponse;
 use crate::user_files::explain;
 

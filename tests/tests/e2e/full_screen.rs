@@ -375,3 +375,17 @@ fn a_knock_is_answered_from_its_menu() {
     ann.shows("· 1 visitor");
     ann.hides("wants to join");
 }
+
+#[test]
+fn a_link_for_visitors_is_still_shown_after_a_restart() {
+    let world = TestWorld::new();
+    let arguments = "--ui tui --no-tracker --join camp --web 127.0.0.1:0 --web-url http://camp.example/";
+    let start = || PseudoTerminal::start(&world, "ann", &Vec::from_iter(arguments.split(' ')), &[]);
+    let mut ann = start();
+    ann.shows("#camp · 1 here");
+    ann.press("!visitors on\r");
+    ann.shows("show as text");
+    ann.signal("TERM");
+    ann.ended();
+    start().shows("visitors may ask");
+}

@@ -222,7 +222,9 @@ impl<'a> Log<'a> {
             spans.push(format!("  {emoji}\u{a0}{}", users.len()).cyan());
         }
         let mut rows = wrap(&spans, self.columns - MARK, self.indent());
-        if let Some((last, delivery)) = rows.last_mut().zip(message.delivery) {
+        if let Some((last, delivery)) =
+            rows.last_mut().zip(message.delivery).filter(|_| !has(Flag::Withdrawn))
+        {
             let gap = " ".repeat((self.columns + 1 - MARK).saturating_sub(last.width()));
             last.extend([gap.into(), mark(delivery)]);
         }

@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::path::PathBuf;
 
-use decury::base::id::{MessageId, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
 use jiff::tz::TimeZone;
 use ratatui::buffer::Buffer;
@@ -228,6 +228,10 @@ impl App {
 
     fn note(&mut self, text: String) {
         self.notices.add(self.state.now, text);
+    }
+
+    pub(crate) fn set_join_links(&mut self, groups: BTreeSet<GroupName>) {
+        self.state.join_links = groups;
     }
 
     fn say(&mut self, text: impl Into<String>) {

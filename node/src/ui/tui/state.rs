@@ -21,7 +21,7 @@ pub(super) struct State {
     /// Whether the user has asked to enter the open conversation, which the scene may not list yet.
     pub(super) is_joining: bool,
     pub(super) viewport: Viewport,
-    /// The groups whose link for visitors was shown here, and still works.
+    /// The groups whose link for visitors works.
     pub(super) join_links: BTreeSet<GroupName>,
     pub(super) zone: TimeZone,
     /// The time in microseconds since 1970.
