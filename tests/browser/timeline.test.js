@@ -50,7 +50,7 @@ test('a reply quotes a message far above, and typed words never become a system 
   await page.locator('.msg:not(.sending)', { hasText: '(also gets these messages while away)' }).waitFor();
 });
 
-test('a new connection keeps the rows and the place, and the page sends no line by itself', async () => {
+test('a new connection keeps the rows and the place, and the page does not poll', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   const sent = [];
   let socket;
@@ -86,5 +86,7 @@ test('a new connection keeps the rows and the place, and the page sends no line 
   assert.ok(Math.abs((await read.boundingBox()).y - top) < 2);
   await button(page, 'Latest messages').click();
   await page.waitForFunction(() => document.title === '#lobby');
-  assert.deepEqual(sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|\})/.test(text)), []);
+  const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|\})/.test(text));
+  // Each of the two connections turns this on for programs in JSON mode.
+  assert.deepEqual(lines.map((text) => JSON.parse(text).line), ['!progress on', '!progress on']);
 });
