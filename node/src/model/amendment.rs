@@ -37,7 +37,7 @@ pub struct Amendment {
 
 /// An amendment as it has arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Amending {
+pub struct Amending {
     pub(crate) id: MessageId,
     pub(crate) from: UserName,
     pub(crate) proven: bool,

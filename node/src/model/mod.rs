@@ -41,8 +41,7 @@ pub mod visit;
 
 pub use account_notice::AccountNotice;
 pub use alerts::{Alerts, BadAlerts};
-pub(crate) use amendment::Amending;
-pub use amendment::{Amendment, Change, Original, RESPONSE_MAX};
+pub use amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use chat::Chat;
 pub use command::{Command, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response};

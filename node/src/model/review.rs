@@ -60,7 +60,7 @@ impl HistoryEntry {
     }
 
     /// Decides what follows now that the message `new` is stored, which is this one or one of its amendments.
-    pub(crate) fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
+    pub fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
         let original = self.original(chat);
         let earlier = all.iter().filter(|one| new != self.id && new != one.id).cloned().collect();
         let before = self.clone().revised(chat, earlier, &[]);

@@ -12,8 +12,13 @@ use super::rows::{Placement, Position, Quote, Receipt, SystemLine, Unread};
 /// A stored item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Row {
+    #[cfg_attr(not(feature = "io"), expect(dead_code, reason = "only the store makes these"))]
     Message(Box<MessageRow>),
-    Line { number: i64, at: Option<u64>, line: SystemLine },
+    Line {
+        number: i64,
+        at: Option<u64>,
+        line: SystemLine,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

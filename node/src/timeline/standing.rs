@@ -19,6 +19,7 @@ pub(crate) struct StandingNotices {
 #[derive(Clone, Debug)]
 struct StandingNotice {
     number: u64,
+    #[cfg_attr(not(feature = "io"), expect(dead_code, reason = "only pages get the time"))]
     at: u64,
     notice: Notice,
     /// Whether a code was compared for the name whose key has changed.
@@ -82,6 +83,7 @@ impl StandingNotices {
     }
 
     /// Returns the events that have reported the notices.
+    #[cfg(feature = "io")]
     pub(crate) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
         self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
     }
