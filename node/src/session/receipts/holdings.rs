@@ -1,10 +1,10 @@
 //! Tells the members of each new view which of their messages this node has stored, until they echo it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use decury::base::address::Addresses;
-use decury::base::id::{GroupName, Incarnation};
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
@@ -18,6 +18,8 @@ use crate::session::context::{Core, Part};
 /// The time in which views and earlier messages gather for one report, and the first pause before a repetition.
 const PAUSE: Duration = Duration::from_millis(300);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The number of ranges that one member reports to another.
+const REPORTED_MAX: usize = 10 * RANGES_MAX;
 /// The number of records that may wait for the disk when a report is accepted.
 const BACKLOG_MAX: u64 = 1_024;
 
@@ -34,12 +36,24 @@ struct Author {
     ranges: Vec<(MessageRange, bool)>,
     /// When to repeat the report, and the pause after that.
     again: Option<(Instant, Duration)>,
+    /// The user's messages that this member has reported, the latest report last.
+    reported: VecDeque<(UserName, MessageRange)>,
 }
 
 impl Holdings {
     /// Notes that a group has other members, or that earlier messages have come.
     pub(crate) fn note_change(&mut self, now: Instant, group: GroupName) {
         self.due.entry(group).or_insert(now + PAUSE);
+    }
+
+    /// Notes that a message of the user, which a crash has lost, is back. The store has ignored earlier reports of it.
+    pub(crate) fn handle_recovered(&self, core: &mut Core, group: GroupName, id: MessageId) {
+        let members = self.authors.iter().filter(|((its, _), _)| *its == group);
+        for &(user, range) in members.flat_map(|(_, member)| &member.reported) {
+            if range.contains(id) {
+                core.record_receipt(Chat::Group(group), user, MessageRange::of(id), Receipt::Delivered);
+            }
+        }
     }
 
     pub(crate) fn handle_stored(
@@ -54,7 +68,7 @@ impl Holdings {
             .retain(|&(its, node), _| its != group || members.iter().any(|it| it.id.incarnation == node));
         for member in members.iter().filter(|member| member.id.incarnation != core.endpoint.incarnation()) {
             let author = self.authors.entry((group, member.id.incarnation)).or_default();
-            let ranges = stored.remove(&member.name).into_iter().flatten().rev().take(10 * RANGES_MAX);
+            let ranges = stored.remove(&member.name).into_iter().flatten().rev().take(REPORTED_MAX);
             author.ranges = ranges.map(|range| (range, author.ranges.contains(&(range, true)))).collect();
             author.again = Some((now, PAUSE));
         }
@@ -80,9 +94,13 @@ impl Holdings {
         } else if let Some(member) = core.endpoint.members(group).iter().find(|it| it.id.incarnation == from)
             && core.journal.is_stored(core.journal.records().saturating_sub(BACKLOG_MAX))
         {
+            let reported = &mut self.authors.entry((group, from)).or_default().reported;
             for &range in holding.ranges.iter() {
                 core.record_receipt(Chat::Group(group), member.name, range, Receipt::Delivered);
+                reported.retain(|(_, known)| *known != range);
+                reported.push_back((member.name, range));
             }
+            reported.drain(..reported.len().saturating_sub(REPORTED_MAX));
             send(core, now, from, &Holding { is_echo: true, ..holding });
         }
     }

@@ -119,6 +119,9 @@ impl Session {
         self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
         let placement = self.receipts.handle_message(core, &self.keeper, now, &message);
         core.record_delivery(group, stored, caught_up, written_at, placement);
+        if caught_up && from == core.config.name {
+            self.holdings.handle_recovered(core, group, id);
+        }
         match payload::hidden(Chat::Group(group), &message.payload) {
             Some(Extra::Title(..)) => self.facts.handle_title(core, now, group, &StoredMessage::of(&message)),
             // The store reports what an amendment changes.

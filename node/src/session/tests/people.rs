@@ -9,7 +9,7 @@ use super::*;
 use crate::model::charter::{CHARTER_MAX, ROSTER_MAX};
 use crate::model::{Management, PeopleCommand, PeopleNotice};
 
-const EPOCH: u64 = 1_800_000_000_000_000;
+pub(super) const EPOCH: u64 = 1_800_000_000_000_000;
 pub(super) const ANN: usize = 0;
 pub(super) const BOB: usize = 1;
 pub(super) const CID: usize = 2;

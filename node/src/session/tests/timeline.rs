@@ -95,6 +95,23 @@ fn a_message_is_pending_then_sent_and_delivered_once_a_lost_member_is_back() {
 }
 
 #[test]
+fn a_message_that_its_author_lost_is_delivered_even_if_the_reports_come_before_it() {
+    let mut world = camp();
+    world.nodes[ANN].disk = world::TestDisk::Stalled;
+    write(&mut world, ANN, 1);
+    world.kill(ANN);
+    world.peers = vec![world::address(BOB)];
+    let ann = world.restart(ANN);
+    world.nodes[ann].session.set_epoch(world.now, super::people::EPOCH);
+    world.nodes[ann].takes_events = false;
+    world.pass(10 * SECOND);
+    world.nodes[ann].takes_events = true;
+    let scene = open(&mut world, ann, "#camp");
+    let receipts = &scene.items.iter().find_map(Item::message).unwrap().receipts;
+    assert!(receipts.values().eq(&[Receipt::Delivered; 2]), "{receipts:?}");
+}
+
+#[test]
 fn a_move_to_a_new_key_is_no_departure_and_no_arrival() {
     let mut world = camp();
     let pia = enter(&mut world, "pia", ANN, Some(ANN));
