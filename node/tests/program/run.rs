@@ -115,9 +115,15 @@ impl NodeProgram {
     pub(crate) fn hosting_at(addr: &str, name: &str, arguments: &[&str]) -> (NodeProgram, String) {
         let host = format!("--host={addr}");
         let mut node = NodeProgram::start(name, &[&[host.as_str()], arguments].concat());
-        let ready = node.wait_for("ready");
-        let tracker = ready["tracker"].as_str().unwrap().to_owned();
+        let tracker = node.signs_in();
         (node, tracker)
+    }
+
+    /// Waits for the sign-in, which comes after `ready` on a busy machine. Returns the tracker's address.
+    pub(crate) fn signs_in(&mut self) -> String {
+        let is_sign_in = |event: &Value| event["tracker"].is_string() || event["kind"] == "tracker_back";
+        let event = self.wait_until("the sign-in", is_sign_in);
+        event["tracker"].as_str().or_else(|| event["text"].as_str()?.rsplit(' ').next()).unwrap().to_owned()
     }
 
     pub(crate) fn type_bytes(&mut self, bytes: &[u8]) {

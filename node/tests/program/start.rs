@@ -122,7 +122,7 @@ fn an_unknown_tracker_host_is_reported_once_and_the_next_tracker_is_used() {
     // A name with an empty label fails without a question to DNS, which may be slow.
     let (_host, tracker) = NodeProgram::hosting("bob", &[]);
     let mut node = NodeProgram::start("ann", &["--tracker", &format!("tracker..invalid,{tracker}")]);
-    assert_eq!(node.wait_for("ready")["tracker"], tracker);
+    assert_eq!(node.signs_in(), tracker);
     let ended = node.ended();
     assert_eq!(ended.code(), Some(0));
     let mut node =
@@ -145,7 +145,7 @@ fn host_names_of_trackers_and_peers_are_resolved() {
     let port = |address: &str| address.rsplit_once(':').unwrap().1.to_owned();
     let udp = port(host.events().iter().find_map(|event| event["udp"].as_str()).unwrap());
     let mut node = NodeProgram::start("ann", &["--tracker", &format!("localhost:{}", port(&tracker))]);
-    assert_eq!(node.wait_for("ready")["tracker"], tracker);
+    assert_eq!(node.signs_in(), tracker);
     let mut peer = NodeProgram::start("cid", &["--no-tracker", "--peer", &format!("localhost:{udp}")]);
     assert_eq!(peer.wait_until("bob", |event| event["kind"] == "peer_met")["user"], "bob");
     host.type_line("!q");

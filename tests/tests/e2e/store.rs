@@ -147,7 +147,7 @@ fn a_restarted_node_gets_its_name_at_once_and_no_other_node_does() {
     ann.kill();
     let again = start(&world, &tracker, "ann");
     let second = again.event("ready", |event| event["event"] == "ready");
-    assert_eq!(second["tracker"], tracker.address.as_str());
+    assert_eq!(again.signs_in(), tracker.address);
     assert_eq!(first["fingerprint"], second["fingerprint"]);
 }
 

@@ -35,8 +35,13 @@ fn bound() {
     for node in [&ann, &bob] {
         node.sees("lobby", &["ann", "bob"]);
     }
-    let told = move_host(&lab, &ann, "10.77.0.99");
-    assert!(told.contains(&address) && told.contains("10.77.0.99:7401"), "{told}");
+    move_host(&lab, &ann, "10.77.0.99");
+    // A node that sees the moment without any address says this in two notices.
+    for named in [&address, "10.77.0.99:7401"] {
+        ann.event(&format!("a notice about {named}"), |event| {
+            event["kind"] == "address_changed" && event["text"].as_str().unwrap().contains(named)
+        });
+    }
     for node in [&ann, &bob] {
         node.sees("lobby", &["ann", "bob"]);
     }
@@ -57,8 +62,8 @@ fn only_ipv6() {
     all_talk(&mut [&mut ann, &mut bob], "over IPv6 alone");
 }
 
-/// Replaces the address of the node's host, and returns the text of the node's notice.
-fn move_host(lab: &TestLab, node: &RunningNode, to: &str) -> String {
+/// Replaces the address of the node's host, and waits for the node's notice.
+fn move_host(lab: &TestLab, node: &RunningNode, to: &str) {
     lab.readdress(&node.name, &format!("{to}/24"));
-    node.notice("address_changed")["text"].as_str().unwrap().to_owned()
+    node.notice("address_changed");
 }

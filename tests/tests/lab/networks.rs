@@ -136,8 +136,7 @@ fn hosted_tracker() {
     let invitation = ann.answer(line)["text"].as_str().unwrap().to_owned();
     for arguments in [&["--bind", "0.0.0.0:0", &invitation][..], &["--bind", "0.0.0.0:0"]] {
         let mut bob = lab.node("bob", arguments);
-        let ready = bob.event("ready", |event| event["event"] == "ready");
-        assert_eq!(ready["tracker"], lab.address("ann", 7400));
+        assert_eq!(bob.signs_in(), lab.address("ann", 7400));
         bob.sees("lobby", &["ann", "bob"]);
         bob.types("!q");
         assert_eq!(bob.ended().code, Some(0));
