@@ -15,6 +15,13 @@ pub enum Chat {
     User(UserName),
 }
 
+impl Chat {
+    /// Returns the group, if this is one.
+    pub fn group(self) -> Option<GroupName> {
+        if let Chat::Group(group) = self { Some(group) } else { None }
+    }
+}
+
 impl From<Chat> for String {
     fn from(chat: Chat) -> String {
         match chat {

@@ -146,7 +146,7 @@ pub enum JournalRecord {
         /// The last such message of each sender.
         last: Vec<MessageId>,
     },
-    /// The messages that wait for this node to enter their groups have changed.
+    /// The messages that wait for their groups or receivers have changed.
     Unsent {
         /// The number of stored ones that still wait, counted from the first.
         kept: usize,
@@ -426,7 +426,7 @@ pub struct Restored {
     /// The history of this node's former memberships in groups. For groups that it had not left, this includes the
     /// last messages, which it can send to other members.
     pub former: BTreeMap<GroupName, Former>,
-    /// The messages that waited for this node to enter their groups, in the order of writing.
+    /// The messages that waited for their groups or receivers, in the order of writing.
     pub unsent: Vec<UnsentLine>,
     /// The known senders of each of those groups, the oldest first.
     pub senders: BTreeMap<GroupName, Vec<MemberId>>,
@@ -504,12 +504,12 @@ pub struct KnownUser {
     pub is_verified: bool,
 }
 
-/// A message that waits for this node to enter its group.
+/// A message that waits for this node to enter its group, or to find its receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsentLine {
-    /// The group.
-    pub group: GroupName,
-    /// The group's order, if it is known.
+    /// The conversation.
+    pub chat: Chat,
+    /// A group's order, if it is known.
     pub order: Option<Order>,
     /// The key of a secret group, so that the message never reaches an open one of that name.
     pub key: Option<GroupKey>,

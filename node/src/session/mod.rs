@@ -231,8 +231,9 @@ impl Session {
             self.core.push(context::Effect::Rekeyed(group));
             self.groups.join(&mut self.core, now, group, JoinIntent::new(None, Some(order)));
         }
-        for journal_record::UnsentLine { group, order, key, .. } in restored.unsent {
-            if self.groups.get(group).is_none() {
+        for journal_record::UnsentLine { chat, order, key, .. } in restored.unsent {
+            self.core.push(context::Effect::RetryLines);
+            if let Some(group) = chat.group().filter(|group| self.groups.get(*group).is_none()) {
                 self.core.secrets.set(group, key, order.unwrap_or_default());
                 self.groups.join(&mut self.core, now, group, JoinIntent::new(None, order));
             }

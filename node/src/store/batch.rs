@@ -211,7 +211,11 @@ impl<'a> Batch<'a> {
         for (number, line) in (kept as i64..).zip(added) {
             let order = line.order.map(|order| order.as_str());
             let key = line.key.map(GroupKey::to_bytes);
-            let row = params![number, line.group.as_str(), order, key, &line.payload[..]];
+            let chat = match line.chat {
+                Chat::Group(group) => group.to_string(),
+                Chat::User(user) => format!("@{user}"),
+            };
+            let row = params![number, chat, order, key, &line.payload[..]];
             self.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?)", row)?;
         }
         Ok(())

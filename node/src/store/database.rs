@@ -301,10 +301,14 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
-    list(db, "SELECT talk, group_order, secret, text FROM unsent ORDER BY number", |row| {
-        let order = row.get::<_, Option<String>>(1)?.map(|_| parsed(row, 1)).transpose()?;
-        Ok(UnsentLine { group: parsed(row, 0)?, order, key: key(row, 2)?, payload: bytes(row, 3)? })
-    })
+    list(
+        db,
+        "SELECT talk GLOB '@*', ltrim(talk, '@'), group_order, secret, text FROM unsent ORDER BY number",
+        |row| {
+            let order = row.get::<_, Option<String>>(2)?.map(|_| parsed(row, 2)).transpose()?;
+            Ok(UnsentLine { chat: chat(row, 0)?, order, key: key(row, 3)?, payload: bytes(row, 4)? })
+        },
+    )
 }
 
 fn people(db: &Connection) -> Result<Vec<Person>, Error> {

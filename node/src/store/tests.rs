@@ -526,17 +526,18 @@ fn a_batch_that_does_not_fit_leaves_no_trace() {
 #[test]
 fn unsent_lines_are_kept_in_order_with_their_keys() {
     let open = |text: &'static str| UnsentLine {
-        group: name("lobby"),
+        chat: Chat::Group(name("lobby")),
         order: None,
         key: None,
         payload: text.into(),
     };
     let secret =
         UnsentLine { order: Some(Order::Total), key: Some(GroupKey::from_bytes([3; 32])), ..open("three") };
+    let private = UnsentLine { chat: Chat::User(name("lobby")), ..open("one") };
     let scratch = StoreDir::new();
-    let first = JournalRecord::Unsent { kept: 0, added: vec![open("one"), open("two")] };
+    let first = JournalRecord::Unsent { kept: 0, added: vec![private.clone(), open("two")] };
     write(&mut scratch.open(PLENTY), [first, JournalRecord::Unsent { kept: 1, added: vec![secret.clone()] }]);
-    assert_eq!(scratch.open(PLENTY).restored().unwrap().unsent, [open("one"), secret]);
+    assert_eq!(scratch.open(PLENTY).restored().unwrap().unsent, [private, secret]);
 }
 
 #[test]

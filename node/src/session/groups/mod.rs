@@ -94,7 +94,7 @@ impl Groups {
     pub(crate) fn new(me: UserName, restored: &Restored) -> Groups {
         let mut groups = Groups {
             pending: restored.pending.keys().copied().collect(),
-            stored: restored.unsent.iter().map(|line| line.group).collect(),
+            stored: restored.unsent.iter().filter_map(|line| line.chat.group()).collect(),
             ..Groups::default()
         };
         for (&group, former) in &restored.former {

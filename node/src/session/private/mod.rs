@@ -26,7 +26,7 @@ use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::model::journal_record::UnconfirmedMessage;
+use crate::model::journal_record::{UnconfirmedMessage, UnsentLine};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
 use crate::model::rows::Receipt;
@@ -69,6 +69,17 @@ impl PrivateMessages {
     /// Returns the messages that have not been sent yet, with the numbers of their lines.
     pub(crate) fn unsent(&self) -> impl Iterator<Item = (Chat, Option<u64>, &Bytes)> {
         self.queues.unsent().map(|message| (Chat::User(message.to), message.re, &message.text))
+    }
+
+    /// Returns the unsent messages whose receivers are being looked for, which may take seconds.
+    pub(crate) fn unlocated(&self) -> Vec<UnsentLine> {
+        let line = |message: &PrivateMessage| UnsentLine {
+            chat: Chat::User(message.to),
+            order: None,
+            key: None,
+            payload: message.text.clone(),
+        };
+        self.queues.unlocated().map(line).collect()
     }
 
     /// Moves the messages to a user who has another name from now on.

@@ -182,6 +182,14 @@ impl PrivateQueues {
             .filter(|message| message.status == KnownStatus::Nothing)
     }
 
+    pub(super) fn unlocated(&self) -> impl Iterator<Item = &PrivateMessage> {
+        self.queues
+            .values()
+            .filter(|queue| matches!(queue.stage, QueueStage::Asking | QueueStage::Seeking { .. }))
+            .flat_map(|queue| &queue.messages)
+            .filter(|message| message.status == KnownStatus::Nothing)
+    }
+
     /// Whether all messages have been sent, directly or to the tracker.
     pub(crate) fn is_idle(&self) -> bool {
         let is_posting = self.queues.values().any(|queue| queue.stage == QueueStage::Posting);

@@ -26,7 +26,7 @@ impl Session {
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(now, outside_address(from), &mut datagram.to_vec());
             } else if !self.advance(now) {
-                self.waiting.save(&mut self.core, &self.groups);
+                self.waiting.save(&mut self.core, &self.groups, self.private.unlocated());
                 self.refresh_screens(now);
                 return;
             }

@@ -56,7 +56,8 @@ impl Session {
 
     /// Starts to leave all groups. Every unanswered line gets its answer.
     pub(crate) fn leave_all(&mut self, now: Instant, end: Instant) {
-        self.waiting.save(&mut self.core, &self.groups);
+        // Private messages are about to be accepted or refused.
+        self.waiting.save(&mut self.core, &self.groups, Vec::new());
         self.receipts.look(&mut self.core, &self.keeper);
         self.core.phase = SessionPhase::Leaving { end };
         self.for_each_part(|part, core| part.give_up(core, now));

@@ -28,19 +28,22 @@ pub(crate) struct WaitingLines {
 impl WaitingLines {
     /// Restores the messages that a former run could not send.
     pub(crate) fn new(saved: Vec<UnsentLine>) -> WaitingLines {
-        let waiting = |line: &UnsentLine| {
-            let action = GroupAction::Send(line.payload.clone());
-            WaitingLine::Task(GroupCommand { re: None, group: line.group, action })
+        let waiting = |line: &UnsentLine| match line.chat {
+            Chat::Group(group) => {
+                let action = GroupAction::Send(line.payload.clone());
+                WaitingLine::Task(GroupCommand { re: None, group, action })
+            }
+            Chat::User(to) => WaitingLine::Private { re: None, to, text: line.payload.clone() },
         };
         WaitingLines { lines: saved.iter().map(waiting).collect(), saved }
     }
 
-    /// Keeps a person's messages in the store for as long as they wait for their groups.
-    pub(super) fn save(&mut self, core: &mut Core, groups: &Groups) {
+    /// Keeps a person's messages in the store for as long as they wait for their groups, and the `private` ones too.
+    pub(super) fn save(&mut self, core: &mut Core, groups: &Groups, private: Vec<UnsentLine>) {
         if core.phase.is_over() || (self.saved.is_empty() && !core.keeps_unsent()) {
             return;
         }
-        let mut unsent = Vec::new();
+        let mut unsent = private;
         for (group, payload) in self.lines.iter().filter_map(WaitingLine::group_message) {
             // A line behind a departure or an invitation is meant for another group of the same name.
             let is_meant = !groups.is_leaving(group) && !self.lines.iter().any(|line| line.replaces(group));
@@ -48,7 +51,12 @@ impl WaitingLines {
             // A pipe that waits for room in the window would write each of its lines twice.
             if !state.is_member() || !core.config.input_can_wait || self.is_saved(group, payload) {
                 let key = core.secrets.key(group);
-                unsent.push(UnsentLine { group, order: state.order(), key, payload: payload.clone() });
+                unsent.push(UnsentLine {
+                    chat: Chat::Group(group),
+                    order: state.order(),
+                    key,
+                    payload: payload.clone(),
+                });
             }
         }
         if unsent != self.saved {
@@ -59,7 +67,7 @@ impl WaitingLines {
     }
 
     fn is_saved(&self, group: GroupName, payload: &Bytes) -> bool {
-        self.saved.iter().any(|line| line.group == group && line.payload == payload)
+        self.saved.iter().any(|line| line.chat == Chat::Group(group) && line.payload == payload)
     }
 
     pub(crate) fn len(&self) -> usize {

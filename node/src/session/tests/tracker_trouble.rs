@@ -82,6 +82,30 @@ fn what_a_person_types_while_no_tracker_answers_survives_the_end_and_is_sent_onc
 }
 
 #[test]
+fn a_private_message_survives_the_end_while_its_receiver_is_looked_for() {
+    for is_killed in [false, true] {
+        let mut world = with_accounts(&["ann"]);
+        let bob = person(&mut world, "bob");
+        world.blocked.insert((0, bob));
+        world.type_line(bob, "!p ann psst");
+        world.pass(SECOND / 10);
+        assert_eq!(world.nodes[bob].restored().outbox, []);
+        if !is_killed {
+            quit(&mut world, bob);
+        }
+        world.blocked.clear();
+        for _ in 0..2 {
+            world.kill(bob);
+            world.restart_in_place(bob);
+            world.pass(20 * SECOND);
+        }
+        let private = world.nodes[0].events.iter().filter(|it| matches!(it, SessionEvent::Private { .. }));
+        assert_eq!(private.count(), 1);
+        assert_eq!(world.nodes[bob].restored().unsent, []);
+    }
+}
+
+#[test]
 fn a_kept_line_for_a_secret_group_never_reaches_an_open_one() {
     let mut world = with_accounts(&["eve"]);
     world.join(0, "!j lobby");

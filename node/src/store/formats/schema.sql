@@ -149,8 +149,8 @@ CREATE TABLE people (
     blocked INTEGER NOT NULL
 ) WITHOUT ROWID;
 
--- This user's messages that wait for the node to enter their groups, numbered from 0. The other columns are as in `talks`
--- and `messages`.
+-- This user's messages that wait for their groups or receivers, numbered from 0. `talk` is a group's name, or a user's
+-- behind '@'. The other columns are as in `talks` and `messages`.
 CREATE TABLE unsent (
     number INTEGER PRIMARY KEY,
     talk TEXT NOT NULL,
