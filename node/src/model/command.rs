@@ -305,3 +305,25 @@ pub enum Management {
     /// Let browsers ask to join it, or no longer.
     Visitors(bool),
 }
+
+impl Command {
+    /// Returns the conversation to which the command leads, if it is a join or a switch.
+    pub fn destination(&self) -> Option<Chat> {
+        match self {
+            Command::Join { group, .. } | Command::CreateSecret { group, .. } | Command::Switch { group } => {
+                Some(Chat::Group(*group))
+            }
+            Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
+            Command::TalkTo { user } => Some(Chat::User(*user)),
+            _ => None,
+        }
+    }
+
+    /// Returns why the line is refused, if it is.
+    pub fn refusal(&self) -> Option<ErrorCode> {
+        match self {
+            Command::Refuse { code, .. } | Command::RefuseJoin { code, .. } => Some(*code),
+            _ => None,
+        }
+    }
+}

@@ -61,47 +61,42 @@ pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
 /// Text answers the message `reply_to`.
 pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>, names: &Names) -> Option<Command> {
     let mut command = parse_typed(line, names)?;
-    match (&mut command, chat, reply_to) {
-        (Command::Send { group: None, text }, Chat::User(_), Some(id)) => {
-            return Some(private_reply(chat, MessageRef::Id(id), text.clone()));
+    match (&mut command, chat) {
+        (Command::Send { group: None, text }, _) => {
+            return Some(message_in(chat, reply_to.map(MessageRef::Id), text.clone()));
         }
-        (Command::Reply { group: None, to, text }, Chat::User(_), _) => {
-            return Some(private_reply(chat, *to, text.clone()));
+        (Command::Reply { group: None, to, text }, _) => {
+            return Some(message_in(chat, Some(*to), text.clone()));
         }
         (
             Command::Export { chat: its, .. } | Command::People(PeopleCommand::Respond { chat: its, .. }),
-            ..,
+            _,
         ) => *its = Some(chat),
-        (Command::Send { group: None, text }, Chat::User(to), _) => {
-            return Some(Command::Private { to, text: text.clone() });
-        }
-        (Command::Send { group: None, text }, Chat::Group(group), Some(id)) => {
-            return Some(Command::Reply { group: Some(group), to: MessageRef::Id(id), text: text.clone() });
-        }
         (
-            Command::Send { group, .. }
-            | Command::Reply { group, .. }
-            | Command::Invite { group }
+            Command::Invite { group }
             | Command::Members { group }
             | Command::Why { group }
             | Command::People(PeopleCommand::Manage(group, _))
             | Command::Leave { group },
             Chat::Group(open),
-            _,
         ) => _ = group.get_or_insert(open),
-        (Command::History { chats, .. }, ..) if chats.is_empty() => chats.push(chat),
+        (Command::History { chats, .. }, _) if chats.is_empty() => chats.push(chat),
         _ => {}
     }
     Some(command)
 }
 
-/// Returns the command that answers a message in a private conversation.
-pub fn private_reply(chat: Chat, to: MessageRef, text: bytes::Bytes) -> Command {
-    Command::People(PeopleCommand::Respond {
-        chat: Some(chat),
-        message: Some(to),
-        response: Response::Reply(text),
-    })
+/// Returns the command that sends a text to a conversation, perhaps as the answer to a message.
+pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::Bytes) -> Command {
+    match (chat, reply_to) {
+        (Chat::Group(group), None) => Command::Send { group: Some(group), text },
+        (Chat::Group(group), Some(to)) => Command::Reply { group: Some(group), to, text },
+        (Chat::User(to), None) => Command::Private { to, text },
+        (Chat::User(_), message) => {
+            let response = Response::Reply(text);
+            Command::People(PeopleCommand::Respond { chat: Some(chat), message, response })
+        }
+    }
 }
 
 /// Refuses a text in which a later line is a command that chooses other readers.

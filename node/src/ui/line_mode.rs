@@ -37,10 +37,6 @@ impl<M: Write, T: Write> LineMode<M, T> {
         LineMode { messages, status, lines, model, typed_elsewhere: BTreeSet::new() }
     }
 
-    fn me(&self) -> Option<UserName> {
-        self.model.read(|model| model.me())
-    }
-
     fn place(&self, chat: Chat) -> String {
         self.model.read(|model| place(model, chat))
     }
@@ -95,7 +91,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
                 ..
             } => {
                 let marks = marks(*caught_up, *uniform == Some(false), *proven);
-                let is_mine = self.me() == Some(*from) && !self.typed_elsewhere.contains(id);
+                let is_mine = self.model.read(Model::me) == Some(*from) && !self.typed_elsewhere.contains(id);
                 let typed_here = marks.is_empty() && self.lines.settings.interactive && is_mine;
                 let mut label = self.place(Chat::Group(*group));
                 if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(*from, text) {

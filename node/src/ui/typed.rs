@@ -50,11 +50,7 @@ fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool
         [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
         _ => false,
     };
-    let is_unknown = matches!(
-        command,
-        Command::Refuse { code: ErrorCode::BadCommand, .. }
-            | Command::RefuseJoin { code: ErrorCode::BadCommand, .. }
-    );
+    let is_unknown = command.refusal() == Some(ErrorCode::BadCommand);
     match text_for(command, chat) {
         Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),
         None => is_code && is_unknown && Invitation::find_all(typed).next().is_none(),
@@ -77,9 +73,8 @@ pub(crate) fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
 
 fn message_to(chat: Chat, reply_to: Option<MessageId>, typed: &str) -> Command {
     // The parser drops this line break, and so keeps the text's own.
-    match (input::as_text(&format!("{typed}\n"), Some(chat)), reply_to) {
-        (Command::Send { group, text }, Some(id)) => Command::Reply { group, to: MessageRef::Id(id), text },
-        (Command::Private { text, .. }, Some(id)) => input::private_reply(chat, MessageRef::Id(id), text),
-        (command, _) => command,
+    match input::as_text(&format!("{typed}\n"), None) {
+        Command::Send { text, .. } => input::message_in(chat, reply_to.map(MessageRef::Id), text),
+        refusal => refusal,
     }
 }

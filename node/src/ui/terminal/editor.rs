@@ -201,14 +201,9 @@ impl LineEditor {
             }
             self.lines += 1;
             let re = Some(self.lines);
-            match &command {
-                Command::Join { group, .. }
-                | Command::CreateSecret { group, .. }
-                | Command::Switch { group } => {
-                    self.model.expect(re, Some(*group));
-                }
-                Command::Accept { invitation } => self.model.expect(re, Some(invitation.group)),
-                Command::RefuseJoin { .. } | Command::TalkTo { .. } => self.model.expect(re, None),
+            match command.destination() {
+                Some(Chat::Group(group)) => self.model.expect(re, Some(group)),
+                _ if command.changes_group() => self.model.expect(re, None),
                 _ => {}
             }
             if command.changes_group() || matches!(command, Command::Leave { .. }) {

@@ -34,10 +34,8 @@ impl Question {
     pub(super) fn about(entry: &str, reading: Reading) -> Option<Question> {
         let is_typed = reading == Reading::Typed;
         let is_text = |command| match command {
-            Command::Refuse { code, .. } | Command::RefuseJoin { code, .. } => {
-                code == ErrorCode::LooksLikeInvitation
-            }
-            command => matches!(command, Command::Send { group: None, .. }),
+            Command::Send { group: None, .. } => true,
+            command => command.refusal() == Some(ErrorCode::LooksLikeInvitation),
         };
         if is_typed && !lines(entry).next().and_then(typed).is_some_and(is_text) {
             return None;

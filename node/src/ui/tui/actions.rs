@@ -210,15 +210,12 @@ impl App {
         let is_edit = matches!(self.purpose, Some(Purpose::Edit(..)));
         self.flash = None;
         self.notices.pass(self.state.now);
+        let refusal = command.refusal();
         match command {
-            Command::Refuse { code: ErrorCode::LooksLikeInvitation, .. }
-            | Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. } => {
+            _ if refusal == Some(ErrorCode::LooksLikeInvitation) => {
                 self.show(menus::doubt(&self.state, true))
             }
-            Command::Refuse { code: ErrorCode::LooksLikeCommand, .. }
-            | Command::RefuseJoin { code: ErrorCode::LooksLikeCommand, .. } => {
-                self.show(menus::doubt(&self.state, false))
-            }
+            _ if refusal == Some(ErrorCode::LooksLikeCommand) => self.show(menus::doubt(&self.state, false)),
             // The text stays in the input.
             Command::Refuse { code, text }
                 if is_edit || code != ErrorCode::BadCommand && !draft.starts_with(['!', '/']) =>
@@ -258,14 +255,7 @@ impl App {
     }
 
     fn submit(&mut self, command: Command) {
-        let opened = match &command {
-            Command::Join { group, .. } | Command::CreateSecret { group, .. } | Command::Switch { group } => {
-                Some(Chat::Group(*group))
-            }
-            Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
-            Command::TalkTo { user } => Some(Chat::User(*user)),
-            _ => None,
-        };
+        let opened = command.destination();
         let written =
             if let Command::Private { to, .. } = command { Some(Chat::User(to)) } else { self.state.open };
         // The next lines are not meant for this conversation, even if the change fails.
