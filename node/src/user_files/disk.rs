@@ -119,7 +119,8 @@ impl UserFileDisk {
     /// Executes a task that does not read a whole file.
     fn handle_short(&mut self, task: FileTask) -> Option<FileReply> {
         match task {
-            FileTask::Read { number, path, bytes, modified_us, to, request, at, len } => {
+            FileTask::Read { number, path, bytes, modified_us, to, request } => {
+                let (at, len) = request.range(bytes);
                 let bytes = read(&path, (bytes, modified_us), at, len).ok().map(Into::into);
                 Some(FileReply::Read { number, to, request, bytes })
             }

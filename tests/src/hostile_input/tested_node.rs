@@ -94,7 +94,8 @@ fn execute(task: FileTask) -> Option<FileReply> {
         FileTask::Describe { number, path } => {
             FileReply::Described { number, path, found: Err("there is no file".to_owned()) }
         }
-        FileTask::Read { number, to, request, len, .. } => {
+        FileTask::Read { number, to, request, bytes, .. } => {
+            let (_, len) = request.range(bytes);
             FileReply::Read { number, to, request, bytes: Some(vec![0; len].into()) }
         }
         FileTask::Begin { number, path, .. } => {

@@ -149,24 +149,21 @@ impl Download {
 
     /// Returns the next request to send.
     pub(super) fn poll_request(&mut self, now: Instant) -> Option<PieceRequest> {
-        if let Some(at) = self.requests.iter().position(|request| self.due_at(request) <= now) {
-            self.pace.handle_loss(now);
-            let request = self.requests.remove(at)?;
-            let request = SentRequest { sent_at: now, is_lost: false, is_answered: false, ..request };
-            let again = PieceRequest::new(self.offer.hash, request.first, request.missing);
-            self.requests.push_back(request);
-            return Some(again);
-        }
-        let count = self.new_pieces(now)?;
-        let (first, missing) = (self.unrequested, u64::MAX >> (REQUEST_PIECES - count));
-        self.unrequested += count;
-        self.requests.push_back(SentRequest {
-            first,
-            missing,
-            sent_at: now,
-            is_answered: false,
-            is_lost: false,
-        });
+        let (first, missing) = match self.requests.iter().position(|request| self.due_at(request) <= now) {
+            Some(at) => {
+                self.pace.handle_loss(now);
+                let lost = self.requests.remove(at)?;
+                (lost.first, lost.missing)
+            }
+            None => {
+                let first = self.unrequested;
+                let count = self.new_pieces(now)?;
+                self.unrequested += count;
+                (first, u64::MAX >> (REQUEST_PIECES - count))
+            }
+        };
+        let request = SentRequest { first, missing, sent_at: now, is_answered: false, is_lost: false };
+        self.requests.push_back(request);
         Some(PieceRequest::new(self.offer.hash, first, missing))
     }
 

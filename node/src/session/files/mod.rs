@@ -25,12 +25,12 @@ use decury::endpoint::{Message, ReceivedDatagram};
 use decury::machine::Wakeup;
 
 use crate::model::{
-    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, SessionEvent,
+    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Original, SessionEvent,
 };
 use crate::session::context::{Core, Effect, Part};
 use incoming::IncomingFile;
 use known_files::KnownFiles;
-use outgoing::{Fetched, OutgoingFiles};
+use outgoing::OutgoingFiles;
 use packet::{FilePacket, OfferTag, PieceRequest};
 pub use task::{FileReply, FileTask, FoundFile};
 
@@ -207,12 +207,7 @@ impl Files {
     }
 
     /// Forgets a file whose offer is withdrawn. A copy that the user has saved stays on the disk.
-    pub(crate) fn withdraw(
-        &mut self,
-        core: &mut Core,
-        offer: &crate::model::Original,
-        hash: crate::model::FileHash,
-    ) {
+    pub(crate) fn withdraw(&mut self, core: &mut Core, offer: &Original, hash: FileHash) {
         let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) {
             Chat::User(core.config.name)
         } else {
@@ -352,20 +347,14 @@ impl Files {
         match packet {
             FilePacket::Want(request) => self.handle_request(core, now, from, request, tag),
             FilePacket::Piece { file, number: piece, bytes } => {
-                for number in self.incoming_of(file) {
-                    if let Some(incoming) = self.incoming.get_mut(&number) {
-                        incoming.download.handle_piece(now, piece, bytes);
-                    }
+                for (incoming, _) in self.incoming_of(file) {
+                    incoming.download.handle_piece(now, piece, bytes);
                 }
                 self.pump(core, now);
             }
             FilePacket::Lacking { file } => {
-                for number in self.incoming_of(file) {
-                    if let Some(incoming) = self.incoming.get_mut(&number)
-                        && let Some(file) = self.known.get(number)
-                    {
-                        incoming.handle_lacking(core, now, file, from);
-                    }
+                for (incoming, file) in self.incoming_of(file) {
+                    incoming.handle_lacking(core, now, file, from);
                 }
                 self.pump(core, now);
             }
@@ -381,10 +370,11 @@ impl Files {
         }
     }
 
-    fn incoming_of(&self, file: u64) -> Vec<u32> {
-        let is_it =
-            |number: &u32| self.known.get(*number).is_some_and(|known| known.offer.hash.short() == file);
-        self.incoming.keys().copied().filter(is_it).collect()
+    /// Returns the transfers of the content that has this short hash.
+    fn incoming_of(&mut self, hash: u64) -> impl Iterator<Item = (&mut IncomingFile, &FileReport)> {
+        let known = &self.known;
+        let all = self.incoming.iter_mut().filter_map(|(&number, it)| Some((it, known.get(number)?)));
+        all.filter(move |(_, file)| file.offer.hash.short() == hash)
     }
 
     fn handle_request(
@@ -402,29 +392,16 @@ impl Files {
             }
             return;
         };
-        let (at, len) = request.range(file.offer.bytes);
-        if is_meant
-            && let Some(Fetched { by, done, bytes_per_s }) =
-                self.outgoing.note_progress(core, now, file.number, from, at.min(file.offer.bytes))
-        {
-            let file =
-                FileReport { state: FileState::Running, by: Some(by), done, bytes_per_s, ..file.clone() };
-            core.emit(SessionEvent::File { re: None, file: Box::new(file) });
+        let (at, _) = request.range(file.offer.bytes);
+        let done = at.min(file.offer.bytes);
+        if is_meant && let Some(progress) = self.outgoing.note_progress(core, now, file, from, done) {
+            core.emit(SessionEvent::File { re: None, file: Box::new(progress) });
         }
         if let (Some(path), Some(modified_us)) = (file.path.clone(), file.modified_us)
             && self.outgoing.begin_read()
         {
             let (number, bytes) = (file.number, file.offer.bytes);
-            self.tasks.push_back(FileTask::Read {
-                number,
-                path,
-                bytes,
-                modified_us,
-                to: from,
-                request,
-                at,
-                len,
-            });
+            self.tasks.push_back(FileTask::Read { number, path, bytes, modified_us, to: from, request });
         }
     }
 

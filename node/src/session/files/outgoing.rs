@@ -10,6 +10,7 @@ use decury::base::time::Instant;
 
 use super::packet::{FilePacket, PIECE, PieceRequest};
 use super::speed::SpeedMeter;
+use crate::model::{FileReport, FileState};
 use crate::session::context::Core;
 
 /// Requests that may wait for the disk. Further ones are dropped and come again.
@@ -24,14 +25,6 @@ pub(super) struct OutgoingFiles {
     reads: usize,
     /// How far each node has come with each file.
     receivers: BTreeMap<(u32, Incarnation), SpeedMeter>,
-}
-
-/// The progress of another node.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Fetched {
-    pub(super) by: UserName,
-    pub(super) done: u64,
-    pub(super) bytes_per_s: Option<u64>,
 }
 
 impl OutgoingFiles {
@@ -69,16 +62,17 @@ impl OutgoingFiles {
         &mut self,
         core: &Core,
         now: Instant,
-        file: u32,
+        file: &FileReport,
         by: Incarnation,
         done: u64,
-    ) -> Option<Fetched> {
+    ) -> Option<FileReport> {
         if self.receivers.len() >= RECEIVERS_MAX {
             self.receivers.clear();
         }
-        let speed = self.receivers.entry((file, by)).or_insert_with(|| SpeedMeter::new(now, done));
+        let speed = self.receivers.entry((file.number, by)).or_insert_with(|| SpeedMeter::new(now, done));
         let bytes_per_s = Some(speed.poll(now, done)?);
-        Some(Fetched { by: core.endpoint.name_of(by)?, done, bytes_per_s })
+        let by = Some(core.endpoint.name_of(by)?);
+        Some(FileReport { state: FileState::Running, by, done, bytes_per_s, ..file.clone() })
     }
 
     /// Forgets the transfer of a file to a node. Returns the node's user, if the transfer was known.

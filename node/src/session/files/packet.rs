@@ -76,7 +76,7 @@ impl PieceRequest {
     }
 
     /// Returns the part of a file with `size` bytes that has all wanted pieces: its position and its length.
-    pub(super) fn range(&self, size: u64) -> (u64, usize) {
+    pub fn range(&self, size: u64) -> (u64, usize) {
         let count = REQUEST_PIECES - self.wanted.leading_zeros();
         let at = u64::from(self.first) * PIECE as u64;
         let rest = usize::try_from(size.saturating_sub(at)).unwrap_or(usize::MAX);

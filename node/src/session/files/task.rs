@@ -30,12 +30,8 @@ pub enum FileTask {
         modified_us: u64,
         /// The node.
         to: Incarnation,
-        /// The wanted pieces.
+        /// The wanted pieces, which determine the range to read.
         request: PieceRequest,
-        /// The position of the first byte to read.
-        at: u64,
-        /// The number of bytes to read.
-        len: usize,
     },
     /// Begin to write a file, or continue one that an earlier attempt has begun. [`FileReply::Begun`] answers it.
     Begin {
