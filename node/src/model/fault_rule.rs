@@ -95,13 +95,13 @@ impl FaultRule {
         let mut parts = Vec::new();
         match (self.delay.is_zero(), self.jitter.is_zero()) {
             (true, true) => {}
-            (false, true) => parts.push(format!("delayed by {}", ShortDuration(self.delay))),
-            (true, false) => parts.push(format!("delayed by up to {}", ShortDuration(self.jitter))),
+            (false, true) => parts.push(format!("delayed by {}", short(self.delay))),
+            (true, false) => parts.push(format!("delayed by up to {}", short(self.jitter))),
             (false, false) => {
                 parts.push(format!(
                     "delayed by {} to {}",
-                    ShortDuration(self.delay),
-                    ShortDuration(self.delay + self.jitter)
+                    short(self.delay),
+                    short(self.delay + self.jitter)
                 ));
             }
         }
@@ -127,23 +127,20 @@ impl FromStr for FaultRule {
         let (loss, dup) = (Fraction::default(), Fraction::default());
         let mut spec = FaultRule { from: None, cut: false, loss, delay: zero, jitter: zero, dup };
         for part in text.split(',') {
-            let (key, value) = match part.split_once('=') {
-                Some((key, value)) => (key, Some(value)),
-                None => (part, None),
-            };
-            match (key, value) {
-                ("from", Some(value)) => spec.from = Some(value.parse()?),
-                ("delay", Some(value)) => spec.delay = duration("delay", value)?,
-                ("jitter", Some(value)) => spec.jitter = duration("jitter", value)?,
-                ("loss", Some(value)) => {
+            match part.split_once('=') {
+                Some(("from", value)) => spec.from = Some(value.parse()?),
+                Some(("delay", value)) => spec.delay = duration("delay", value)?,
+                Some(("jitter", value)) => spec.jitter = duration("jitter", value)?,
+                Some(("loss", value)) => {
                     spec.loss = Fraction::parse(value).ok_or(BadFaultRule::Fraction("loss"))?
                 }
-                ("dup", Some(value)) => {
+                Some(("dup", value)) => {
                     spec.dup = Fraction::parse(value).ok_or(BadFaultRule::Fraction("dup"))?
                 }
-                ("cut", None) => spec.cut = true,
+                None if part == "cut" => spec.cut = true,
                 _ => return Err(BadFaultRule::Part(part.chars().take(24).collect())),
             }
+            let key = part.split_once('=').map_or(part, |(key, _)| key);
             if seen.contains(&key) {
                 return Err(BadFaultRule::Twice(key.to_owned()));
             }
@@ -189,12 +186,6 @@ impl Fraction {
     }
 }
 
-impl fmt::Display for Fraction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", f64::from(self.0) / f64::from(MILLION))
-    }
-}
-
 impl fmt::Display for FaultSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -205,16 +196,12 @@ impl fmt::Display for FaultSource {
     }
 }
 
-/// Displays a duration in the largest unit that gives a whole number.
-struct ShortDuration(Duration);
-
-impl fmt::Display for ShortDuration {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.as_micros() {
-            us if us % 1_000_000 == 0 => write!(f, "{}s", us / 1_000_000),
-            us if us % 1_000 == 0 => write!(f, "{}ms", us / 1_000),
-            us => write!(f, "{us}us"),
-        }
+/// Writes a duration in the largest unit that gives a whole number.
+fn short(duration: Duration) -> String {
+    match duration.as_micros() {
+        us if us % 1_000_000 == 0 => format!("{}s", us / 1_000_000),
+        us if us % 1_000 == 0 => format!("{}ms", us / 1_000),
+        us => format!("{us}us"),
     }
 }
 
@@ -225,12 +212,12 @@ impl fmt::Display for FaultRule {
         parts.extend(self.from.map(|source| format!("from={source}")));
         for (name, duration) in [("delay", self.delay), ("jitter", self.jitter)] {
             if !duration.is_zero() {
-                parts.push(format!("{name}={}", ShortDuration(duration)));
+                parts.push(format!("{name}={}", short(duration)));
             }
         }
         for (name, fraction) in [("loss", self.loss), ("dup", self.dup)] {
             if fraction.0 > 0 {
-                parts.push(format!("{name}={fraction}"));
+                parts.push(format!("{name}={}", f64::from(fraction.0) / f64::from(MILLION)));
             }
         }
         if self.cut {

@@ -4,12 +4,13 @@
 //! (`decury::fault`), and use a seeded generator. Delayed datagrams wait here in the order of their arrival to
 //! come. Their total size is limited. Datagrams beyond the limit are lost, as in a real network.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use decury::base::address::outside_node;
 use decury::base::id::{Incarnation, UserName};
 use decury::base::limits::PEERS_MAX;
+use decury::base::recent::Recent;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::fault::Fate;
@@ -35,7 +36,7 @@ pub(crate) struct FaultInjector {
     waiting_bytes: usize,
     numbered: u64,
     /// The users behind nodes, as the tracker said recently.
-    known_users: VecDeque<(Incarnation, UserName)>,
+    known_users: Recent<Incarnation, UserName>,
 }
 
 impl FaultInjector {
@@ -47,7 +48,7 @@ impl FaultInjector {
             waiting: BTreeMap::new(),
             waiting_bytes: 0,
             numbered: 0,
-            known_users: VecDeque::new(),
+            known_users: Recent::new(PEERS_MAX),
         }
     }
 
@@ -90,11 +91,7 @@ impl FaultInjector {
 
     /// Notes which user is behind a node, as the tracker says.
     pub(crate) fn note_user(&mut self, node: Incarnation, name: UserName) {
-        self.known_users.retain(|(known, _)| *known != node);
-        self.known_users.push_back((node, name));
-        if self.known_users.len() > PEERS_MAX {
-            self.known_users.pop_front();
-        }
+        self.known_users.insert(node, name);
     }
 
     /// Returns the users known to be at an address, if a fault rule names users.
@@ -102,14 +99,9 @@ impl FaultInjector {
         if !self.names_users() {
             return Vec::new();
         }
-        let names = |node| [core.endpoint.name_of(node), self.name_of(node)];
+        let names = |node| [core.endpoint.name_of(node), self.known_users.get(&node).copied()];
         let nodes = outside_node(&address).into_iter().chain(core.endpoint.nodes_at(address));
         nodes.flat_map(names).flatten().collect()
-    }
-
-    /// Returns the user behind a node.
-    fn name_of(&self, node: Incarnation) -> Option<UserName> {
-        self.known_users.iter().find(|(known, _)| *known == node).map(|&(_, name)| name)
     }
 
     /// Whether a rule names a user. Then the senders of datagrams must be known.
