@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use bytes::{BufMut as _, Bytes, BytesMut};
+use bytes::Bytes;
 use serde::{Serialize, Serializer};
 
 use super::sanitise::sanitise;
@@ -42,12 +42,7 @@ pub struct FileOffer {
 impl FileOffer {
     /// Encodes the offer as a message.
     pub fn encode(&self) -> Bytes {
-        let mut message = BytesMut::with_capacity(1 + 32 + 8 + self.name.len());
-        message.put_u8(FILE);
-        message.put_slice(&self.hash.0);
-        message.put_u64_le(self.bytes);
-        message.put_slice(self.name.as_bytes());
-        message.freeze()
+        [&[FILE][..], &self.hash.0, &self.bytes.to_le_bytes(), self.name.as_bytes()].concat().into()
     }
 
     /// Decodes a message, if it is an offer.

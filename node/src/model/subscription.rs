@@ -28,12 +28,8 @@ pub struct Subscription {
 
 impl Subscription {
     /// Encodes the subscription.
-    pub(crate) fn encode(&self) -> [u8; 64] {
-        let mut bytes = [0; 64];
-        let (key, ticket) = bytes.split_at_mut(32);
-        key.copy_from_slice(&self.key.0);
-        ticket.copy_from_slice(&self.ticket.0);
-        bytes
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        [self.key.0, self.ticket.0].concat()
     }
 
     /// Decodes a subscription.

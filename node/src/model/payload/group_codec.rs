@@ -33,10 +33,7 @@ pub(crate) fn encode_offer(offer: &FileOffer) -> Bytes {
 
 /// Encodes the user's subscription, or its end.
 pub(crate) fn encode_subscription(subscription: Option<Subscription>) -> Bytes {
-    with_kind(
-        SUBSCRIPTION,
-        subscription.map(|subscription| subscription.encode()).as_ref().map_or(&[], |bytes| &bytes[..]),
-    )
+    with_kind(SUBSCRIPTION, &subscription.as_ref().map(Subscription::encode).unwrap_or_default())
 }
 
 /// Returns the author's subscription or its end, if the message is one.

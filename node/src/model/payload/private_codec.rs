@@ -3,7 +3,7 @@
 //! The id stays the same however often the message is sent, so a receiver detects a duplicate in any conversation.
 //! Its number only has to rise, so it is the time of writing. Release 0.1.0 counts from 1.
 
-use bytes::{BufMut as _, Bytes, BytesMut};
+use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
@@ -82,14 +82,9 @@ pub(crate) fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
 /// Encodes a letter with messages of a group, and the last ones `before` them.
 pub(crate) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], messages: &[u8]) -> Vec<u8> {
     let before = &before[before.len().saturating_sub(BEFORE_MAX)..];
-    let mut payload =
-        BytesMut::with_capacity(2 + ticket.len() + before.len() * MessageId::BYTES + messages.len());
-    payload.put_u8(OF_GROUP);
-    payload.put_slice(&ticket);
-    payload.put_u8(u8::try_from(before.len()).unwrap_or_default());
-    before.iter().for_each(|id| payload.put_slice(&id.to_bytes()));
-    payload.put_slice(messages);
-    payload.into()
+    let count = u8::try_from(before.len()).unwrap_or_default();
+    let ids: Vec<u8> = before.iter().flat_map(|id| id.to_bytes()).collect();
+    [&[OF_GROUP][..], &ticket, &[count], &ids, messages].concat()
 }
 
 /// The content of a letter with a group's messages.
