@@ -138,9 +138,7 @@ impl Invitation {
     ///
     /// An invitation may be quoted or broken into lines, and may have lost its prefix. Its checksum shows where it ends.
     pub fn find_all(text: &str) -> impl Iterator<Item = (Range<usize>, Result<Invitation, BadInvitation>)> {
-        scan::Scanner::new(text, PREFIX, INVITATION_MAX)
-            .find(unseal)
-            .map(|(range, found)| (range, found.unwrap_or(Err(BadInvitation::Damaged))))
+        scan::Scanner::new(text)
     }
 
     /// Whether only programs on the inviter's computer can use it.
