@@ -19,7 +19,7 @@ use thiserror::Error;
 use crate::store::data_dir::default_path;
 use crate::store::{STORE_FILE, exchange_user};
 use file::{BadIdentityFile, IdentityFile, SealedIdentity};
-use pass_phrase::{Ask, PassPhraseArgs, PassPhraseError, PassPhrases};
+use pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
 
 /// Largest identity file in bytes. It leaves room for a mail around the key.
 const FILE_MAX: u64 = 64 * 1024;
@@ -119,7 +119,7 @@ pub fn run(
         IdentityCommand::Show => format!("{name}\n{}\n", current()?.key()),
         IdentityCommand::Export { file, phrase } => {
             let secret = current()?;
-            let identity = match phrase.with(ask).for_export(file)? {
+            let identity = match phrase.for_export(file, ask)? {
                 Some(phrase) => IdentityFile::Sealed(SealedIdentity::new(&secret, &phrase, random_bytes()?)),
                 None => IdentityFile::Open(secret),
             };
@@ -131,7 +131,7 @@ pub fn run(
             format!("wrote the secret key of {name} to {}; {advice}\n", file.display())
         }
         IdentityCommand::Import { file, phrase } => {
-            let secret = read(file, &phrase.with(ask))?;
+            let secret = read(file, phrase, ask)?;
             let former = current()?;
             let mut report = format!("{name} has the key {} now\n", secret.key());
             if former != secret {
@@ -156,13 +156,13 @@ fn write(path: &Path, identity: &IdentityFile) -> Result<(), IdentityError> {
 }
 
 /// Reads a key. If the file is protected, `phrases` must have its pass phrase.
-fn read(path: &Path, phrases: &PassPhrases<'_>) -> Result<UserSecret, IdentityError> {
+fn read(path: &Path, phrases: &PassPhraseArgs, ask: &Ask) -> Result<UserSecret, IdentityError> {
     let text =
         small_text::read(path, FILE_MAX).map_err(|error| IdentityError::Read(path.to_owned(), error))?;
     match text.parse().map_err(|bad| IdentityError::NoIdentity(path.to_owned(), bad))? {
         IdentityFile::Open(secret) => Ok(secret),
         IdentityFile::Sealed(sealed) => {
-            let secret = phrases.for_import(path)?.iter().find_map(|phrase| sealed.open(phrase));
+            let secret = phrases.for_import(path, ask)?.iter().find_map(|phrase| sealed.open(phrase));
             secret.ok_or_else(|| IdentityError::WrongPassPhrase(path.to_owned()))
         }
     }

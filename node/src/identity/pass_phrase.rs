@@ -53,12 +53,6 @@ pub enum PassPhraseError {
     Terminal(io::Error),
 }
 
-/// The sources of pass phrases, in the order in which they count.
-pub struct PassPhrases<'a> {
-    args: &'a PassPhraseArgs,
-    ask: &'a Ask,
-}
-
 /// A pass phrase as its source has it.
 struct GivenPhrase {
     /// The phrase without the invisible characters that an editor may have put around it.
@@ -67,24 +61,19 @@ struct GivenPhrase {
     verbatim: String,
 }
 
+/// The sources count in this order: the file, the variable, and the terminal.
 impl PassPhraseArgs {
-    /// Adds the terminal as the last source.
-    pub fn with<'a>(&'a self, ask: &'a Ask) -> PassPhrases<'a> {
-        PassPhrases { args: self, ask }
-    }
-}
-
-impl PassPhrases<'_> {
     /// Returns the pass phrase for a new file, or `None` if it stays open.
-    pub fn for_export(&self, file: &Path) -> Result<Option<String>, PassPhraseError> {
+    pub fn for_export(&self, file: &Path, ask: &Ask) -> Result<Option<String>, PassPhraseError> {
         if let Some(phrase) = self.given()? {
             return self.not_empty(phrase.meant).map(Some);
         }
         let question = format!("pass phrase for {} (empty for none): ", file.display());
-        let Some(phrase) = self.typed(&question)?.filter(|phrase| !phrase.is_empty()) else {
+        let typed = ask(&question).map_err(PassPhraseError::Terminal)?;
+        let Some(phrase) = typed.filter(|phrase| !phrase.is_empty()) else {
             return Ok(None);
         };
-        match self.typed("the same again: ")? {
+        match ask("the same again: ").map_err(PassPhraseError::Terminal)? {
             Some(again) if again == phrase => Ok(Some(phrase)),
             _ => Err(PassPhraseError::Different),
         }
@@ -94,14 +83,15 @@ impl PassPhrases<'_> {
     ///
     /// The user cannot see the differences: release 0.1 has sealed files with the byte order mark or the carriage return
     /// of the phrase's source, and systems compose accents in two ways.
-    pub fn for_import(&self, file: &Path) -> Result<Vec<String>, PassPhraseError> {
+    pub fn for_import(&self, file: &Path, ask: &Ask) -> Result<Vec<String>, PassPhraseError> {
         let GivenPhrase { meant, verbatim } = match self.given()? {
             Some(GivenPhrase { meant, verbatim }) if verbatim.is_empty() => {
                 GivenPhrase { meant: self.not_empty(meant)?, verbatim }
             }
             Some(phrase) => phrase,
             None => {
-                let typed = self.typed(&format!("pass phrase for {}: ", file.display()))?;
+                let question = format!("pass phrase for {}: ", file.display());
+                let typed = ask(&question).map_err(PassPhraseError::Terminal)?;
                 let verbatim = typed.ok_or_else(|| PassPhraseError::Missing(file.to_owned()))?;
                 GivenPhrase { meant: as_meant(&verbatim), verbatim }
             }
@@ -118,7 +108,7 @@ impl PassPhrases<'_> {
     }
 
     fn given(&self) -> Result<Option<GivenPhrase>, PassPhraseError> {
-        let Some(path) = &self.args.pass_phrase_file else {
+        let Some(path) = &self.pass_phrase_file else {
             let Some(value) = env::var_os(VARIABLE).filter(|value| !value.is_empty()) else {
                 return Ok(None);
             };
@@ -133,15 +123,11 @@ impl PassPhrases<'_> {
     }
 
     fn not_empty(&self, phrase: String) -> Result<String, PassPhraseError> {
-        match &self.args.pass_phrase_file {
+        match &self.pass_phrase_file {
             _ if !phrase.is_empty() => Ok(phrase),
             Some(path) => Err(PassPhraseError::Empty(path.clone())),
             None => Err(PassPhraseError::Blank),
         }
-    }
-
-    fn typed(&self, question: &str) -> Result<Option<String>, PassPhraseError> {
-        (self.ask)(question).map_err(PassPhraseError::Terminal)
     }
 }
 
