@@ -52,12 +52,6 @@ struct JoinFailure {
     text: String,
 }
 
-impl JoinFailure {
-    fn new(code: ErrorCode, text: String) -> JoinFailure {
-        JoinFailure { code, text }
-    }
-}
-
 impl Groups {
     /// Starts to join a group.
     pub(crate) fn join(&mut self, core: &mut Core, now: Instant, group: GroupName, intent: JoinIntent) {
@@ -262,7 +256,7 @@ impl Groups {
             JoinError::Already => ErrorCode::AlreadyJoined,
             JoinError::TooManyGroups => ErrorCode::TooManyGroups,
         };
-        self.fail(core, group, intent, JoinFailure::new(code, format!("cannot join #{group}: {error}")))
+        self.fail(core, group, intent, JoinFailure { code, text: format!("cannot join #{group}: {error}") })
     }
 
     fn refresh(&mut self, core: &mut Core, now: Instant, group: GroupName, contacts: &[NodeContact]) {
@@ -310,7 +304,7 @@ impl Groups {
             Refusal::NameTaken => {
                 let user = core.config.name;
                 let text = format!("#{group} already has a member called {user}; group not joined");
-                JoinFailure::new(ErrorCode::NameTaken, text)
+                JoinFailure { code: ErrorCode::NameTaken, text }
             }
             Refusal::NotHere => {
                 core.endpoint.doubt_groups(now, group);
@@ -330,7 +324,7 @@ impl Groups {
         if *until <= now {
             let intent = *intent;
             let text = format!("no answer from the members of #{group}; group not joined");
-            return self.abort(core, now, group, intent, JoinFailure::new(ErrorCode::Unreachable, text));
+            return self.abort(core, now, group, intent, JoinFailure { code: ErrorCode::Unreachable, text });
         }
         *refresh = None;
         core.ask_to_join(now, group, Some(*order));
@@ -391,18 +385,17 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
 
 fn full(group: GroupName) -> JoinFailure {
     let text = format!("#{group} is full (limit: ten members); try again when a member has left");
-    JoinFailure::new(ErrorCode::GroupFull, text)
+    JoinFailure { code: ErrorCode::GroupFull, text }
 }
 
 /// Translates the tracker's refusal of a join into an error.
 fn refused(group: GroupName, failure: QuestionFailure) -> JoinFailure {
-    match failure {
-        QuestionFailure::Refused(TrackerRefusal::GroupFull) => full(group),
+    let (code, why) = match failure {
+        QuestionFailure::Refused(TrackerRefusal::GroupFull) => return full(group),
         QuestionFailure::Refused(refusal @ TrackerRefusal::TooManyGroups) => {
-            JoinFailure::new(ErrorCode::TooManyGroups, format!("cannot join #{group}: {refusal}"))
+            (ErrorCode::TooManyGroups, refusal.to_string())
         }
-        failure => {
-            JoinFailure::new(ErrorCode::TrackerUnavailable, format!("cannot join #{group}: {failure}"))
-        }
-    }
+        failure => (ErrorCode::TrackerUnavailable, failure.to_string()),
+    };
+    JoinFailure { code, text: format!("cannot join #{group}: {why}") }
 }
