@@ -22,16 +22,7 @@ use crate::session::{Session, groups};
 impl Command {
     /// Whether the lines after this one are meant for another group than those before it.
     pub fn changes_group(&self) -> bool {
-        use Command::{Accept, CreateSecret, Join, RefuseJoin, Switch, TalkTo};
-        matches!(
-            self,
-            Join { .. }
-                | CreateSecret { .. }
-                | Accept { .. }
-                | Switch { .. }
-                | TalkTo { .. }
-                | RefuseJoin { .. }
-        )
+        self.destination().is_some() || matches!(self, Command::RefuseJoin { .. })
     }
 
     /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
