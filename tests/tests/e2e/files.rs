@@ -40,11 +40,11 @@ fn a_file_goes_to_a_group_and_outlives_its_sender() {
     let offered = reports(&bob, "offered");
     assert_eq!((&offered["from"], &offered["to"]), (&"ann".into(), &"#lobby".into()));
     bob.types(&format!("!accept 1 {}", world.data("bob").display()));
-    assert_same(&reports(&bob, "complete"), &photo);
+    assert_same(&bob.downloads(1), &photo);
     ann.signal("KILL");
     reports(&cid, "offered");
     cid.types(&format!("!accept 1 {}", world.data("cid").display()));
-    assert_same(&reports(&cid, "complete"), &photo);
+    assert_same(&cid.downloads(1), &photo);
 }
 
 #[test]
@@ -74,11 +74,7 @@ fn a_private_file_is_continued_after_a_crash_of_its_receiver() {
     bob.signal("KILL");
     drop(bob);
     let bob = world.node("bob", &trackers);
-    // A busy machine may take long for the whole file.
-    for part in 1..6 {
-        bob.event("progress", |event| event["done"].as_u64() >= Some(part * 10_000_000));
-    }
-    let complete = reports(&bob, "complete");
+    let complete = bob.downloads(1);
     assert_eq!(complete["path"], place.to_str().unwrap());
     assert_same(&complete, &film);
 }

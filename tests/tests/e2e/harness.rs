@@ -242,6 +242,22 @@ impl RunningNode {
         self.until(what, |said| said.lines.iter().find(|event| is_it(event)).cloned())
     }
 
+    /// Waits until a download is complete, for as long as it makes progress. A busy machine may take long for all of it.
+    pub(crate) fn downloads(&self, number: u32) -> Value {
+        let mut done = None;
+        loop {
+            let report = self.event("progress of the download", |event| {
+                let has_ended = event["state"] == "complete" || event["state"] == "failed";
+                event["number"] == number && (has_ended || event["done"].as_u64() > done)
+            });
+            assert_ne!(report["state"], "failed", "{report}");
+            if report["state"] == "complete" {
+                return report;
+            }
+            done = report["done"].as_u64();
+        }
+    }
+
     /// Waits for the first event that answers this line.
     pub(crate) fn answer(&self, line: u64) -> Value {
         self.event(&format!("the answer to line {line}"), |event| event["re"] == line)

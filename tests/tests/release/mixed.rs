@@ -230,8 +230,7 @@ fn invitations_and_files_work_between_the_builds() {
             let is = |event: &Value, state: &str| event["number"] == number && event["state"] == state;
             bob.event("the offer", |event| is(event, "offered"));
             bob.types(&format!("!accept {number} {}", copy.display()));
-            let ended = bob.event("the file", |event| is(event, "complete") || is(event, "failed"));
-            assert_eq!(ended["state"], "complete", "{ended}");
+            bob.downloads(number);
             assert!(fs::read(copy).unwrap() == content, "{one:?} to {to}");
         }
     }
