@@ -1,9 +1,10 @@
-//! The store ends with the same lines in whatever order a message and its amendments arrive.
+//! The store ends with the same lines in whatever order a message and its amendments arrive, and without withdrawn texts.
 
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
 
-use super::tests::{PLENTY, StoreDir, history, id, name, write};
+use super::database::Database;
+use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write};
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
 use crate::model::{Amendment, Change, Chat, JournalRecord};
@@ -45,5 +46,30 @@ fn the_order_of_arrival_makes_no_difference() {
             lines.iter().map(|line| (line.text.safe().into_owned(), line.text.reactions().len())),
         );
         assert_eq!(shown, [("new".to_owned(), 1), ("(withdrawn)".to_owned(), 0)]);
+    }
+}
+
+#[test]
+fn no_copy_of_a_withdrawn_text_stays_in_a_page_that_the_row_has_left() {
+    for seed in 0..40 {
+        let mut rng = Rng::from_seed(seed);
+        let (mut database, _) = Database::in_memory(name("ann"), PLENTY, &secret(7)).unwrap();
+        let (mut standing, mut withdrawn) = (Vec::new(), Vec::new());
+        for count in 1..150 {
+            let group = ["a", "b", "c"][rng.below(3) as usize];
+            write(&mut database, [delivered(group, id(1, 0, count), &format!("text{count}end"))]);
+            standing.push((group, count));
+            if rng.chance(1, 5) {
+                let (group, target) = standing.swap_remove(rng.below(standing.len() as u64) as usize);
+                let amendment = Amendment { target: id(1, 0, target), version: 1, change: Change::Unsend };
+                let mut record = delivered(group, id(2, 0, count), "");
+                let JournalRecord::Delivered { message, .. } = &mut record else { unreachable!() };
+                message.payload = group_codec::encode_extra(&Extra::Amendment(amendment));
+                write(&mut database, [record]);
+                withdrawn.push(format!("text{target}end"));
+            }
+        }
+        let image = String::from_utf8_lossy(&database.image().unwrap()).into_owned();
+        assert_eq!(withdrawn.iter().find(|text| image.contains(*text)), None, "seed {seed}");
     }
 }

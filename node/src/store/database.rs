@@ -36,6 +36,8 @@ use crate::store::export::export;
 const MEMORY_HISTORY: u64 = 8 << 20;
 /// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
 const MEMORY_PAGES: u32 = 1 << 18;
+/// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
+const REBUILT_PAGES: u32 = 2_048;
 /// Room for all statements that are prepared once.
 const STATEMENTS: usize = 64;
 const FACT: &str = "SELECT value FROM facts WHERE name = ?";
@@ -183,14 +185,28 @@ impl Database {
         if done.is_err() {
             self.cache = StoredChats::default();
         }
-        let erases =
-            |answer: &StoreReply| matches!(answer, StoreReply::Reviewed(review) if !review.erased.is_empty());
-        if (forgets_file || done.iter().flatten().any(erases))
+        let (mut erases, mut withdraws) = (forgets_file, false);
+        for answer in done.iter().flatten() {
+            if let StoreReply::Reviewed(review) = answer {
+                erases |= !review.erased.is_empty();
+                withdraws |= review.erased.iter().any(|(id, _)| *id == review.original.id);
+            }
+        }
+        if withdraws && let Err(error) = self.rebuild_if_small() {
+            log::warn!("a copy of a withdrawn text may stay in the store's free space: {error}");
+        }
+        if erases
             && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
         {
             log::warn!("a withdrawn text stays in the store's log for now: {error}");
         }
         done
+    }
+
+    /// When SQLite moves rows between pages, it can leave copies behind that `secure_delete` does not reach.
+    fn rebuild_if_small(&self) -> Result<(), Error> {
+        let pages: u32 = self.connection.query_row("PRAGMA page_count", [], |row| row.get(0))?;
+        if pages <= REBUILT_PAGES { self.connection.execute_batch("VACUUM") } else { Ok(()) }
     }
 
     /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.
