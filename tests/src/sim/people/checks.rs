@@ -46,7 +46,7 @@ pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
 /// Checks that every removal holds, and that the others are together.
 pub(super) fn all_follow(setup: &Setup, journal: &Journal) -> Result<(), Broken> {
     let gone = journal.gone(setup);
-    no_leak(journal, &gone)?;
+    no_leak(setup, journal, &gone)?;
     for removal in journal.removals.iter().filter(|removal| !gone.contains(&removal.by)) {
         require(gone.contains(&removal.user), "members follow", || format!("the founder lacks {removal:?}"))?;
     }
@@ -54,10 +54,18 @@ pub(super) fn all_follow(setup: &Setup, journal: &Journal) -> Result<(), Broken>
 }
 
 /// Checks that no removed user has got a text whose writer knew of the removal.
-fn no_leak(journal: &Journal, gone: &BTreeSet<HostId>) -> Result<(), Broken> {
+fn no_leak(setup: &Setup, journal: &Journal, gone: &BTreeSet<HostId>) -> Result<(), Broken> {
     for host in gone {
+        // A writer who has heard of a visitor's void removal need not know that its host is removed.
+        let has_void_removal = journal.removals.iter().any(|it| it.user == *host && gone.contains(&it.by));
+        let cause = match setup.visit {
+            Some(visit) if visit.visitor == *host && has_void_removal && gone.contains(&visit.host) => {
+                visit.host
+            }
+            _ => *host,
+        };
         let is_hidden =
-            |serial: &&u64| journal.typed.get(serial).is_some_and(|it| it.hidden_from.contains(host));
+            |serial: &&u64| journal.typed.get(serial).is_some_and(|it| it.hidden_from.contains(&cause));
         if let Some(serial) = journal.users[host].texts.iter().find(is_hidden) {
             return Err((
                 "removal",
@@ -189,7 +197,14 @@ impl<'a> End<'a> {
             Chat::User(_) => {
                 (has_crashed && message.from == name(host)).then_some("excused: lost in a crash")
             }
-            Chat::Group(_) => self.journal.users[&host].has_gap.then_some("excused: a reported gap"),
+            Chat::Group(_) if self.journal.users[&host].has_gap => Some("excused: a reported gap"),
+            // A newcomer gets the history of one member.
+            Chat::Group(_) => {
+                let mut members = self.members.iter().map(|member| &self.journal.users[member]);
+                let is_passed_on = host == self.setup.newcomer()
+                    && members.any(|it| it.has_gap && !it.copies.contains_key(&(chat, message.id)));
+                is_passed_on.then_some("excused: a gap in a newcomer's source")
+            }
         }
     }
 

@@ -47,10 +47,12 @@ pub(super) struct PersonHost {
     typed: VecDeque<Bytes>,
     lines: u64,
     reported: u64,
-    /// The users whom this node has had in a view.
+    /// The users whom this node has had in a view, unless a removal has left them behind.
     known: BTreeSet<HostId>,
     /// Whether the node wants to leave the group. Its user kills it before it can say or store that.
     is_stopped: bool,
+    /// Whether the session was started without the group that is on its disk. A restart would then show more than it does.
+    ignores_disk: bool,
 }
 
 fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
@@ -86,7 +88,8 @@ impl PersonHost {
             // Without a charter, the node does not believe the letter about its removal.
             restored.facts.values_mut().for_each(|stored| stored.facts.charter = None);
         }
-        if journal.users[&FOUNDER].removed.contains(&host) && rng.chance(1, 2) {
+        let ignores_disk = journal.users[&FOUNDER].removed.contains(&host) && rng.chance(1, 2);
+        if ignores_disk {
             journal.count("old invitations tried");
             restored.groups.clear();
             // What the user writes from now on is meant for whoever has the first key.
@@ -133,6 +136,7 @@ impl PersonHost {
             reported: 0,
             known: BTreeSet::new(),
             is_stopped: false,
+            ignores_disk,
         }
     }
 
@@ -242,6 +246,7 @@ impl PersonHost {
         let user = journal.user(self.host);
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+                self.ignores_disk = false;
                 self.known.extend(view.names().map(host_of));
                 user.view = Some((view.id, view.names().map(host_of).collect()));
                 user.offers = self.session.invitation(self.setup.group);
@@ -271,6 +276,9 @@ impl PersonHost {
                     for user in removed.into_iter().flatten() {
                         journal.note_removal(Removal { by: self.host, user, known: self.known.clone() });
                     }
+                } else if !journal.removals.iter().any(|it| it.known.contains(&self.setup.newcomer())) {
+                    // The remover has not promised the newcomer the key, so this node's roster drops it too.
+                    self.known.remove(&self.setup.newcomer());
                 }
             }
             _ => {}
@@ -325,7 +333,7 @@ impl HostProgram for PersonHost {
             self.journal.borrow_mut().note_typed(self.host, context.world_now, &line);
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
         }
-        if self.running().is_some() {
+        if self.running().is_some() && !self.ignores_disk {
             self.screens.attend(
                 &mut self.session,
                 &self.disk,
