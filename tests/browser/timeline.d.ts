@@ -111,6 +111,10 @@ members: string[],
  */
 absent: string[],
 /**
+ * All members who are not here, each with the time of the last presence in microseconds since 1970.
+ */
+away: [string, number][],
+/**
  * The first runs of messages that have waited for their turn for a while, each with its author and in words.
  */
 held: [string, string][], };

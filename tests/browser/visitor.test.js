@@ -62,7 +62,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await Promise.all([says(phone, 'while you were out'), says(page, 'from the tunnel'), says(phone, 'from the tunnel'), button(phone, '👍 from ann').waitFor()]);
   assert.deepEqual(await log(phone), await log(page));
   assert.equal(await page.locator('#log q').count(), 0);
-  assert.equal(await page.getByRole('log').getByText(/Pia (joined|left|lost the connection)/).count(), 1);
+  assert.equal(await page.getByRole('log').getByText(/Pia (joined|left|is away|lost the connection)/).count(), 1);
 
   await button(phone, 'Details').tap();
   assert.equal(await button(phone, 'Invite').count(), 0);

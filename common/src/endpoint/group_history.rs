@@ -29,6 +29,34 @@ impl Endpoint {
         self.group_mut(group).is_some_and(|group| group.add_history(now, messages, before))
     }
 
+    /// Whether the application has read all events of a group, and no history is on its way.
+    #[doc(hidden)]
+    pub fn is_caught_up(&self, group: GroupName) -> bool {
+        self.group(group).is_some_and(|group| group.is_caught_up())
+    }
+
+    /// Whether a message cannot belong to the group's current view.
+    #[doc(hidden)]
+    pub fn is_past(&self, group: GroupName, id: MessageId) -> bool {
+        self.group(group).is_some_and(|group| group.is_past(id))
+    }
+
+    /// Keeps history from delivering these messages and the earlier ones of their senders. The application fetches them itself.
+    #[doc(hidden)]
+    pub fn learn_history(&mut self, group: GroupName, last: &[MessageId]) {
+        if let Some(group) = self.group_mut(group) {
+            group.learn(last);
+        }
+    }
+
+    /// Makes a node that is alone in a group take only a newcomer's history from the members that it meets next.
+    #[doc(hidden)]
+    pub fn stay_newcomer(&mut self, group: GroupName) {
+        if let Some(group) = self.group_mut(group) {
+            group.stay_newcomer();
+        }
+    }
+
     /// Says which messages count among the hundred that a newcomer gets. Call this before joining a group.
     #[doc(hidden)]
     pub fn count_history_by(&mut self, is_counted: fn(&Bytes) -> bool) {

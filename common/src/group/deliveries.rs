@@ -12,7 +12,7 @@ use super::history::store::{History, Remembered, StoredMessage};
 use super::unread::Unread;
 use super::{Batch, Delivery, Event, HeldMessage, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::STORE_MESSAGES;
+use crate::base::limits::{HISTORY_MAX, STORE_MESSAGES};
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
 use crate::membership::{Known, KnownSenders, View};
@@ -30,6 +30,8 @@ pub(super) struct Deliveries {
     pub(super) history: History,
     /// Whether history has come that no other member has claimed to know.
     pub(super) has_unshared: bool,
+    /// Whether this node has founded the group only to wait for its members. It then takes what a newcomer would get.
+    pub(super) is_newcomer: bool,
     ready: Unread,
     /// Items that wait behind the history that is being caught up.
     waiting: VecDeque<Item>,
@@ -70,6 +72,7 @@ impl Deliveries {
             former: Known::clone(history.known()),
             history,
             has_unshared: false,
+            is_newcomer: false,
             ready: Unread::default(),
             waiting: VecDeque::new(),
             waiting_size: 0,
@@ -326,7 +329,15 @@ impl Deliveries {
     }
 
     /// Appends the messages that the other side delivered before this view, as far as they came.
-    fn finish_catch_up(&mut self, now: Instant, view: ViewId, history: RecoveredHistory) {
+    fn finish_catch_up(&mut self, now: Instant, view: ViewId, mut history: RecoveredHistory) {
+        if std::mem::take(&mut self.is_newcomer) {
+            let payloads = history.entries.iter().map(|entry| &entry.payload);
+            let start = self.history.settings.start_of_last(HISTORY_MAX, payloads);
+            history
+                .claimed
+                .note(history.entries.drain(..start).map(|entry| (entry.id.sender, entry.id.count)));
+            history.has_gap &= start == 0;
+        }
         self.pass_history(now, view, history);
         self.history.mark_after(now, view);
         self.history.complete();

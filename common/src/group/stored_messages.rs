@@ -21,6 +21,26 @@ impl Group {
         self.deliveries.history.replace(id, payload);
     }
 
+    /// Whether the application has read all events, and no history is on its way.
+    pub(crate) fn is_caught_up(&self) -> bool {
+        self.joined && self.deliveries.is_caught_up()
+    }
+
+    /// Whether a message cannot belong to the current view.
+    pub(crate) fn is_past(&self, id: MessageId) -> bool {
+        self.deliveries.knows(id) || self.membership.view().is_some_and(|view| !view.contains(id.sender))
+    }
+
+    /// Counts messages of earlier views as known, with all before them.
+    pub(crate) fn learn(&mut self, last: &[MessageId]) {
+        self.deliveries.history.learn(last.iter().copied());
+    }
+
+    /// Takes only the last messages from the members that this node meets next.
+    pub(crate) fn stay_newcomer(&mut self) {
+        self.deliveries.is_newcomer = true;
+    }
+
     /// Changes the sizes of the history's tables.
     pub fn set_history_bounds(&mut self, bounds: HistoryBounds) {
         self.deliveries.history.set_bounds(bounds);

@@ -33,7 +33,7 @@ pub const VERSION: u8 = 3;
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
 pub const CAPABILITIES: Capabilities =
-    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS);
+    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS).with(SYNC);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -43,6 +43,8 @@ pub const CARDS: Capabilities = Capabilities::numbered(2);
 pub const LONG_HISTORY: Capabilities = Capabilities::numbered(3);
 /// The capability of a program to read which of its user's messages another member has stored.
 pub const RECEIPTS: Capabilities = Capabilities::numbered(4);
+/// The capability of a program to compare its stored messages with those of another one.
+pub const SYNC: Capabilities = Capabilities::numbered(5);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

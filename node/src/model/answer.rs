@@ -40,6 +40,7 @@ macro_rules! re_of {
             | SessionEvent::Receipt { .. }
             | SessionEvent::Stored { .. }
             | SessionEvent::Message { .. }
+            | SessionEvent::Backfill { .. }
             | SessionEvent::Progress { .. }
             | SessionEvent::Refused { .. }
             | SessionEvent::Bye { .. } => None,

@@ -17,6 +17,7 @@ use super::file_report::FileReport;
 use super::journal_record::{FoundMessage, HistoryEntry};
 use super::notice::Notice;
 use super::obstacle::Obstacle;
+use super::roster::AwayMember;
 use super::rows::Quote;
 use super::short_text::{DisplayName, Title};
 use super::text::Text;
@@ -209,6 +210,19 @@ pub enum SessionEvent {
         /// Whether the former run may have shown the message just before its end.
         again: bool,
     },
+    /// Sync has brought a message that was missing. These come in no particular order.
+    Backfill {
+        /// The conversation.
+        chat: Chat,
+        /// This node's user, if the message is a private one to that user.
+        to: Option<UserName>,
+        /// The order of a group.
+        order: Option<Order>,
+        /// The message, after the amendments that have come before it.
+        message: Box<HistoryEntry>,
+        /// Whether the former run may have shown the message just before its end.
+        again: bool,
+    },
     /// The known files, the oldest first.
     Files {
         /// The input line that this answers.
@@ -247,6 +261,8 @@ pub enum SessionEvent {
         group: GroupName,
         /// The members by rank. For a group that this node is not in, by name.
         members: Vec<MemberSummary>,
+        /// Those who are not here, by name.
+        away: Vec<AwayMember>,
     },
     /// The messages that a group has received and not delivered yet.
     Held {
@@ -263,7 +279,7 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The message's id.
         id: MessageId,
-        /// Its state at the other members. Empty for a message from before the current view.
+        /// Its state at the other members. Empty for another user's message from before the current view.
         members: Vec<(UserName, Spread)>,
     },
     /// A message has come further at a member.

@@ -23,10 +23,13 @@ use super::file_report::FileReport;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
 use super::person::Person;
+use super::roster::{Roster, RosterEntry};
 use super::rows::{MessageRange, Placement, Receipt, SystemLine};
 use super::short_text::DisplayName;
 use super::subscription::Subscription;
+use super::sync::Backfill;
 use super::text::Text;
+use super::times::Times;
 
 /// The most messages that the answer to one history request contains.
 pub const HISTORY_QUERY_MAX: usize = 1_000;
@@ -115,10 +118,33 @@ pub enum JournalRecord {
         message: Box<StoredMessage>,
         /// Whether the message was sent before this node joined, or while it was disconnected.
         caught_up: bool,
-        /// The time of writing in microseconds since 1970, if it is known.
-        written_at: Option<u64>,
+        /// Its times, as far as they are known.
+        times: Times,
         /// Its place in its view.
         placement: Placement,
+    },
+    /// Sync has brought something. [`StoreReply::Backfilled`](super::StoreReply::Backfilled) reports the new lines.
+    Backfill(Box<Backfill>),
+    /// This node has all that another member of a group could give.
+    Synced {
+        /// The group.
+        group: GroupName,
+    },
+    /// The user wants no earlier messages of a conversation from other stores.
+    Horizon {
+        /// The conversation.
+        chat: Chat,
+        /// The lowest sort time that is wanted.
+        sort_time: u64,
+    },
+    /// What is known about another user of a group.
+    Roster {
+        /// The group.
+        group: GroupName,
+        /// The user.
+        key: UserKey,
+        /// The user's entry, or `None` if it is over.
+        entry: Option<RosterEntry>,
     },
     /// Something has happened in a group, after its latest message.
     Line {
@@ -223,20 +249,26 @@ pub enum JournalRecord {
 }
 
 impl JournalRecord {
-    /// Returns the message that this record adds to a conversation.
-    pub fn message(&self) -> Option<(Chat, MessageId)> {
+    /// Returns the messages that this record adds to a conversation.
+    pub fn messages(&self) -> Vec<(Chat, MessageId)> {
         match self {
-            JournalRecord::Delivered { group, message, .. } => Some((Chat::Group(*group), message.id)),
-            JournalRecord::PrivateSent { to, id, .. } => Some((Chat::User(*to), *id)),
-            JournalRecord::PrivateReceived { from, id, .. } => Some((Chat::User(*from), *id)),
-            _ => None,
+            JournalRecord::Delivered { group, message, .. } => vec![(Chat::Group(*group), message.id)],
+            JournalRecord::PrivateSent { to, id, .. } => vec![(Chat::User(*to), *id)],
+            JournalRecord::PrivateReceived { from, id, .. } => vec![(Chat::User(*from), *id)],
+            JournalRecord::Backfill(backfill) => {
+                backfill.messages.iter().map(|(message, _)| (backfill.chat, message.id)).collect()
+            }
+            _ => Vec::new(),
         }
     }
 
     /// Returns the conversation that looks different after this record.
     pub(crate) fn changed_chat(&self) -> Option<Chat> {
         match *self {
-            Self::Delivered { group, .. } | Self::Line { group, .. } => Some(Chat::Group(group)),
+            Self::Delivered { group, .. } | Self::Line { group, .. } | Self::Synced { group } => {
+                Some(Chat::Group(group))
+            }
+            Self::Backfill(ref backfill) => Some(backfill.chat),
             Self::PrivateSent { to: user, .. } | Self::PrivateReceived { from: user, .. } => {
                 Some(Chat::User(user))
             }
@@ -449,8 +481,12 @@ pub struct Restored {
     pub people: Vec<Person>,
     /// What is known about the groups that this node had not left.
     pub facts: BTreeMap<GroupName, StoredFacts>,
-    /// The times at which the messages in `former` were written, as far as they are known.
-    pub written: BTreeMap<MessageId, u64>,
+    /// The times of the messages in `former`.
+    pub times: BTreeMap<MessageId, Times>,
+    /// The highest sort time in each conversation.
+    pub highest: BTreeMap<Chat, u64>,
+    /// The other users of the groups that this node had not left.
+    pub rosters: BTreeMap<GroupName, Roster>,
     /// Whether more messages are stored than the limit of this run allows.
     pub excess: Option<HistoryExcess>,
 }
@@ -464,6 +500,8 @@ pub struct UnshownMessages {
     pub order: Order,
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
     pub messages: Vec<StoredMessage>,
+    /// Those among them that sync has brought, with their times of writing.
+    pub backfilled: BTreeMap<MessageId, Option<u64>>,
 }
 
 /// A group that this node had not left.
@@ -554,7 +592,9 @@ impl Restored {
             backlogs: BTreeMap::new(),
             people: Vec::new(),
             facts: BTreeMap::new(),
-            written: BTreeMap::new(),
+            times: BTreeMap::new(),
+            highest: BTreeMap::new(),
+            rosters: BTreeMap::new(),
             excess: None,
         }
     }

@@ -28,6 +28,7 @@ mod people_notice;
 mod person;
 mod program;
 mod review;
+pub mod roster;
 pub mod row_query;
 pub mod rows;
 #[cfg(test)]
@@ -36,7 +37,9 @@ mod sanitise;
 mod short_text;
 mod store_task;
 mod subscription;
+pub mod sync;
 mod text;
+pub mod times;
 pub mod visit;
 
 pub use account_notice::AccountNotice;

@@ -15,6 +15,7 @@ use super::host_name::HostName;
 use super::journal_record::{HistoryExcess, StoreTrouble};
 use super::obstacle::Obstacle;
 use super::people_notice::PeopleNotice;
+use super::sync::SyncProgress;
 
 /// A notice for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -193,6 +194,24 @@ pub enum Notice {
         /// The group.
         group: GroupName,
     },
+    /// Sync has been bringing messages for a while.
+    Syncing(SyncProgress),
+    /// Sync has brought messages, and has ended for now.
+    Synced(SyncProgress),
+    /// A member has left a group for good.
+    MemberLeft {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+    },
+    /// A member's clock is far ahead of this computer's.
+    ClockAhead {
+        /// The member.
+        user: UserName,
+        /// The difference.
+        ahead: Duration,
+    },
     /// Another view of the group is in reach but full. Both views continue separately until there is room.
     MergeRefused {
         /// The group.
@@ -289,6 +308,10 @@ impl Notice {
             Notice::Verified { .. } => "verified",
             Notice::LeftUnheard { .. } => "left_unheard",
             Notice::HistoryGap { .. } => "history_gap",
+            Notice::Syncing(_) => "syncing",
+            Notice::Synced(_) => "synced",
+            Notice::MemberLeft { .. } => "member_left",
+            Notice::ClockAhead { .. } => "clock_ahead",
             Notice::MergeRefused { .. } => "merge_refused",
             Notice::NameConflict { .. } => "merge_refused",
             Notice::StoreTrouble { .. } => "store_trouble",
@@ -307,6 +330,7 @@ impl Notice {
     pub fn count(&self) -> Option<u32> {
         match self {
             Notice::Account(AccountNotice::Mailbox { count }) => Some(*count),
+            Notice::Syncing(progress) | Notice::Synced(progress) => Some(progress.count),
             Notice::Exported { count, .. } => u32::try_from(*count).ok(),
             _ => None,
         }
@@ -325,10 +349,12 @@ impl Notice {
             | Notice::LeftUnheard { group }
             | Notice::NameConflict { group, .. }
             | Notice::HistoryGap { group }
+            | Notice::MemberLeft { group, .. }
             | Notice::NotInYet { group }
             | Notice::InvitationPending { group }
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
+            Notice::Syncing(progress) | Notice::Synced(progress) => progress.chat.group(),
             Notice::Account(account) => account.about().0,
             Notice::People(ref people) => people.about().0,
             _ => None,
@@ -348,7 +374,10 @@ impl Notice {
             | Notice::KeyChanged { user }
             | Notice::VerifyCode { user, .. }
             | Notice::Verified { user }
+            | Notice::MemberLeft { user, .. }
+            | Notice::ClockAhead { user, .. }
             | Notice::Outbox { user, .. } => Some(*user),
+            Notice::Syncing(progress) | Notice::Synced(progress) => Some(progress.source),
             Notice::Account(account) => account.about().1,
             Notice::People(people) => people.about().1,
             _ => None,

@@ -61,7 +61,9 @@ impl TryFrom<String> for Key {
 pub enum SystemLine {
     /// A member has come.
     Joined(#[serde(with = "as_text")] UserName),
-    /// A member has gone.
+    /// A member has quit, and is expected back.
+    Away(#[serde(with = "as_text")] UserName),
+    /// A member has left for good.
     Left(#[serde(with = "as_text")] UserName),
     /// A member is cut off.
     Lost(#[serde(with = "as_text")] UserName),
@@ -96,6 +98,17 @@ impl From<Spread> for Receipt {
             Spread::Held => Receipt::Held,
             Spread::Stored => Receipt::Stored,
             Spread::Delivered => Receipt::Delivered,
+        }
+    }
+}
+
+impl From<Receipt> for Spread {
+    fn from(receipt: Receipt) -> Spread {
+        match receipt {
+            Receipt::Sent | Receipt::Failed => Spread::Sent,
+            Receipt::Held => Spread::Held,
+            Receipt::Stored => Spread::Stored,
+            Receipt::Delivered => Spread::Delivered,
         }
     }
 }

@@ -1,16 +1,20 @@
 //! The tasks that a session gives its store, and the answers.
 
-use decury::base::id::{GroupName, MessageId, UserName};
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 
 use super::amendment::Original;
 use super::chat::Chat;
 use super::journal_record::{
-    ExportRequest, Exported, FoundMessage, HistoryQuery, HistoryResult, JournalRecord, Lookup, SearchQuery,
-    StoreTrouble,
+    ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord, Lookup,
+    SearchQuery, StoreTrouble,
 };
+use super::payload::sync::Answer;
 use super::review::Review;
 use super::row_query::{RowAnswer, RowQuery};
-use super::rows::{ByAuthor, Quote};
+use super::rows::{ByAuthor, Quote, Receipt};
+use super::sync::{Comparison, Difference, Serving};
 
 /// A task for the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,15 +35,21 @@ pub enum StoreTask {
     Quote(Chat, MessageId, Vec<UserName>),
     /// List a group's latest messages. [`StoreReply::Holdings`] answers it.
     Holdings(GroupName),
+    /// Find out who has a message of the user. [`StoreReply::Receipts`] answers it.
+    Receipts(GroupName, MessageId),
+    /// Answer another node's query. [`StoreReply::Served`] follows.
+    Serve(Box<Serving>),
+    /// Compare another node's answer with this store. [`StoreReply::Compared`] follows.
+    Compare(Box<Comparison>),
 }
 
 impl StoreTask {
     /// Whether nothing that the user sees waits for this task.
     pub fn can_wait(&self) -> bool {
-        use JournalRecord::{Delivered, Known, Line, Read, Receipt, Shown};
+        use JournalRecord::{Delivered, Known, Line, Read, Receipt, Roster, Shown, Synced};
         let StoreTask::Append(record) = self else { return false };
         matches!(record, Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
-            || matches!(record, Line { .. } | Receipt { .. })
+            || matches!(record, Line { .. } | Receipt { .. } | Roster { .. } | Synced { .. })
     }
 
     /// Returns the answer to a request that has failed.
@@ -53,6 +63,11 @@ impl StoreTask {
             StoreTask::Rows(_) => StoreReply::Rows(Err(trouble)),
             StoreTask::Quote(chat, id, _) => StoreReply::Quote(chat, Quote::missing(id)),
             StoreTask::Holdings(group) => StoreReply::Holdings(group, ByAuthor::new()),
+            StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new()),
+            StoreTask::Serve(ref serving) => {
+                StoreReply::Served(serving.node, serving.number, Box::new(Answer::Later))
+            }
+            StoreTask::Compare(ref comparison) => StoreReply::Compared(comparison.number, None),
         })
     }
 }
@@ -79,6 +94,14 @@ pub enum StoreReply {
     Quote(Chat, Quote),
     /// A group's latest messages.
     Holdings(GroupName, ByAuthor),
+    /// How far a message has come at each receiver.
+    Receipts(BTreeMap<UserName, Receipt>),
+    /// The answer to the query with this number from this node.
+    Served(Incarnation, u32, Box<Answer>),
+    /// The result of the comparison with this number, unless the store cannot be read.
+    Compared(u32, Option<Box<Difference>>),
+    /// The lines that sync has added to a conversation, after their amendments.
+    Backfilled(Chat, Vec<HistoryEntry>),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
     /// The store cannot save records at the moment. It tries again.
@@ -88,4 +111,11 @@ pub enum StoreReply {
         /// The number of messages that were delivered meanwhile and not saved.
         lost: u64,
     },
+}
+
+impl StoreReply {
+    /// Whether this reports what records have changed, and answers no request.
+    pub fn is_about_records(&self) -> bool {
+        matches!(self, StoreReply::Reviewed(_) | StoreReply::Backfilled(..))
+    }
 }

@@ -29,6 +29,7 @@ mod private;
 mod queries;
 mod receipts;
 mod router;
+mod sync;
 
 use std::net::SocketAddr;
 
@@ -74,6 +75,7 @@ use queries::shown_events::ShownEvents;
 use receipts::Receipts;
 use receipts::holdings::Holdings;
 use router::WaitingLines;
+use sync::StoreSync;
 
 /// The number of queued events, without deliveries. At this limit, the session accepts no input.
 const EVENTS_MAX: usize = 64;
@@ -112,6 +114,7 @@ pub struct Session {
     progress: Progress,
     receipts: Receipts,
     holdings: Holdings,
+    sync: StoreSync,
 }
 
 /// Lists the fields that implement [`Part`], for shared and for exclusive access.
@@ -151,6 +154,7 @@ impl Session {
         progress,
         receipts,
         holdings,
+        sync,
         inbox,
         keeper
     ];
@@ -195,11 +199,12 @@ impl Session {
             sleep: SleepDetector::new(now),
             shown: ShownEvents::new(
                 std::mem::take(&mut restored.unshown),
-                std::mem::take(&mut restored.written),
+                std::mem::take(&mut restored.times),
             ),
             progress: Progress::default(),
             receipts: Receipts::default(),
             holdings: Holdings::default(),
+            sync: StoreSync::default(),
         };
         session.lookups.start(&session.core.config, now);
         session.set_trackers(now);
@@ -319,8 +324,10 @@ impl Session {
     }
 
     fn has_room(&self) -> bool {
-        let has_room =
-            self.core.queued() < EVENTS_MAX && self.history.has_room() && self.responses.is_idle(&self.core);
+        let has_room = self.core.queued() < EVENTS_MAX
+            && self.history.has_room()
+            && self.progress.has_room()
+            && self.responses.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }
 

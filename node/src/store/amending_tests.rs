@@ -7,6 +7,7 @@ use super::database::Database;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write};
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
+use crate::model::times::Times;
 use crate::model::{Amendment, Change, Chat, JournalRecord};
 
 #[test]
@@ -36,7 +37,7 @@ fn the_order_of_arrival_makes_no_difference() {
                 group,
                 message,
                 caught_up: false,
-                written_at: Some(count),
+                times: Times { written: Some(count), sort_time: None },
             };
             write(&mut database, [record]);
         }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
-use decury::identity::GroupKey;
+use decury::identity::{GroupKey, UserKey};
 use decury::membership::KnownSenders;
 use decury::order::Order;
 use std::collections::BTreeMap;
@@ -11,15 +11,16 @@ use std::collections::BTreeMap;
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::reading::{self, Talk};
-use super::row::{COUNT_BITS, chat_key, id_columns, number, parsed, proof_column};
-use super::{offered_files, rows};
+use super::row::{BACKFILLED, COUNT_BITS, chat_key, id_columns, number, parsed, proof_column, time_column};
+use super::trimming::MESSAGE_COST;
+use super::{comparing, offered_files, rows, serving};
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
-use crate::model::payload::{self, extra::Extra};
-use crate::model::rows::{Placement, Quote};
+use crate::model::payload::{self, extra::Extra, private_codec};
+use crate::model::roster::RosterEntry;
+use crate::model::rows::{Placement, Quote, SystemLine};
+use crate::model::times::{self, Times};
 use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
-/// The fixed part of a message's size in bytes. Its text and its clock add to this.
-const MESSAGE_COST: u64 = 64;
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
 /// The number of full private conversations that the file has room for. Everyone in reach can begin one.
@@ -34,14 +35,19 @@ pub(super) struct StoredChats {
 }
 
 #[derive(Debug)]
-struct StoredChat {
+pub(super) struct StoredChat {
     number: i64,
     last: i64,
-    bytes: u64,
+    pub(super) bytes: u64,
+    /// The highest sort times of its messages and of its lines.
+    highest: i64,
+    highest_line: i64,
+    /// The line of the gap that the current catch-up has reported.
+    gap: Option<i64>,
     known: KnownSenders,
     is_changed: bool,
     /// Whether an amendment may have come before its message.
-    has_amendments: bool,
+    pub(super) has_amendments: bool,
 }
 
 impl StoredChat {
@@ -66,7 +72,15 @@ pub(super) struct Batch<'a> {
     cache: &'a mut StoredChats,
     /// The time of the last task.
     at: i64,
-    answers: Vec<StoreReply>,
+    pub(super) answers: Vec<StoreReply>,
+}
+
+/// The way in which a message has come.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Arrival {
+    Live(Placement),
+    CaughtUp,
+    Backfilled,
 }
 
 impl<'a> Batch<'a> {
@@ -77,7 +91,7 @@ impl<'a> Batch<'a> {
         cache: &'a mut StoredChats,
     ) -> Result<Batch<'a>, Error> {
         let insert = transaction.prepare_cached(
-            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?)",
+            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?, ?)",
         )?;
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
@@ -115,6 +129,20 @@ impl<'a> Batch<'a> {
                     let holdings = self.talk(Chat::Group(group))?.map(Talk::holdings).transpose()?;
                     StoreReply::Holdings(group, holdings.unwrap_or_default())
                 }
+                &StoreTask::Receipts(group, id) => {
+                    let receipts =
+                        self.talk(Chat::Group(group))?.map(|talk| talk.receipts(id)).transpose()?;
+                    StoreReply::Receipts(receipts.unwrap_or_default())
+                }
+                StoreTask::Serve(serving) => {
+                    let answer = serving::answer(self.talk(serving.chat)?, serving)?;
+                    StoreReply::Served(serving.node, serving.number, Box::new(answer))
+                }
+                StoreTask::Compare(comparison) => {
+                    self.settle()?;
+                    let difference = comparing::compare(self.talk(comparison.chat)?, comparison)?;
+                    StoreReply::Compared(comparison.number, Some(Box::new(difference)))
+                }
             };
             self.answers.push(answer);
         }
@@ -126,7 +154,7 @@ impl<'a> Batch<'a> {
         self.transaction.prepare_cached(sql)?.execute(params).map(drop)
     }
 
-    fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
+    pub(super) fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
         Talk::of(self.transaction, chat)
     }
 
@@ -162,22 +190,23 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
-            JournalRecord::Delivered { group, message, caught_up, written_at, placement } => {
-                self.add_message(Chat::Group(*group), message, *caught_up, *written_at, *placement)
+            &JournalRecord::Delivered { group, ref message, caught_up, times, placement } => {
+                let arrival = if caught_up { Arrival::CaughtUp } else { Arrival::Live(placement) };
+                self.add_message(Chat::Group(group), message, times, arrival).map(drop)
             }
-            JournalRecord::Line { group, line } => {
-                let Some(talk) = self.talk(Chat::Group(*group))? else { return Ok(()) };
-                let stored = self.stored(talk.chat)?;
-                talk.add_line(stored.message(stored.last), self.at, line)
+            JournalRecord::Backfill(backfill) => self.backfill(backfill),
+            &JournalRecord::Synced { group } => {
+                self.talk(Chat::Group(group))?.map_or(Ok(()), Talk::close_gaps)
             }
+            &JournalRecord::Horizon { chat, sort_time } => {
+                self.created(chat)?.raise_horizon(time_column(sort_time))
+            }
+            &JournalRecord::Roster { group, key, entry } => self.roster(group, key, entry),
+            JournalRecord::Line { group, line } => self.line(*group, line),
             &JournalRecord::Receipt { chat, user, range, receipt } => {
                 self.talk(chat)?.map_or(Ok(()), |talk| talk.add_receipt(self.me, user, range, receipt))
             }
-            JournalRecord::Known { group, last } => {
-                let stored = self.stored(Chat::Group(*group))?;
-                last.iter().for_each(|&id| stored.note_known(id));
-                Ok(())
-            }
+            JournalRecord::Known { group, last } => self.known(*group, last),
             JournalRecord::Unsent { kept, added } => self.unsent(*kept, added),
             JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
@@ -206,6 +235,49 @@ impl<'a> Batch<'a> {
         }
     }
 
+    fn line(&mut self, group: GroupName, line: &SystemLine) -> Result<(), Error> {
+        let Some(talk) = self.talk(Chat::Group(group))? else { return Ok(()) };
+        let (at, is_gap) = (self.at, *line == SystemLine::Gap);
+        let stored = self.stored(talk.chat)?;
+        // The messages of a gap are older than those that are caught up with it.
+        let sort_time = if is_gap { stored.highest } else { at.max(stored.highest).max(stored.highest_line) };
+        stored.highest_line = stored.highest_line.max(sort_time);
+        let number = talk.add_line(stored.message(stored.last), at, sort_time, line)?;
+        stored.gap = is_gap.then_some(number);
+        Ok(())
+    }
+
+    fn known(&mut self, group: GroupName, last: &[MessageId]) -> Result<(), Error> {
+        let talk = self.created(Chat::Group(group))?;
+        if let Some(line) = self.stored(talk.chat)?.gap.take() {
+            self.settle()?;
+            for &id in last {
+                talk.add_to_gap(line, id)?;
+            }
+        }
+        let stored = self.stored(talk.chat)?;
+        for &id in last {
+            stored.note_known(id);
+        }
+        Ok(())
+    }
+
+    fn roster(&self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) -> Result<(), Error> {
+        let Some(RosterEntry { name, floor, seen, has_left }) = entry else {
+            return self
+                .execute("DELETE FROM roster WHERE talk = ? AND key = ?", params![group.as_str(), key.0]);
+        };
+        let row = params![
+            group.as_str(),
+            key.0,
+            name.as_str(),
+            floor.map(time_column),
+            time_column(seen),
+            has_left
+        ];
+        self.execute("INSERT OR REPLACE INTO roster VALUES (?, ?, ?, ?, ?, ?)", row)
+    }
+
     fn unsent(&self, kept: usize, added: &[UnsentLine]) -> Result<(), Error> {
         self.execute("DELETE FROM unsent WHERE number >= ?", [kept as i64])?;
         for (number, line) in (kept as i64..).zip(added) {
@@ -228,7 +300,7 @@ impl<'a> Batch<'a> {
         let row = params![incarnation, joined, count, to.as_str(), &text[..]];
         self.execute(sql, row)?;
         let message = StoredMessage::direct(id, self.me, text.clone());
-        self.add_message(Chat::User(to), &message, false, None, Placement::default())
+        self.add_private(to, &message)
     }
 
     fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
@@ -237,7 +309,12 @@ impl<'a> Batch<'a> {
         let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
         self.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
         let message = StoredMessage::direct(id, from, text.clone());
-        self.add_message(Chat::User(from), &message, false, None, Placement::default())
+        self.add_private(from, &message)
+    }
+
+    fn add_private(&mut self, with: UserName, message: &StoredMessage) -> Result<(), Error> {
+        let times = Times { written: private_codec::written_at(message.id), sort_time: None };
+        self.add_message(Chat::User(with), message, times, Arrival::Live(Placement::default())).map(drop)
     }
 
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
@@ -266,6 +343,7 @@ impl<'a> Batch<'a> {
         let name = [group.as_str()];
         self.execute("UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?", name)?;
         self.execute("DELETE FROM subscriptions WHERE talk = ?", name)?;
+        self.execute("DELETE FROM roster WHERE talk = ?", name)?;
         self.execute("DELETE FROM backlogs WHERE talk = ?", name)
     }
 
@@ -283,15 +361,19 @@ impl<'a> Batch<'a> {
     ///
     /// If the name now belongs to another group with another order, the new group's members do not get the former
     /// group's messages. The last known number of each member stays: a member is never in both groups, and members of
-    /// the former group may return.
+    /// the former group may return. A user who has left does not want the messages from the time outside.
     fn joined(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) -> Result<(), Error> {
         let &mut StoredChat { number, last, .. } = self.stored(Chat::Group(group))?;
+        let key = key.map(GroupKey::to_bytes);
+        let sql = "DELETE FROM roster WHERE talk IN
+                   (SELECT name FROM talks WHERE number = ? AND (group_order IS NOT ? OR secret IS NOT ?))";
+        self.execute(sql, params![number, order.as_str(), key])?;
         let sql = "UPDATE talks SET group_order = ?1, secret = ?4,
                    since = CASE WHEN group_order IS ?1 AND secret IS ?4 THEN since ELSE ?2 + 1 END,
+                   horizon = CASE WHEN joined = 0 AND group_order IS NOT NULL THEN max(horizon, ?5) ELSE horizon END,
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";
-        let key = key.map(GroupKey::to_bytes);
-        self.execute(sql, params![order.as_str(), last, number, key])
+        self.execute(sql, params![order.as_str(), last, number, key, self.at])
     }
 
     fn set_fact(&self, name: &str, value: Option<impl ToSql>) -> Result<(), Error> {
@@ -308,28 +390,29 @@ impl<'a> Batch<'a> {
         self.execute(sql, params![KNOWN_PEERS_MAX as i64])
     }
 
-    fn add_message(
+    /// Returns whether the message is new.
+    pub(super) fn add_message(
         &mut self,
         chat: Chat,
         message: &StoredMessage,
-        caught_up: bool,
-        written_at: Option<u64>,
-        placement: Placement,
-    ) -> Result<(), Error> {
+        Times { written, sort_time }: Times,
+        arrival: Arrival,
+    ) -> Result<bool, Error> {
         let (at, id, clock) = (self.at, message.id, message.clock.to_string());
+        let is_live = matches!(arrival, Arrival::Live(_));
         let stored = self.stored(chat)?;
         let place = stored.message(stored.last + 1);
+        let after_all =
+            || times::after(stored.highest.cast_unsigned(), written.unwrap_or(at.cast_unsigned()));
+        let sort_time = time_column(sort_time.unwrap_or_else(after_all));
         stored.is_changed = true;
         // A record about what is known follows history, as something before this message may be missing.
-        if matches!(chat, Chat::Group(_)) && !caught_up {
+        if matches!(chat, Chat::Group(_)) && is_live {
             stored.note_known(id);
         }
         let (incarnation, joined, count) = id_columns(id);
         let (from, text) = (message.from.as_str(), &message.payload[..]);
-        let target = payload::hidden(chat, &message.payload).map(|extra| match extra {
-            Extra::Amendment(amendment) => Some(amendment.target),
-            _ => None,
-        });
+        let target = amended(chat, message);
         let row = params![
             place,
             incarnation,
@@ -337,28 +420,43 @@ impl<'a> Batch<'a> {
             count,
             from,
             at,
-            caught_up,
+            !is_live,
             text,
             clock,
             message.proven,
             proof_column(message.proof.as_deref()),
-            written_at.map(u64::cast_signed),
-            target.map(|target| target.map(|id| id.to_string()).unwrap_or_default()),
-            u8::from(placement.is_first_of_view) + 2 * u8::from(placement.is_doubtful),
+            written.map(u64::cast_signed),
+            amends_column(target),
+            match arrival {
+                Arrival::Live(placement) =>
+                    u8::from(placement.is_first_of_view) + 2 * u8::from(placement.is_doubtful),
+                Arrival::CaughtUp => 0,
+                Arrival::Backfilled => BACKFILLED,
+            },
+            sort_time,
         ];
-        if self.insert.execute(row)? > 0 {
-            let stored = self.stored(chat)?;
-            stored.last += 1;
-            stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
-            stored.has_amendments |= target.is_some();
-            if let Some(original) = target.unwrap_or(Some(id)).filter(|_| stored.has_amendments) {
-                self.review(chat, original, id)?;
-            }
+        if self.insert.execute(row)? == 0 {
+            return Ok(false);
         }
-        Ok(())
+        let stored = self.stored(chat)?;
+        stored.last += 1;
+        stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
+        stored.highest = stored.highest.max(sort_time);
+        stored.has_amendments |= target.is_some();
+        let (number, has_amendments) = (stored.number, stored.has_amendments);
+        // A line has the time of this computer, whose clock may be ahead of the author's.
+        if is_live && stored.highest_line >= sort_time {
+            stored.highest_line = sort_time - 1;
+            let sql = "UPDATE lines SET sort_time = ?2 - 1 WHERE message >> 40 = ?1 AND sort_time >= ?2";
+            self.execute(sql, [number, sort_time])?;
+        }
+        if let Some(original) = target.unwrap_or(Some(id)).filter(|_| has_amendments) {
+            self.review(chat, original, id)?;
+        }
+        Ok(true)
     }
 
-    fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
+    pub(super) fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
         let (db, stored) = (self.transaction, self.stored(chat)?);
         if let Some((review, growth)) = (Talk { db, chat, number: stored.number }).review(original, new)? {
             stored.bytes = stored.bytes.saturating_add_signed(growth);
@@ -378,7 +476,12 @@ impl<'a> Batch<'a> {
         self.execute(sql, params![number, incarnation, joined, count])
     }
 
-    fn stored(&mut self, chat: Chat) -> Result<&mut StoredChat, Error> {
+    /// Returns a conversation, which begins now if it is new.
+    pub(super) fn created(&mut self, chat: Chat) -> Result<Talk<'a>, Error> {
+        Ok(Talk { db: self.transaction, chat, number: self.stored(chat)?.number })
+    }
+
+    pub(super) fn stored(&mut self, chat: Chat) -> Result<&mut StoredChat, Error> {
         use std::collections::btree_map::Entry;
         match self.cache.rows.entry(chat) {
             Entry::Occupied(known) => Ok(known.into_mut()),
@@ -387,7 +490,9 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR IGNORE INTO talks (kind, name) VALUES (?, ?)";
                 self.transaction.execute(sql, params![kind, name])?;
                 let sql = "SELECT number, last, bytes,
-                           EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > '')
+                           EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > ''),
+                           (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number),
+                           (SELECT coalesce(max(sort_time), 0) FROM lines WHERE message >> 40 = +talks.number)
                            FROM talks WHERE kind = ? AND name = ?";
                 let stored = self.transaction.query_row(sql, params![kind, name], |row| {
                     let (number, last, bytes) = (row.get(0)?, row.get(1)?, number(row, 2)?);
@@ -395,6 +500,9 @@ impl<'a> Batch<'a> {
                         number,
                         last,
                         bytes,
+                        highest: row.get(4)?,
+                        highest_line: row.get(5)?,
+                        gap: None,
                         known: KnownSenders::default(),
                         is_changed: false,
                         has_amendments: row.get(3)?,
@@ -418,7 +526,8 @@ impl<'a> Batch<'a> {
         for (chat, stored) in self.cache.rows.iter_mut().filter(|(_, stored)| stored.is_changed) {
             has_private |= matches!(chat, Chat::User(_));
             if stored.bytes > self.history {
-                trim(self.transaction, stored, self.history)?;
+                let talk = Talk { db: self.transaction, chat: *chat, number: stored.number };
+                stored.bytes = talk.trim(stored.bytes, self.history)?;
             }
             update.execute(params![stored.last, stored.bytes.cast_signed(), stored.number])?;
             for &(sender, count) in std::mem::take(&mut stored.known).by_age().iter() {
@@ -440,35 +549,24 @@ impl<'a> Batch<'a> {
         while self.transaction.query_row(total, [], |row| row.get::<_, f64>(0))? > room as f64 {
             let largest = "SELECT name FROM talks WHERE kind = 1 ORDER BY bytes DESC LIMIT 1";
             let user = self.transaction.query_row(largest, [], |row| parsed(row, 0))?;
-            let transaction = self.transaction;
-            let stored = self.stored(Chat::User(user))?;
-            trim(transaction, stored, stored.bytes / 2)?;
+            let talk = self.created(Chat::User(user))?;
+            let stored = self.stored(talk.chat)?;
+            stored.bytes = talk.trim(stored.bytes, stored.bytes / 2)?;
             let sql = "UPDATE talks SET bytes = ? WHERE number = ?";
-            transaction.execute(sql, params![stored.bytes.cast_signed(), stored.number])?;
+            talk.db.execute(sql, params![stored.bytes.cast_signed(), talk.number])?;
         }
         Ok(())
     }
 }
 
-/// Deletes the oldest messages of a conversation until the rest fits. Reads only the rows that it deletes.
-fn trim(transaction: &Transaction<'_>, stored: &mut StoredChat, history: u64) -> Result<(), Error> {
-    let first = stored.message(0);
-    let sql = "SELECT number, length(text) + length(clock) FROM messages WHERE number BETWEEN ? AND ? ORDER BY number";
-    let mut oldest = transaction.prepare_cached(sql)?;
-    let mut rows = oldest.query(params![first, stored.message(stored.last)])?;
-    let mut upto = first;
-    while stored.bytes > history {
-        let Some(row) = rows.next()? else {
-            stored.bytes = 0;
-            break;
-        };
-        upto = row.get(0)?;
-        stored.bytes = stored.bytes.saturating_sub(MESSAGE_COST + number(row, 1)?);
-    }
-    drop(rows);
-    transaction.execute("DELETE FROM lines WHERE message >= ? AND message < ?", [first, upto])?;
-    let sql = "DELETE FROM receipts WHERE talk = ? AND (incarnation, joined, last) IN
-               (SELECT incarnation, joined, count FROM messages WHERE number BETWEEN ? AND ?)";
-    transaction.execute(sql, [stored.number, first, upto])?;
-    transaction.execute("DELETE FROM messages WHERE number BETWEEN ? AND ?", params![first, upto]).map(drop)
+/// Returns `None` for a line of the conversation, and otherwise the message that this one amends, if any.
+pub(super) fn amended(chat: Chat, message: &StoredMessage) -> Option<Option<MessageId>> {
+    payload::hidden(chat, &message.payload).map(|extra| match extra {
+        Extra::Amendment(amendment) => Some(amendment.target),
+        _ => None,
+    })
+}
+
+pub(super) fn amends_column(amended: Option<Option<MessageId>>) -> Option<String> {
+    amended.map(|target| target.map(|id| id.to_string()).unwrap_or_default())
 }

@@ -19,18 +19,23 @@ use rusqlite::{Connection, Error, MAIN_DB, OptionalExtension as _, Row, params};
 
 use super::batch::{Batch, StoredChats};
 use super::format::FORMAT;
+use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
 use super::row::{
-    COUNT_BITS, author_proof, bytes, chat, message_id, number, parsed, pending_invitation, subscription,
+    BACKFILLED, COUNT_BITS, author_proof, bytes, chat, message_id, number, optional_number, parsed,
+    pending_invitation, subscription,
 };
 use super::{limit, offered_files};
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
-    ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
-    UnconfirmedMessage, UnsentLine, UnshownMessages,
+    ExportFormat, ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
+    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
+use crate::model::payload::sync::Listed;
+use crate::model::roster::{Roster, RosterEntry};
+use crate::model::times::Times;
 use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
-use crate::store::export::export;
+use crate::store::export::{Exportable, export};
 
 /// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
 const MEMORY_HISTORY: u64 = 8 << 20;
@@ -39,7 +44,7 @@ const MEMORY_PAGES: u32 = 1 << 18;
 /// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
 const REBUILT_PAGES: u32 = 2_048;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 64;
+const STATEMENTS: usize = 96;
 const FACT: &str = "SELECT value FROM facts WHERE name = ?";
 
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
@@ -114,6 +119,18 @@ impl Database {
         Ok(talk.find(id)?.is_some())
     }
 
+    /// Returns all messages of a conversation, amendments included, in the order of reading.
+    pub fn listed(&self, chat: Chat) -> Result<Vec<Listed>, Error> {
+        let Some(talk) = Talk::of(&self.connection, chat)? else { return Ok(Vec::new()) };
+        let sql = format!(
+            "SELECT incarnation, joined, count, sort_time, written FROM messages WHERE number >> 40 = {} ORDER BY {PLACE}",
+            talk.number
+        );
+        list(&self.connection, &sql, |row| {
+            Ok(Listed { id: message_id(row)?, sort_time: number(row, 3)?, written: optional_number(row, 4)? })
+        })
+    }
+
     /// Replaces the user's key.
     pub(super) fn set_user(&mut self, user: &UserSecret) -> Result<(), Error> {
         let transaction = self.connection.transaction()?;
@@ -151,8 +168,7 @@ impl Database {
         let mut answers = self.write(tasks.iter())?;
         self.records += tasks.iter().filter(|(_, task)| matches!(task, StoreTask::Append(_))).count() as u64;
         // A session may end once its records are stored, so it must know their effects by then.
-        let mut replies: Vec<_> =
-            answers.extract_if(.., |answer| matches!(answer, StoreReply::Reviewed(_))).collect();
+        let mut replies: Vec<_> = answers.extract_if(.., |answer| answer.is_about_records()).collect();
         replies.push(StoreReply::Stored(self.records));
         replies.append(&mut answers);
         Ok(replies)
@@ -163,7 +179,7 @@ impl Database {
         let transaction = self.connection.transaction()?;
         let mut cache = StoredChats::default();
         let mut answers = Batch::new(&transaction, self.me, self.history, &mut cache)?.run(tasks.iter())?;
-        answers.retain(|answer| !matches!(answer, StoreReply::Reviewed(_)));
+        answers.retain(|answer| !answer.is_about_records());
         Ok(answers)
     }
 
@@ -220,16 +236,31 @@ impl Database {
         };
         let sql = "SELECT last - (SELECT count(*) FROM messages WHERE number >> 40 = ?1) FROM talks WHERE number = ?1";
         let missing = self.connection.query_row(sql, [talk.number], |row| number(row, 0))?;
+        let mut gaps = talk.gaps()?;
+        // ShiViz infers the views from the order of arrival.
+        let stretch = match request.format {
+            ExportFormat::Shiviz => Stretch::Arrived(talk.whole()),
+            _ => Stretch::After(Place::START),
+        };
         Ok(export(request, missing, |add| {
             let mut written = Ok(());
-            let read = talk.scan(talk.whole(), true, &request.hidden, |line| {
+            let read = talk.scan(&stretch, &request.hidden, |place, _, line| {
+                let mut follows_gap = false;
+                while gaps.pop_if(|gap| *gap < place.sort_time()).is_some() {
+                    follows_gap = true;
+                }
                 written = if is_closing.load(Ordering::Relaxed) {
                     Err(io::Error::other("the node ends"))
+                } else if follows_gap {
+                    add(Exportable::Gap).and_then(|()| add(Exportable::Message(&line)))
                 } else {
-                    add(line)
+                    add(Exportable::Message(&line))
                 };
                 written.is_ok()
             });
+            if !gaps.is_empty() {
+                written = written.and_then(|()| add(Exportable::Gap));
+            }
             read.map_err(|error| io::Error::other(format!("cannot read the stored messages: {error}")))
                 .and(written)
         }))
@@ -306,7 +337,14 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
         excess: None,
         people: people(db)?,
         facts: facts(db)?,
-        written: written(db)?,
+        times: times(db)?,
+        highest: list(
+            db,
+            "SELECT kind, name, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)
+             FROM talks",
+            |row| Ok((chat(row, 0)?, number(row, 2)?)),
+        )?,
+        rosters: rosters(db)?,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
             Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
         })?,
@@ -343,13 +381,33 @@ fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
 }
 
 /// Reads when the messages that other members may get were written.
-fn written(db: &Connection) -> Result<BTreeMap<MessageId, u64>, Error> {
-    let sql = format!(
-        "SELECT m.incarnation, m.joined, m.count, m.written FROM talks AS t CROSS JOIN messages AS m
-         WHERE t.joined > 0 AND m.written IS NOT NULL
-         AND m.number BETWEEN (t.number << 40) + max(0, t.last - {STORE_MESSAGES}) AND (t.number << 40) + t.last"
-    );
-    list(db, &sql, |row| Ok((message_id(row)?, number(row, 3)?)))
+fn times(db: &Connection) -> Result<BTreeMap<MessageId, Times>, Error> {
+    let mut times = BTreeMap::new();
+    for talk in list::<i64, Vec<_>>(db, "SELECT number FROM talks WHERE joined > 0", |row| row.get(0))? {
+        let sql = format!(
+            "SELECT incarnation, joined, count, written, sort_time FROM messages WHERE number >= {talk} << 40
+             AND number < ({talk} + 1) << 40 AND NOT placement & {BACKFILLED} ORDER BY number DESC LIMIT {STORE_MESSAGES}"
+        );
+        times.append(&mut list(db, &sql, |row| Ok((message_id(row)?, times_at(row, 3)?)))?);
+    }
+    Ok(times)
+}
+
+/// Reads the columns `written` and `sort_time`.
+fn times_at(row: &Row<'_>, column: usize) -> Result<Times, Error> {
+    Ok(Times { written: optional_number(row, column)?, sort_time: Some(number(row, column + 1)?) })
+}
+
+fn rosters(db: &Connection) -> Result<BTreeMap<GroupName, Roster>, Error> {
+    let mut rosters = BTreeMap::<GroupName, Roster>::new();
+    let mut select = db.prepare("SELECT talk, key, name, floor, seen, has_left FROM roster")?;
+    let mut rows = select.query([])?;
+    while let Some(row) = rows.next()? {
+        let (name, floor, seen) = (parsed(row, 2)?, optional_number(row, 3)?, number(row, 4)?);
+        let entry = RosterEntry { name, floor, seen, has_left: row.get(5)? };
+        rosters.entry(parsed(row, 0)?).or_default().insert(UserKey(row.get(1)?), entry);
+    }
+    Ok(rosters)
 }
 
 /// Reads the key of a secret group.
@@ -386,12 +444,15 @@ fn senders(db: &Connection) -> Result<BTreeMap<GroupName, Vec<MemberId>>, Error>
 }
 
 /// Returns the latest messages of a conversation from `since` on, as many as a member stores for others.
+///
+/// Catching up needs each sender's messages in order, so those that sync has brought are left out.
 fn last_messages(db: &Connection, chat: i64, since: i64) -> Result<Vec<StoredMessage>, Error> {
     let mut select = db.prepare(
         "SELECT incarnation, joined, count, sender, clock, text, proven, proof FROM messages
-         WHERE number >= (?1 << ?3) + ?2 AND number < (?1 + 1) << ?3 ORDER BY number DESC LIMIT ?4",
+         WHERE number >= (?1 << ?3) + ?2 AND number < (?1 + 1) << ?3 AND NOT placement & ?5
+         ORDER BY number DESC LIMIT ?4",
     )?;
-    let mut rows = select.query(params![chat, since, COUNT_BITS, STORE_MESSAGES as i64])?;
+    let mut rows = select.query(params![chat, since, COUNT_BITS, STORE_MESSAGES as i64, BACKFILLED])?;
     let (mut messages, mut bytes) = (Vec::new(), 0);
     while let Some(row) = rows.next()? {
         let message = stored_message(row)?;
@@ -417,7 +478,7 @@ fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error>
     let sql = "SELECT kind, name, coalesce(group_order, ''), (number << 40) + shown, (number + 1) << 40
                FROM talks WHERE shown < last ORDER BY kind, name";
     let mut select = db.prepare(
-        "SELECT incarnation, joined, count, sender, clock, text, proven, proof FROM messages
+        "SELECT incarnation, joined, count, sender, clock, text, proven, proof, placement, written FROM messages
          WHERE number > ?1 AND number < ?2 AND sender IS NOT ?3 ORDER BY number DESC LIMIT ?4",
     )?;
     let mut all: Vec<_> = list(db, sql, |row| {
@@ -426,10 +487,16 @@ fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error>
         let after: i64 = row.get(3)?;
         let end: i64 = row.get(4)?;
         let except = matches!(chat, Chat::User(_)).then_some(me.as_str());
-        let rows = select.query_map(params![after, end, except, UNSHOWN_MAX as i64 + 1], stored_message)?;
-        let mut messages = rows.collect::<Result<Vec<StoredMessage>, Error>>()?;
+        let mut rows = select.query(params![after, end, except, UNSHOWN_MAX as i64 + 1])?;
+        let (mut messages, mut backfilled) = (Vec::new(), BTreeMap::new());
+        while let Some(row) = rows.next()? {
+            messages.push(stored_message(row)?);
+            if row.get::<_, u8>(8)? & BACKFILLED != 0 {
+                backfilled.insert(message_id(row)?, optional_number(row, 9)?);
+            }
+        }
         messages.reverse();
-        Ok(UnshownMessages { chat, order, messages })
+        Ok(UnshownMessages { chat, order, messages, backfilled })
     })?;
     all.retain(|unshown| !unshown.messages.is_empty());
     Ok(all)

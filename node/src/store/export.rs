@@ -11,8 +11,15 @@ use super::transcript::Transcript;
 use crate::model::StoreReply;
 use crate::model::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
-/// Takes the next message of an export.
-type Add<'a> = &'a mut dyn FnMut(HistoryEntry) -> io::Result<()>;
+/// A piece of a conversation.
+#[derive(Clone, Copy)]
+pub(super) enum Exportable<'a> {
+    Message(&'a HistoryEntry),
+    Gap,
+}
+
+/// Takes the next piece of an export.
+type Add<'a> = &'a mut dyn FnMut(Exportable<'_>) -> io::Result<()>;
 
 /// Exports the messages that `read` passes on. The store has dropped `missing` earlier ones.
 pub(super) fn export(
@@ -47,11 +54,17 @@ fn write(
     let (file, draft) = draft.into_parts();
     let (output, count) = if request.format == ExportFormat::Shiviz {
         let mut log = ShivizLog::new(BufWriter::new(file))?;
-        read(&mut |message| log.add(&message))?;
+        read(&mut |piece| match piece {
+            Exportable::Message(message) => log.add(message),
+            Exportable::Gap => Ok(()),
+        })?;
         log.finish()
     } else {
         let mut transcript = Transcript::new(BufWriter::new(file), request)?;
-        read(&mut |message| transcript.add(&message))?;
+        read(&mut |piece| match piece {
+            Exportable::Message(message) => transcript.add(message),
+            Exportable::Gap => transcript.add_gap(),
+        })?;
         transcript.finish()?
     };
     output.into_inner()?.sync_all()?;

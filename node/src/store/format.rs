@@ -18,6 +18,7 @@ pub(crate) const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-12.sql"),
         include_str!("formats/to-13.sql"),
         include_str!("formats/to-14.sql"),
+        include_str!("formats/to-15.sql"),
     ],
 };
 
@@ -99,7 +100,9 @@ mod tests {
     fn senders_that_format_12_has_forgotten_are_known_again_in_their_order() {
         let scratch = StoreDir::new();
         drop(scratch.open(PLENTY));
-        let aged = "DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts;
+        let aged = "DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts; DROP TABLE roster; DROP TABLE gaps;
+            DROP INDEX reading_order; DROP INDEX unproven;
+            ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);
             WITH RECURSIVE stays(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM stays WHERE n < 1100)

@@ -11,26 +11,34 @@
 mod amending;
 #[cfg(test)]
 mod amending_tests;
+mod backfill;
 mod batch;
+mod comparing;
 pub mod data_dir;
 mod database;
 mod export;
 mod format;
+mod gaps;
 #[cfg(test)]
 mod history_tests;
 mod limit;
 mod offered_files;
 #[cfg(test)]
 mod opening_tests;
+mod place;
 mod reading;
 mod receipts;
 mod row;
 mod rows;
+mod serving;
 mod shiviz;
+#[cfg(test)]
+mod sync_tests;
 #[cfg(test)]
 mod tests;
 mod thread;
 mod transcript;
+mod trimming;
 mod unsaved;
 mod worker;
 

@@ -4,9 +4,10 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
-use rusqlite::{Connection, Error, OptionalExtension as _, params};
+use rusqlite::{Connection, Error, OptionalExtension as _, params, params_from_iter};
 
-use super::row::{COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
+use super::place::{PLACE, Place, Stretch};
+use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
 use crate::model::journal_record::{
     FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery,
 };
@@ -44,39 +45,27 @@ impl<'a> Talk<'a> {
         self.number << COUNT_BITS..(self.number + 1) << COUNT_BITS
     }
 
-    /// Passes the lines in these rows to `more`, for as long as it returns true.
+    /// Passes the lines of a stretch to `more`, for as long as it returns true.
     pub(super) fn scan(
         self,
-        rows: Range<i64>,
-        is_forward: bool,
+        stretch: &Stretch,
         hidden: &[UserName],
-        mut more: impl FnMut(HistoryEntry) -> bool,
+        mut more: impl FnMut(Place, Placement, HistoryEntry) -> bool,
     ) -> Result<(), Error> {
-        self.scan_rows(rows, is_forward, hidden, |_, _, line| more(line))
-    }
-
-    /// The same, with each line's row number and placement.
-    pub(super) fn scan_rows(
-        self,
-        rows: Range<i64>,
-        is_forward: bool,
-        hidden: &[UserName],
-        mut more: impl FnMut(i64, Placement, HistoryEntry) -> bool,
-    ) -> Result<(), Error> {
+        let (condition, parameters) = stretch.sql(self.number);
         let mut select = self.db.prepare_cached(&format!(
-            "SELECT {ENTRY}, amended, number, placement & 1, placement & 2 FROM messages
-             WHERE number >= ? AND number < ? AND amends IS NULL ORDER BY number {}",
-            if is_forward { "ASC" } else { "DESC" }
+            "SELECT {ENTRY}, amended, placement & 1, placement & 2, {PLACE} FROM messages
+             WHERE amends IS NULL AND {condition}"
         ))?;
-        let mut rows = select.query([rows.start, rows.end])?;
+        let mut rows = select.query(params_from_iter(parameters))?;
         while let Some(row) = rows.next()? {
             let mut line = entry(row, self.chat)?;
             if row.get(10)? {
                 let amendments = self.amendments(line.id)?;
                 line = line.revised(self.chat, amendments, hidden);
             }
-            let placement = Placement { is_first_of_view: row.get(12)?, is_doubtful: row.get(13)? };
-            if !hidden.contains(&line.from) && !more(row.get(11)?, placement, line) {
+            let placement = Placement { is_first_of_view: row.get(11)?, is_doubtful: row.get(12)? };
+            if !hidden.contains(&line.from) && !more(Place::of_message(row, 13)?, placement, line) {
                 break;
             }
         }
@@ -86,10 +75,7 @@ impl<'a> Talk<'a> {
     /// Returns a message's row number, and the message as it was written if it is a line.
     pub(super) fn find(self, id: MessageId) -> Result<Option<(i64, Option<HistoryEntry>)>, Error> {
         let (incarnation, joined, count) = id_columns(id);
-        let sql = format!(
-            "SELECT {ENTRY}, number, amends IS NULL FROM messages
-             WHERE number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?"
-        );
+        let sql = format!("SELECT {ENTRY}, number, amends IS NULL FROM messages WHERE {BY_ID}");
         let found = self
             .db
             .prepare_cached(&sql)?
@@ -97,6 +83,14 @@ impl<'a> Talk<'a> {
                 Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
             });
         found.optional()
+    }
+
+    /// Returns a message's place in the order of reading.
+    pub(super) fn place(self, id: MessageId) -> Result<Option<Place>, Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let mut select = self.db.prepare_cached(&format!("SELECT {PLACE} FROM messages WHERE {BY_ID}"))?;
+        let id = params![self.number, incarnation, joined, count];
+        select.query_row(id, |row| Place::of_message(row, 0)).optional()
     }
 
     /// Quotes a message as it is shown now.
@@ -131,18 +125,25 @@ impl<'a> Talk<'a> {
 
     /// Returns lines, oldest first. Returns `None` if there are none, or not the message next to which the part is.
     fn read(self, query: &HistoryQuery) -> Result<Option<Vec<HistoryEntry>>, Error> {
-        let (mut rows, is_forward) = (self.whole(), matches!(query.part, HistoryPart::After(_)));
-        if let HistoryPart::Before(id) | HistoryPart::After(id) = query.part {
-            let Some((place, _)) = self.find(id)? else { return Ok(None) };
-            if is_forward { rows.start = place + 1 } else { rows.end = place }
-        }
+        // A program that follows a conversation must also get the messages that are late.
+        let (stretch, next_to) = match query.part {
+            HistoryPart::Latest => (Some(Stretch::UpTo(Place::END)), None),
+            HistoryPart::Before(id) => (self.place(id)?.map(Stretch::UpTo), Some(id)),
+            HistoryPart::After(id) => {
+                (self.find(id)?.map(|(number, _)| Stretch::Arrived(number..self.whole().end)), Some(id))
+            }
+        };
+        let Some(stretch) = stretch else { return Ok(None) };
         let (mut lines, mut bytes) = (Vec::new(), 0);
-        self.scan(rows, is_forward, &query.hidden, |line| {
+        self.scan(&stretch, &query.hidden, |_, _, line| {
+            if Some(line.id) == next_to {
+                return true;
+            }
             bytes += line.text.size();
             lines.extend((bytes <= HISTORY_QUERY_BYTES).then_some(line));
             bytes <= HISTORY_QUERY_BYTES && lines.len() < query.last.min(HISTORY_QUERY_MAX)
         })?;
-        if !is_forward {
+        if let Stretch::UpTo(_) = stretch {
             lines.reverse();
         }
         for line in &mut lines {
@@ -159,7 +160,7 @@ impl<'a> Talk<'a> {
         matches: impl Fn(&HistoryEntry) -> bool,
     ) -> Result<Vec<HistoryEntry>, Error> {
         let mut found = Vec::new();
-        self.scan(self.whole(), false, hidden, |line| {
+        self.scan(&Stretch::UpTo(Place::END), hidden, |_, _, line| {
             found.extend(Some(line).filter(&matches));
             found.len() < count
         })?;

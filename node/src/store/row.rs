@@ -16,6 +16,11 @@ use crate::model::{Chat, Subscription};
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;
 
+/// The condition for one message. Its parameters are the conversation's number and the [`id_columns`].
+pub(super) const BY_ID: &str = "number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?";
+/// The bit of the column `placement` for a message that sync has brought.
+pub(super) const BACKFILLED: u8 = 4;
+
 /// Parses a column that contains a name.
 pub(super) fn parsed<T: std::str::FromStr>(row: &Row<'_>, column: usize) -> Result<T, Error> {
     let text: String = row.get(column)?;
@@ -37,6 +42,15 @@ pub(super) fn bytes(row: &Row<'_>, column: usize) -> Result<Bytes, Error> {
 
 pub(super) fn number(row: &Row<'_>, column: usize) -> Result<u64, Error> {
     row.get::<_, i64>(column).map(i64::cast_unsigned)
+}
+
+pub(super) fn optional_number(row: &Row<'_>, column: usize) -> Result<Option<u64>, Error> {
+    Ok(row.get::<_, Option<i64>>(column)?.map(i64::cast_unsigned))
+}
+
+/// Returns the column of a time by which rows are ordered.
+pub(super) fn time_column(time: u64) -> i64 {
+    i64::try_from(time).unwrap_or(i64::MAX)
 }
 
 /// Returns the column of an author's signature.
@@ -78,9 +92,7 @@ pub(super) const ENTRY: &str =
 pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
     let (id, payload) = (message_id(row)?, bytes(row, 6)?);
     let text = match chat {
-        Chat::Group(_) => {
-            group_codec::decode(&payload).written(row.get::<_, Option<i64>>(9)?.map(i64::cast_unsigned))
-        }
+        Chat::Group(_) => group_codec::decode(&payload).written(optional_number(row, 9)?),
         Chat::User(_) => private_codec::text(id, payload),
     };
     let (from, at, clock) = (parsed(row, 3)?, number(row, 4)?, parsed(row, 8)?);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
+use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
 use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows};
@@ -17,9 +18,6 @@ const LINES_MAX: i64 = 10_000;
 /// The number of latest rows among which unread messages count.
 const COUNTED_MAX: i64 = 10_000;
 
-/// A row's place in the order of reading: a message's row number, and that of a system line after it, or 0.
-type Place = (i64, i64);
-
 pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error> {
     let mut answer = RowAnswer::default();
     for &position in &query.positions {
@@ -28,7 +26,7 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
         answer.windows.insert(position, rows);
     }
     for talk in Talk::all(db)? {
-        if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) {
+        if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) && talk.has_begun()? {
             answer.unread.insert(talk.chat, talk.unread(query)?);
             let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
             answer.latest.extend(latest.first().map(|entry| (talk.chat, entry.quote())));
@@ -37,28 +35,57 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
     Ok(answer)
 }
 
+pub(super) fn line_column(line: &SystemLine) -> Result<String, Error> {
+    serde_json::to_string(line).map_err(|error| Error::ToSqlConversionFailure(error.into()))
+}
+
 impl Talk<'_> {
     /// Adds a line after the latest message. It replaces an equal one there, so a flaky member leaves only two.
-    pub(super) fn add_line(self, after: i64, at: i64, line: &SystemLine) -> Result<(), Error> {
-        let content =
-            serde_json::to_string(line).map_err(|error| Error::ToSqlConversionFailure(error.into()))?;
-        let sql = "INSERT OR REPLACE INTO lines (message, at, content) VALUES (?, ?, ?)";
-        self.db.prepare_cached(sql)?.execute(params![after, at, content])?;
+    ///
+    /// Returns its number.
+    pub(super) fn add_line(
+        self,
+        after: i64,
+        at: i64,
+        sort_time: i64,
+        line: &SystemLine,
+    ) -> Result<i64, Error> {
+        let mut delete = self.db.prepare_cached("DELETE FROM lines WHERE message = ? AND content = ?")?;
+        if let SystemLine::Left(user) = *line {
+            delete.execute(params![after, line_column(&SystemLine::Away(user))?])?;
+        }
+        // A gap keeps its number, under which its missing messages are listed.
+        if *line != SystemLine::Gap {
+            delete.execute(params![after, line_column(line)?])?;
+        }
+        let sql = "INSERT INTO lines (message, at, content, sort_time) VALUES (?, ?, ?, ?)
+                   ON CONFLICT DO UPDATE SET at = excluded.at RETURNING number";
+        let row = params![after, at, line_column(line)?, sort_time];
+        let number = self.db.prepare_cached(sql)?.query_row(row, |row| row.get(0))?;
         let sql = "DELETE FROM lines WHERE number IN (SELECT number FROM lines WHERE message BETWEEN ? AND ?
                    ORDER BY message DESC, number DESC LIMIT -1 OFFSET ?)";
-        self.db.prepare_cached(sql)?.execute([self.whole().start, after, LINES_MAX]).map(drop)
+        self.db.prepare_cached(sql)?.execute([self.whole().start, after, LINES_MAX])?;
+        Ok(number)
+    }
+
+    /// Whether there is more of a conversation than its horizon.
+    fn has_begun(self) -> Result<bool, Error> {
+        self.db
+            .prepare_cached("SELECT 1 FROM talks WHERE number = ? AND (kind = 0 OR last > 0)")?
+            .exists([self.number])
     }
 
     fn window(self, position: Position, query: &RowQuery) -> Result<Rows, Error> {
         let middle = match position.around {
-            Some(Key::Message(id)) => self.find(id)?.map(|(number, _)| (number, 0)),
+            Some(Key::Message(id)) => self.place(id)?,
             Some(Key::Line(line)) => {
-                let sql = "SELECT message, number FROM lines WHERE number = ? AND message >> 40 = ?";
-                self.db.query_row(sql, [line, self.number], |row| row.try_into()).optional()?
+                let sql = "SELECT sort_time FROM lines WHERE number = ? AND message >> 40 = ?";
+                let time = self.db.query_row(sql, [line, self.number], |row| row.get(0)).optional()?;
+                time.map(|time| Place::of_line(time, line))
             }
             _ => None,
         };
-        let middle = middle.unwrap_or((self.whole().end - 1, i64::MAX));
+        let middle = middle.unwrap_or(Place::END);
         let reach = position.reach.clamp(1, REACH_MAX);
         let (mut rows, has_start) = self.side(middle, false, reach, query)?;
         let (later, has_end) = self.side(middle, true, reach, query)?;
@@ -71,7 +98,11 @@ impl Talk<'_> {
                 row.receipts = self.receipts(row.entry.id)?;
             }
         }
-        let latest = self.latest(1, &query.hidden, |_| true)?.pop().map(|entry| entry.id);
+        let mut latest = None;
+        self.scan(&Stretch::ArrivedLast(self.whole()), &query.hidden, |_, _, entry| {
+            latest = Some(entry.id);
+            false
+        })?;
         Ok(Rows { rows, has_start, has_end, latest })
     }
 
@@ -83,35 +114,31 @@ impl Talk<'_> {
         reach: usize,
         query: &RowQuery,
     ) -> Result<(Vec<Row>, bool), Error> {
-        let whole = self.whole();
-        let (numbers, end, lines) = match is_forward {
-            true => (from.0 + 1..whole.end, whole.end, "> (?, ?) AND message < ? ORDER BY message, number"),
-            false => (
-                whole.start..from.0 + 1,
-                whole.start,
-                "<= (?, ?) AND message >= ? ORDER BY message DESC, number DESC",
-            ),
+        let (stretch, lines) = match is_forward {
+            true => (Stretch::After(from), "> (?, ?) ORDER BY sort_time, number"),
+            false => (Stretch::UpTo(from), "<= (?, ?) ORDER BY sort_time DESC, number DESC"),
         };
         let mut rows = BTreeMap::<Place, Row>::new();
         let mut bytes = 0;
         let mut beyond = None;
-        self.scan_rows(numbers, is_forward, &query.hidden, |number, placement, entry| {
+        self.scan(&stretch, &query.hidden, |place, placement, entry| {
             bytes += entry.text.size();
             rows.insert(
-                (number, 0),
+                place,
                 Row::Message(Box::new(MessageRow { entry, placement, receipts: BTreeMap::new() })),
             );
-            beyond = (rows.len() > reach || bytes > REACH_BYTES).then_some((number, 0));
+            beyond = (rows.len() > reach || bytes > REACH_BYTES).then_some(place);
             beyond.is_none()
         })?;
-        let sql =
-            format!("SELECT message, number, at, content FROM lines WHERE (message, number) {lines} LIMIT ?");
+        let sql = format!(
+            "SELECT sort_time, number, at, content FROM lines WHERE message >> 40 = ? AND (sort_time, number) {lines} LIMIT ?"
+        );
         let mut select = self.db.prepare_cached(&sql)?;
-        let mut found = select.query([from.0, from.1, end, reach as i64 + 1])?;
+        let mut found = select.query([self.number, from.sort_time(), from.line(), reach as i64 + 1])?;
         while let Some(row) = found.next()? {
             if let Ok(line) = serde_json::from_str(&row.get::<_, String>(3)?) {
                 rows.insert(
-                    (row.get(0)?, row.get(1)?),
+                    Place::of_line(row.get(0)?, row.get(1)?),
                     Row::Line { number: row.get(1)?, at: Some(number(row, 2)?), line },
                 );
             }
@@ -126,21 +153,23 @@ impl Talk<'_> {
     }
 
     fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
-        let mut select = self.db.prepare_cached("SELECT read, last FROM talks WHERE number = ?")?;
-        let (read, last): (Option<String>, i64) = select.query_row([self.number], |row| row.try_into())?;
+        let mut select = self.db.prepare_cached("SELECT last FROM talks WHERE number = ?")?;
+        let last: i64 = select.query_row([self.number], |row| row.get(0))?;
         let mut rows = self.whole();
         rows.start += (last - COUNTED_MAX).max(0);
-        if let Some(id) = read.and_then(|id| id.parse().ok())
-            && let Some((number, _)) = self.find(id)?
-        {
-            rows.start = rows.start.max(number + 1);
+        if let Some(read) = self.read_mark()? {
+            rows.start = rows.start.max(read + 1);
         }
         let mut unread = Unread::default();
-        self.scan(rows, false, &query.hidden, |entry| {
+        let mut first = Place::END;
+        self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
             if !query.me.is(entry.from) && !entry.text.is_withdrawn() && entry.text.announcement.is_none() {
                 unread.count += 1;
                 unread.mentions += usize::from(query.me.is_mentioned(entry.from, &entry.text));
-                unread.first = Some(Key::Message(entry.id));
+                if place < first {
+                    first = place;
+                    unread.first = Some(Key::Message(entry.id));
+                }
             }
             unread.count < UNREAD_MAX
         })?;

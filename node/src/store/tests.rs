@@ -21,6 +21,7 @@ use crate::model::journal_record::{
     UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use crate::model::payload::group_codec;
+use crate::model::times::Times;
 use crate::model::visit::{HostTag, Visit};
 use crate::model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
@@ -66,7 +67,7 @@ pub(super) fn id(node: u64, join: u32, count: u64) -> MessageId {
 pub(super) fn delivered(group: &str, id: MessageId, text: &str) -> JournalRecord {
     JournalRecord::Delivered {
         placement: Default::default(),
-        written_at: None,
+        times: Default::default(),
         group: name(group),
         message: Box::new(entry(id, text)),
         caught_up: false,
@@ -93,7 +94,7 @@ fn former(
 }
 
 fn unshown(chat: Chat, order: Order, message: StoredMessage) -> UnshownMessages {
-    UnshownMessages { chat, order, messages: vec![message] }
+    UnshownMessages { chat, order, messages: vec![message], backfilled: BTreeMap::new() }
 }
 
 fn joined(group: &str, order: Order) -> JournalRecord {
@@ -237,6 +238,13 @@ fn all_that_was_kept_comes_back() {
             unshown(Chat::Group(name("gone")), Order::Fifo, entry(id(9, 1, 1), "four")),
             unshown(Chat::User(name("bob")), Order::default(), private),
         ],
+        times: (6..)
+            .zip(all)
+            .map(|(at, (id, _))| (id, Times { written: None, sort_time: Some(at) }))
+            .collect(),
+        highest: [("#a", 8), ("#b", 0), ("#gone", 9), ("@bob", 17), ("@cid", 15)]
+            .map(|(chat, time)| (chat.to_owned().try_into().unwrap(), time))
+            .into(),
         ..Restored::nothing(secret(7))
     };
     assert_eq!(restored, expected);

@@ -16,6 +16,8 @@ pub(super) struct Transcript<'a, W> {
     request: &'a ExportRequest,
     zone: TimeZone,
     count: usize,
+    /// Whether a gap follows the last message.
+    has_gap: bool,
 }
 
 impl<'a, W: Write> Transcript<'a, W> {
@@ -27,23 +29,36 @@ impl<'a, W: Write> Transcript<'a, W> {
             (ExportFormat::Json, Chat::User(user)) => write!(output, r#"{{"with":"{user}","messages":["#)?,
             _ => {}
         }
-        Ok(Transcript { output, request, zone: TimeZone::system(), count: 0 })
+        Ok(Transcript { output, request, zone: TimeZone::system(), count: 0, has_gap: false })
     }
 
     pub(super) fn add(&mut self, message: &HistoryEntry) -> io::Result<()> {
         self.count += 1;
         match self.request.format {
             ExportFormat::Json => {
-                write!(self.output, "{}\n{}", if self.count > 1 { "," } else { "" }, self.object(message))
+                let mut object = self.object(message);
+                if std::mem::take(&mut self.has_gap) {
+                    object["after_gap"] = true.into();
+                }
+                write!(self.output, "{}\n{object}", if self.count > 1 { "," } else { "" })
             }
             _ => writeln!(self.output, "{}", self.lines(message)),
+        }
+    }
+
+    /// Notes that messages are missing here. In JSON, the list has only messages, so the next one says it.
+    pub(super) fn add_gap(&mut self) -> io::Result<()> {
+        self.has_gap = true;
+        match self.request.format {
+            ExportFormat::Json => Ok(()),
+            _ => writeln!(self.output, "(some messages are missing here)"),
         }
     }
 
     /// Returns the output, and the number of messages in it.
     pub(super) fn finish(mut self) -> io::Result<(W, usize)> {
         if self.request.format == ExportFormat::Json {
-            writeln!(self.output, "\n]}}")?;
+            writeln!(self.output, "\n]{}}}", if self.has_gap { r#","ends_in_gap":true"# } else { "" })?;
         }
         Ok((self.output, self.count))
     }

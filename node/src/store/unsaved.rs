@@ -13,8 +13,11 @@ use crate::model::{StoreReply, StoreTask};
 pub(super) fn answer(database: &mut Database, waiting: &mut Vec<(u64, StoreTask)>) -> Vec<StoreReply> {
     let export = waiting.pop_if(|(_, task)| matches!(task, StoreTask::Export(_)));
     let mut answers = Vec::new();
-    // Authors are told only of messages that are saved.
-    for request in waiting.extract_if(.., |(_, task)| matches!(task, StoreTask::Holdings(_))) {
+    // Other nodes are told only of messages that are saved.
+    let is_for_others = |task: &StoreTask| {
+        matches!(task, StoreTask::Holdings(_) | StoreTask::Serve(_) | StoreTask::Compare(_))
+    };
+    for request in waiting.extract_if(.., |(_, task)| is_for_others(task)) {
         answers.extend(saved_only(database, &request));
     }
     if waiting.iter().any(is_request) {

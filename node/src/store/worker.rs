@@ -196,6 +196,9 @@ pub(super) fn size(task: &StoreTask) -> usize {
         StoreTask::Append(
             JournalRecord::PrivateSent { text, .. } | JournalRecord::PrivateReceived { text, .. },
         ) => text.len(),
+        StoreTask::Append(JournalRecord::Backfill(backfill)) => {
+            backfill.messages.iter().map(|(message, _)| message.payload.len()).sum()
+        }
         _ => 0,
     };
     text + size_of::<StoreTask>()

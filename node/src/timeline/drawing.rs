@@ -14,6 +14,7 @@ use super::{
 };
 use crate::model::markup::{self, Style};
 use crate::model::mentions::Me;
+use crate::model::roster::AwayMember;
 use crate::model::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::model::rows::{Key, Receipt};
 use crate::model::{Chat, FileOffer, FileReport, MemberSummary, Names, Text};
@@ -33,6 +34,7 @@ pub(crate) struct Present {
     pub(crate) verified: BTreeSet<UserName>,
     pub(crate) groups: BTreeMap<GroupName, Membership>,
     pub(crate) members: BTreeMap<GroupName, Vec<MemberSummary>>,
+    pub(crate) away: BTreeMap<GroupName, Vec<AwayMember>>,
     pub(crate) held: BTreeMap<GroupName, Vec<HeldMessage>>,
     /// The members that lack the followed messages.
     pub(crate) lacking: Vec<(MessageId, UserName, Receipt)>,
@@ -66,7 +68,9 @@ impl Drawing<'_> {
             }
         }
         for group in conversations.iter().flat_map(|it| &it.group) {
-            users.extend(group.members.iter().chain(&group.absent));
+            users.extend(
+                group.members.iter().chain(&group.absent).chain(group.away.iter().map(|(user, _)| user)),
+            );
         }
         users.extend(conversations.iter().filter_map(|it| Some(it.latest.as_ref()?.said.as_ref()?.0)));
         for message in items.iter().filter_map(Item::message) {
@@ -111,6 +115,9 @@ impl Drawing<'_> {
             return is_removed.then(|| Group { members: Vec::new(), absent: Vec::new(), ..group });
         };
         group.membership = membership;
+        let away = self.present.away.get(&name).into_iter().flatten();
+        group.away =
+            away.filter(|it| !group.members.contains(&it.name)).map(|it| (it.name, it.last_seen)).collect();
         for member in self.present.members.get(&name)?.iter().filter(|member| member.obstacle.is_some()) {
             if !group.absent.contains(&member.name) {
                 group.absent.push(member.name);

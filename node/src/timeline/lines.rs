@@ -14,6 +14,9 @@ pub(crate) fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, Syst
             (Some(group), SystemLine::Titled(from, title.clone()))
         }
         SessionEvent::Notice { notice: Notice::HistoryGap { group }, .. } => (Some(group), SystemLine::Gap),
+        SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } => {
+            (Some(group), SystemLine::Left(user))
+        }
         SessionEvent::Notice { ref notice, .. } if is_kept(notice) => {
             (notice.group(), SystemLine::Notice(notice.worded(names)))
         }
@@ -38,13 +41,17 @@ pub(crate) fn is_kept(notice: &Notice) -> bool {
                     | Visitor { .. }
             )
         }
-        notice => matches!(notice, Notice::HistoryGap { .. } | Notice::LeftUnheard { .. }),
+        notice => matches!(
+            notice,
+            Notice::HistoryGap { .. } | Notice::LeftUnheard { .. } | Notice::MemberLeft { .. }
+        ),
     }
 }
 
 pub(super) fn content(line: &SystemLine, names: &Names, blocked: &[UserName]) -> Content {
     let (user, words) = match line {
         SystemLine::Joined(user) => (user, "joined"),
+        SystemLine::Away(user) => (user, "is away"),
         SystemLine::Left(user) => (user, "left"),
         SystemLine::Lost(user) => (user, "lost the connection"),
         SystemLine::Titled(user, _) if blocked.contains(user) => (user, "changed the title"),

@@ -41,6 +41,9 @@ pub struct Group {
     /// Those who are cut off.
     #[ts(type = "string[]")]
     pub absent: Vec<UserName>,
+    /// All members who are not here, each with the time of the last presence in microseconds since 1970.
+    #[ts(type = "[string, number][]")]
+    pub away: Vec<(UserName, u64)>,
     /// The first runs of messages that have waited for their turn for a while, each with its author and in words.
     #[ts(type = "[string, string][]")]
     pub held: Vec<(UserName, String)>,

@@ -36,7 +36,9 @@ impl Reported {
 
     pub(super) fn apply(&mut self, event: &SessionEvent) {
         match event {
-            SessionEvent::Message { .. } | SessionEvent::Sent { .. } => return,
+            SessionEvent::Message { .. } | SessionEvent::Backfill { .. } | SessionEvent::Sent { .. } => {
+                return;
+            }
             SessionEvent::Joined { group, view, is_open, .. } => {
                 let members = view.names().collect();
                 self.groups.insert(

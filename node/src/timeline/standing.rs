@@ -63,8 +63,9 @@ impl StandingNotices {
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
     pub(super) fn shown(&self, names: &Names, is_visitor: bool) -> Vec<Standing> {
-        let is_for_all =
-            |it: &Notice| matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. });
+        let is_for_all = |it: &Notice| {
+            matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. } | Notice::Syncing(_))
+        };
         let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
             number: *number,
             kind: notice.kind(),
@@ -108,6 +109,7 @@ pub(crate) fn lasts(notice: &Notice) -> bool {
             | Notice::MergeRefused { .. }
             | Notice::NameConflict { .. }
             | Notice::OrderConflict { .. }
+            | Notice::Syncing(_)
             | Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..))
     )
 }
@@ -154,6 +156,9 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         )
         | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
         | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
+        (Notice::Syncing(before), Notice::Syncing(now) | Notice::Synced(now)) => {
+            (before.chat, before.source) == (now.chat, now.source)
+        }
         (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
         (
             Notice::People(PeopleNotice::KnockAgain(.., seat)),

@@ -61,6 +61,7 @@ fn kind(event: &SessionEvent) -> &'static str {
         SessionEvent::Private { .. } => "private",
         SessionEvent::Stored { .. } | SessionEvent::Receipt { .. } => "receipt",
         SessionEvent::Message { .. } => "message",
+        SessionEvent::Backfill { .. } => "backfill",
         SessionEvent::Read { .. } => "read",
         SessionEvent::Amended { change: Change::React(_), .. } => "reaction",
         SessionEvent::Amended { change: Change::Edit(_), .. } => "edited",
@@ -137,6 +138,16 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.field("caught_up", message.caught_up);
             object.optional("proven", (!message.proven).then_some(false));
         }
+        SessionEvent::Backfill { chat, to, order, message, again } => {
+            object.flag("again", *again).optional("group", group_of(*chat)).optional("with", user_of(*chat));
+            object.field("from", message.from).optional("to", to.or(user_of(*chat))).string("id", message.id);
+            content(object, &message.text);
+            object
+                .optional("order", order.map(|order| order.as_str()))
+                .optional("seq", order.map(|_| message.id.count));
+            clock(object, &message.clock);
+            object.field("caught_up", true).optional("proven", (!message.proven).then_some(false));
+        }
         SessionEvent::Read { chat, id, .. } => {
             object.optional("group", group_of(*chat)).string("id", id).optional("with", user_of(*chat));
         }
@@ -174,8 +185,11 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             });
             object.optional("more_after", *more_after);
         }
-        SessionEvent::Members { group, members, .. } => {
+        SessionEvent::Members { group, members, away, .. } => {
             object.field("group", group).list("members", members, member);
+            object.list("away", away, |object, away| {
+                object.field("name", away.name).field("last_seen", away.last_seen);
+            });
         }
         SessionEvent::Held { group, waiting, .. } => {
             object.field("group", group).list("waiting", waiting, |object, held| {

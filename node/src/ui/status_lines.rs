@@ -154,7 +154,17 @@ impl StatusLines {
             SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files),
             SessionEvent::Groups { groups, .. } => groups_listed(groups),
             SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after),
-            SessionEvent::Members { group, members, .. } => members_listed(*group, members, model),
+            SessionEvent::Members { group, members, away, .. } => {
+                let mut text = members_listed(*group, members, model);
+                for away in away.iter().filter(|away| members.iter().all(|member| member.name != away.name)) {
+                    text += &format!(
+                        "\n  {} (away since {})",
+                        model.name(away.name),
+                        (self.settings.time)(away.last_seen)
+                    );
+                }
+                text
+            }
             SessionEvent::Held { group, waiting, .. } => held_listed(*group, waiting, model),
             SessionEvent::Info { members, .. } => spread_listed(members, model),
             SessionEvent::Invite { group, text, .. } => {
@@ -210,6 +220,7 @@ impl StatusLines {
                 self.with_code(url, entrance(*group, url))
             }
             SessionEvent::Message { .. }
+            | SessionEvent::Backfill { .. }
             | SessionEvent::History { .. }
             | SessionEvent::Found { .. }
             | SessionEvent::Read { .. }
@@ -235,7 +246,7 @@ impl StatusLines {
         let followed: Vec<UserName> = following.extract_if(.., |user| joined.contains(user)).collect();
         let joined = joined.iter().filter(|user| !followed.contains(user));
         let (back, new): (Vec<UserName>, Vec<UserName>) = joined.partition(|name| was_here(name));
-        let went = if cause <= Cause::Suspected { "disconnected from" } else { "left" };
+        let went = if cause <= Cause::Suspected { "disconnected from" } else { "went away from" };
         let mut parts = Vec::new();
         for (names, what) in
             [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (left, went)]

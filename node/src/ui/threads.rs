@@ -317,6 +317,7 @@ impl OutputThread {
 fn text_size(event: &SessionEvent) -> usize {
     match event {
         SessionEvent::Message { text, .. } | SessionEvent::Private { text, .. } => text.size(),
+        SessionEvent::Backfill { message, .. } => message.text.size(),
         SessionEvent::History { messages, .. } => messages.iter().map(|message| message.text.size()).sum(),
         SessionEvent::Found { messages, .. } => messages.iter().map(|found| found.message.text.size()).sum(),
         _ => 0,

@@ -193,6 +193,8 @@ impl Pages {
             return Some(SessionEvent::Error { re, code: ErrorCode::WebUnavailable, id: None, text });
         }
         match (&self.running, event) {
+            // Pages see these in their scenes. So many events would make a slow page reconnect.
+            (_, event @ SessionEvent::Backfill { .. }) => Some(event),
             (Some((connector, _)), SessionEvent::Door { re, request }) => {
                 connector.tell(News::Request(re, request));
                 None

@@ -13,7 +13,7 @@ use decury_tests::sim::people::{self, Reached};
 use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{age, panics, replica, report};
+use decury_tests::sim::{age, household, panics, replica, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -51,6 +51,9 @@ struct SwarmArgs {
     /// Simulate a group that outgrows its tables of senders, stored messages and duplicates.
     #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people"])]
     age: bool,
+    /// Simulate a year of a group whose members are rarely together, and sync their stores.
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people", "age"])]
+    household: bool,
     /// Run the plan in this file once, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
@@ -62,7 +65,12 @@ struct SwarmArgs {
 impl SwarmArgs {
     /// Returns the option that selects a simulation without a plan.
     fn kind(&self) -> Option<&'static str> {
-        let kinds = [("replicas", self.replicas), ("people", self.people), ("age", self.age)];
+        let kinds = [
+            ("replicas", self.replicas),
+            ("people", self.people),
+            ("age", self.age),
+            ("household", self.household),
+        ];
         kinds.into_iter().find_map(|(kind, is_selected)| is_selected.then_some(kind))
     }
 }
@@ -153,7 +161,8 @@ impl Swarm {
             let outcome = match &plan {
                 Some(plan) if print => run::run_printed(plan),
                 Some(plan) => run::run(plan),
-                None if self.args.people => self.run_people(seed, print),
+                None if self.args.people => self.count(people::run(seed, print)),
+                None if self.args.household => self.count(household::run(seed, print)),
                 None if self.args.age => age::run(seed, print),
                 None => replica::run(seed, print),
             };
@@ -166,8 +175,8 @@ impl Swarm {
         }
     }
 
-    fn run_people(&self, seed: u64, print: bool) -> RunOutcome {
-        let (outcome, reached) = people::run(seed, print);
+    /// Adds up the situations that a run has reached.
+    fn count(&self, (outcome, reached): (RunOutcome, Reached)) -> RunOutcome {
         let mut all = self.reached.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
         reached.into_iter().for_each(|(situation, count)| *all.entry(situation).or_default() += count);
         outcome

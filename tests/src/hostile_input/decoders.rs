@@ -152,6 +152,7 @@ fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
 
 /// Decodes what nodes tell each other about people: amendments, cards, labels and notes.
 pub(super) fn people(bytes: &[u8]) {
+    use decury_node::model::payload::sync::{Answer, SyncNote};
     use decury_node::model::payload::{extra::Extra, holding::Holding, note::Note, stamp::Stamp};
     if let Some(extra) = Extra::decode(&Bytes::copy_from_slice(bytes)) {
         assert_eq!(Extra::decode(&extra.encode()), Some(extra));
@@ -164,6 +165,12 @@ pub(super) fn people(bytes: &[u8]) {
     if let Some(holding) = Holding::decode(bytes) {
         assert!(holding.encode().len() <= decury::base::limits::APP_DATAGRAM_MAX);
         assert_eq!(Holding::decode(&holding.encode()), Some(holding));
+    }
+    if let Some(note) = SyncNote::decode(bytes) {
+        assert_eq!(SyncNote::decode(&note.encode()), Some(note));
+    }
+    if let Some(answer) = Answer::decode(bytes) {
+        assert_eq!(Answer::decode(&answer.encode()), Some(answer));
     }
     if let Some(host) = HostTag::from_card(bytes) {
         assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));

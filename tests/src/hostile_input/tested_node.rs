@@ -71,6 +71,8 @@ impl TestedNode {
                 StoreTask::Export(_) => StoreReply::Exported(Ok(Default::default())),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
                 StoreTask::Holdings(group) => StoreReply::Holdings(group, Default::default()),
+                StoreTask::Receipts(..) => StoreReply::Receipts(Default::default()),
+                StoreTask::Serve(_) | StoreTask::Compare(_) => unreachable!("the node has no card"),
                 StoreTask::Rows(_) | StoreTask::Quote(..) => unreachable!("the node has no screen"),
             };
             self.session.handle_store_reply(now, reply);

@@ -34,6 +34,7 @@ pub mod host;
 pub mod host_clock;
 pub mod host_event;
 pub mod host_id;
+pub mod household;
 mod inspection;
 pub mod limits;
 pub mod members;

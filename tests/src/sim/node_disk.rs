@@ -14,6 +14,7 @@ use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
 use decury_node::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
+use decury_node::model::payload::sync::Listed;
 use decury_node::model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 use decury_node::store::Database;
 
@@ -69,6 +70,11 @@ impl NodeDisk {
             Some(StoreReply::History(Ok(Some((_, messages))))) => messages,
             _ => Vec::new(),
         }
+    }
+
+    /// Returns all messages of a conversation in the order of reading.
+    pub(super) fn listed(&self, chat: Chat) -> Vec<Listed> {
+        self.0.borrow().listed(chat).expect("a readable database")
     }
 
     /// Whether a message is stored.

@@ -45,7 +45,7 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 11] = [
+const SESSION: [(&str, &[&str]); 12] = [
     ("context", &[]),
     ("account", &["context"]),
     ("files", &["context"]),
@@ -56,6 +56,7 @@ const SESSION: [(&str, &[&str]); 11] = [
     ("facts", &["context", "mail", "groups"]),
     ("keeper", &["context", "mail", "groups"]),
     ("receipts", &["context", "keeper"]),
+    ("sync", &["context", "groups"]),
     ("queries", &["context", "groups", "keeper"]),
 ];
 

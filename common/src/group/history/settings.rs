@@ -23,7 +23,7 @@ impl HistorySettings {
     }
 
     /// Returns the place at which the last `limit` counted messages begin.
-    pub(super) fn start_of_last<'a>(
+    pub(in crate::group) fn start_of_last<'a>(
         &self,
         limit: usize,
         payloads: impl DoubleEndedIterator<Item = &'a Bytes> + ExactSizeIterator,

@@ -7,8 +7,10 @@ use std::time::Duration;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
+use crate::model::Chat;
 use crate::model::account_notice::name_taken;
 use crate::model::person::Names;
+use crate::model::sync::SyncProgress;
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -130,6 +132,23 @@ impl Notice {
                 format!("left #{group} before the others confirmed your last messages; some may be lost")
             }
             Notice::HistoryGap { group } => format!("some earlier messages of #{group} are missing"),
+            &Notice::Syncing(SyncProgress { chat, source, count, expected }) => {
+                format!(
+                    "fetching {} from {}: {count} of about {expected}",
+                    earlier(chat, expected),
+                    names.of(source)
+                )
+            }
+            &Notice::Synced(SyncProgress { chat, source, count, .. }) => {
+                format!("fetched {count} {} from {}", earlier(chat, count), names.of(source))
+            }
+            Notice::MemberLeft { group, user } => format!("{} has left #{group} for good", names.of(*user)),
+            Notice::ClockAhead { user, ahead } => format!(
+                "the clock of {} is {} ahead of yours. Until both are right, times are wrong, and messages from people \
+                 who are apart can be out of order",
+                names.of(*user),
+                in_words(*ahead)
+            ),
             Notice::StoreTrouble { trouble } => format!("cannot save messages: {trouble}; still trying"),
             Notice::StoreBack { lost: 0 } => "messages are saved again; none are missing".to_owned(),
             Notice::StoreBack { lost } => {
@@ -163,12 +182,22 @@ impl Notice {
     }
 }
 
-/// Formats a duration: in seconds up to two minutes, in minutes up to two hours.
+/// Formats a duration: in seconds up to two minutes, in minutes up to two hours, in hours up to two days.
 fn in_words(duration: Duration) -> String {
     match duration.as_secs() {
         seconds @ 0..120 => format!("{seconds} s"),
         seconds @ 120..7_200 => format!("{} minutes", seconds / 60),
-        seconds => format!("{} hours", seconds / 3_600),
+        seconds @ 7_200..172_800 => format!("{} hours", seconds / 3_600),
+        seconds => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// Names so many messages that sync brings.
+fn earlier(chat: Chat, count: u32) -> String {
+    let messages = if count == 1 { "message" } else { "messages" };
+    match chat {
+        Chat::Group(group) => format!("earlier {messages} of #{group}"),
+        Chat::User(_) => format!("earlier private {messages}"),
     }
 }
 

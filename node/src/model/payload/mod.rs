@@ -6,6 +6,7 @@ pub mod holding;
 pub mod note;
 pub mod private_codec;
 pub mod stamp;
+pub mod sync;
 
 use bytes::Bytes;
 
@@ -14,7 +15,15 @@ use extra::Extra;
 
 /// Returns the content of a message that is no line of its conversation, such as a reaction.
 pub(crate) fn hidden(chat: Chat, payload: &Bytes) -> Option<Extra> {
-    let extra =
-        if matches!(chat, Chat::Group(_)) { group_codec::extra(payload) } else { Extra::decode(payload) };
-    extra.filter(Extra::is_hidden)
+    extra(chat, payload).filter(Extra::is_hidden)
+}
+
+/// Whether a payload only takes the place of an erased text.
+#[cfg(feature = "io")]
+pub(crate) fn is_erased(chat: Chat, payload: &Bytes) -> bool {
+    matches!(extra(chat, payload), Some(Extra::Withdrawn | Extra::Void))
+}
+
+fn extra(chat: Chat, payload: &Bytes) -> Option<Extra> {
+    if matches!(chat, Chat::Group(_)) { group_codec::extra(payload) } else { Extra::decode(payload) }
 }

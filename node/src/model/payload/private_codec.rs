@@ -46,7 +46,12 @@ pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
 
 /// Returns a private message as it is shown.
 pub fn text(id: MessageId, bytes: Bytes) -> Text {
-    content(bytes).written(Some(id.count).filter(|count| *count >= TIMES_FROM))
+    content(bytes).written(written_at(id))
+}
+
+/// Returns the time of writing, unless release 0.1.0 has sent the message.
+pub(crate) fn written_at(id: MessageId) -> Option<u64> {
+    Some(id.count).filter(|count| *count >= TIMES_FROM)
 }
 
 /// Returns the text of a private message that has no id yet.

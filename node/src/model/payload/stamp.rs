@@ -1,9 +1,12 @@
 //! A time and a display name. As a node's card, it has the time of day at which the node's clock was zero. As a message's
-//! label, it has the time of writing.
+//! label, it has the time of writing, and the sort time follows it.
 
 use bytes::Bytes;
 
 use crate::model::short_text::DisplayName;
+
+/// Ends the display name on a label, and announces a sort time.
+const SORT_TIME_FIELD: [u8; 2] = [0, b's'];
 
 /// A time in microseconds since 1970, and the user's display name then.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +27,7 @@ impl Stamp {
 
     /// Decodes a stamp. An invalid name counts as none. A later version may add fields behind a zero byte.
     pub fn decode(bytes: &[u8]) -> Option<Stamp> {
-        let name = bytes.get(8..)?.split(|&byte| byte == 0).next()?;
+        let (name, _) = split(bytes);
         Some(Stamp {
             micros: Stamp::micros(bytes)?,
             name: str::from_utf8(name).ok().and_then(|name| name.parse().ok()),
@@ -36,8 +39,19 @@ impl Stamp {
         bytes.first_chunk().copied().map(u64::from_le_bytes)
     }
 
-    /// Returns an encoded stamp with another time.
-    pub(crate) fn at(bytes: &[u8], micros: u64) -> Bytes {
-        [&micros.to_le_bytes(), bytes.get(8..).unwrap_or_default()].concat().into()
+    /// Returns a message's label with the name of an encoded stamp.
+    pub(crate) fn label(stamp: &[u8], written: u64, sort_time: u64) -> Bytes {
+        [&written.to_le_bytes(), split(stamp).0, &SORT_TIME_FIELD, &sort_time.to_le_bytes()].concat().into()
     }
+
+    /// Decodes a label's sort time. Those of release 0.2.0 have none.
+    pub(crate) fn sort_time(label: &[u8]) -> Option<u64> {
+        Stamp::micros(split(label).1.strip_prefix(&SORT_TIME_FIELD)?)
+    }
+}
+
+/// Returns the name in an encoded stamp, and the fields behind it.
+fn split(stamp: &[u8]) -> (&[u8], &[u8]) {
+    let rest = stamp.get(8..).unwrap_or_default();
+    rest.split_at(rest.iter().position(|&byte| byte == 0).unwrap_or(rest.len()))
 }

@@ -25,7 +25,7 @@ pub(crate) struct Journal {
     stored: u64,
     /// How many of them no event waits for any more: they are durable, or a reported problem prevents that.
     released: u64,
-    /// The number of records up to the last amendment.
+    /// The number of records up to the last one that may amend a message.
     amended: u64,
     /// The groups that this node returns to after a restart.
     groups: BTreeSet<GroupName>,
@@ -71,6 +71,7 @@ impl Journal {
             | JournalRecord::PrivateReceived { from: user, text, .. } => {
                 self.note_message(Chat::User(*user), text)
             }
+            JournalRecord::Backfill(_) => self.amended = self.records + 1,
             _ => {}
         }
         self.records += 1;

@@ -13,8 +13,10 @@ mod part;
 mod people;
 mod phase;
 mod quotes;
+mod roster;
 mod secret_groups;
 mod shared_errors;
+mod sort_times;
 mod user_verification;
 mod visitors;
 
@@ -37,6 +39,7 @@ use crate::model::invitation::most_useful;
 use crate::model::payload::group_codec;
 use crate::model::payload::{self, private_codec};
 use crate::model::rows::{MessageRange, Placement, Receipt};
+use crate::model::times::Times;
 use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
 use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
@@ -70,6 +73,8 @@ pub(crate) struct Core {
     pub(crate) letters: LetterKeys,
     pub(crate) secrets: SecretGroups,
     pub(crate) people: people::People,
+    pub(crate) rosters: roster::Rosters,
+    pub(crate) sort_times: sort_times::SortTimes,
     /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
     pub(crate) host: Option<UserKey>,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
@@ -142,6 +147,8 @@ impl Core {
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
             people: people::People::new(std::mem::take(&mut restored.people)),
+            rosters: roster::Rosters::new(restored),
+            sort_times: sort_times::SortTimes::new(&restored.highest),
             host: None,
             sending_times: labels::SendingTimes::default(),
             config,
@@ -266,6 +273,7 @@ impl Core {
     /// Passes a record to the store.
     pub(crate) fn append(&mut self, record: JournalRecord) {
         self.timeline.handle_record(&record);
+        self.rosters.handle_record(&record);
         self.journal.append(record);
     }
 
@@ -303,7 +311,7 @@ impl Core {
         group: GroupName,
         message: StoredMessage,
         caught_up: bool,
-        written_at: Option<u64>,
+        times: Times,
         placement: Placement,
     ) {
         if let Some(own) = self.undelivered.get_mut(&group)
@@ -316,7 +324,7 @@ impl Core {
             }
         }
         let message = Box::new(message);
-        self.append(JournalRecord::Delivered { group, message, caught_up, written_at, placement });
+        self.append(JournalRecord::Delivered { group, message, caught_up, times, placement });
     }
 
     /// Returns the user's messages that their groups have accepted and not delivered here yet.
@@ -339,12 +347,14 @@ impl Core {
     /// Records that a private message will arrive, now or later.
     pub(crate) fn record_sent(&mut self, re: Option<u64>, to: UserName, id: MessageId, text: Bytes) {
         self.figures.sent(None);
+        self.sort_times.of_last(Chat::User(to), private_codec::written_at(id), 0);
         self.append(JournalRecord::PrivateSent { to, id, text });
         self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
     }
 
     /// Records a private message from another user, and shows it once it is durable. It may have been `stored` in the mailbox.
     pub(crate) fn record_private(&mut self, from: UserName, id: MessageId, text: Bytes, stored: bool) {
+        self.sort_times.of_last(Chat::User(from), private_codec::written_at(id), 0);
         self.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
         if payload::hidden(Chat::User(from), &text).is_none() {
             let (to, text) = (self.config.name, private_codec::text(id, text));

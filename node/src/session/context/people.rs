@@ -10,7 +10,7 @@ use super::Core;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent, looks,
+    Chat, DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent, looks,
 };
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
@@ -144,7 +144,7 @@ impl Core {
     }
 
     /// Blocks a user, or no longer.
-    pub(crate) fn block(&mut self, re: Option<u64>, user: UserName, is_on: bool) {
+    pub(crate) fn block(&mut self, now: Instant, re: Option<u64>, user: UserName, is_on: bool) {
         let user = self.known_users.current_name(user);
         let persons = self.people.persons.values().map(|person| (person.name, person.key));
         let mut others = persons.chain(self.endpoint.certificates().map(|its| (its.name, its.user)));
@@ -159,6 +159,13 @@ impl Core {
             }
             None => self.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
             Some(key) => {
+                // What the user has written during the block must not come by sync.
+                if !is_on && self.is_blocked(user, Some(key)) {
+                    self.append(JournalRecord::Horizon {
+                        chat: Chat::User(user),
+                        sort_time: self.time_of_day(now),
+                    });
+                }
                 self.update_person(user, key, |person| person.is_blocked = is_on);
                 let notice = Notice::People(PeopleNotice::Blocked(user, is_on));
                 self.emit_when_stored(SessionEvent::Notice { re, notice });
@@ -246,6 +253,7 @@ impl Core {
         match event {
             SessionEvent::Message { message, text, .. } => text.display_name = name(&message.from),
             SessionEvent::Private { from, text, .. } => text.display_name = name(from),
+            SessionEvent::Backfill { message, .. } => message.text.display_name = name(&message.from),
             SessionEvent::History { messages, .. } => {
                 messages.iter_mut().for_each(|past| past.text.display_name = name(&past.from));
             }

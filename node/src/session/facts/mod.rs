@@ -96,6 +96,13 @@ impl Facts {
         self.groups.remove(&group);
     }
 
+    /// Takes the users who may not have a secret group's present key off its roster.
+    pub(crate) fn limit_roster(&self, core: &mut Core, group: GroupName) {
+        if let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) {
+            core.limit_roster(group, &known.entitled());
+        }
+    }
+
     /// Continues a group, with its title and history, under a key that does not follow from its charter.
     pub(crate) fn replace_key(
         &mut self,

@@ -89,9 +89,8 @@ impl Facts {
         let Some((facts, charter)) = facts.and_then(|facts| Some((facts, facts.charter.as_ref()?))) else {
             let why =
                 if core.secrets.contains(group) { "has no known founder" } else { "is open to any new name" };
-            let offer = format!(
-                "!secret {user} continues it as your secret group, and invites all others who are here"
-            );
+            let offer =
+                format!("!secret {user} continues it as your secret group, and invites all other members");
             return Err((ErrorCode::NotSecret, format!("#{group} {why}, so no one can be removed; {offer}")));
         };
         let mut users = request.users(facts).into_iter();
@@ -221,6 +220,9 @@ impl Facts {
         }
         let is_renewal = charter.is_some();
         let mut invited = known.invited(core, view);
+        for away in core.away(now, group).into_iter().filter(|_| !is_renewal) {
+            invited.extend(Some(away.name).filter(|name| !invited.contains(name)));
+        }
         if let Some(user) = without.iter().find(|user| !core.seen().contains(user) && !invited.contains(user))
         {
             return core.error(

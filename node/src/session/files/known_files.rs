@@ -46,6 +46,10 @@ impl KnownFiles {
         self.files.values()
     }
 
+    pub(super) fn has_room(&self) -> bool {
+        self.files.len() < FILES_MAX
+    }
+
     /// Adds a file. If there are too many, the oldest one of the user who offers most is forgotten, so that no one can
     /// push out the files of others. Returns that file.
     pub(super) fn add(&mut self, file: FileReport) -> Option<FileReport> {

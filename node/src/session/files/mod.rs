@@ -116,6 +116,10 @@ impl Files {
             SessionEvent::Private { id, from, to, text, again, .. } => {
                 ((Chat::User(*from), *id), *from, Chat::User(*to), text, *again)
             }
+            // Old offers must not push out recent ones.
+            SessionEvent::Backfill { chat, to, message, .. } if self.known.has_room() => {
+                ((*chat, message.id), message.from, to.map_or(*chat, Chat::User), &message.text, true)
+            }
             _ => return self.note_answer(core, event),
         };
         if let Some(offer) = text.offer()

@@ -80,6 +80,8 @@ impl Groups {
         if view.members.len() > 1 {
             self.note_shared(group);
             self.end_pending(core, group);
+        } else if self.pending.contains(&group) && !self.shared.contains(&group) {
+            core.endpoint.stay_newcomer(group);
         }
     }
 

@@ -23,8 +23,11 @@ impl Groups {
         let present = self.present.entry(group).or_insert_with(|| view.names().collect());
         for &user in left {
             present.remove(&user);
-            let line =
-                if cause <= Cause::Suspected { SystemLine::Lost(user) } else { SystemLine::Left(user) };
+            let line = match cause {
+                Cause::Merge | Cause::Suspected => SystemLine::Lost(user),
+                _ if core.is_expected(group, user) => SystemLine::Away(user),
+                _ => SystemLine::Left(user),
+            };
             core.append(JournalRecord::Line { group, line });
         }
         for user in view.names().filter(|user| present.insert(*user)) {

@@ -168,7 +168,7 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
         MemberSummary { name, reached, rtt, obstacle: None, is_verified: false, host: None }
     };
     let members = names.into_iter().map(summary).collect();
-    core.emit(SessionEvent::Members { re, group, members });
+    core.emit(SessionEvent::Members { re, group, members, away: Vec::new() });
 }
 
 /// Lists users. `found` are those that the tracker knows, and `more` says whether there are others after them.

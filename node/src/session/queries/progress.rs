@@ -1,6 +1,6 @@
 //! Reports how far the latest messages have come, if a front end asks for it (`!progress on`).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -8,7 +8,8 @@ use decury::base::time::Instant;
 use decury::endpoint::{Message, Spread};
 use decury::machine::Wakeup;
 
-use crate::model::{Notice, SessionEvent};
+use crate::model::rows::Receipt;
+use crate::model::{Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 
@@ -23,6 +24,15 @@ pub(crate) struct Progress {
     is_on: bool,
     watched: VecDeque<WatchedMessage>,
     look_at: Option<Instant>,
+    asked: VecDeque<AskedInfo>,
+}
+
+/// An `!info` about a message of an earlier view, with what is known without the store.
+#[derive(Clone, Debug)]
+struct AskedInfo {
+    re: Option<u64>,
+    id: MessageId,
+    members: Vec<(UserName, Spread)>,
 }
 
 #[derive(Clone, Debug)]
@@ -37,7 +47,7 @@ impl Progress {
     /// Turns the reports on or off.
     pub(crate) fn switch(&mut self, core: &mut Core, re: Option<u64>, is_on: bool) {
         if is_on != self.is_on {
-            *self = Progress { is_on, ..Progress::default() };
+            *self = Progress { is_on, asked: std::mem::take(&mut self.asked), ..Progress::default() };
         }
         core.notice(re, Notice::Progress { is_on });
     }
@@ -55,6 +65,50 @@ impl Progress {
         }
     }
 
+    /// Reports how far a message has come, in the first of these groups that knows it.
+    pub(crate) fn emit_info(
+        &mut self,
+        core: &mut Core,
+        keeper: &Keeper,
+        now: Instant,
+        (re, id): (Option<u64>, MessageId),
+        mut groups: impl Iterator<Item = GroupName>,
+    ) {
+        let Some(group) = groups.find(|group| {
+            core.endpoint.has_delivered(*group, id) || !spread(core, keeper, *group, id).is_empty()
+        }) else {
+            return core.emit(SessionEvent::Info { re, id, members: Vec::new() });
+        };
+        let mut members = spread(core, keeper, group, id);
+        if core.endpoint.is_past(group, id) {
+            self.asked.push_back(AskedInfo { re, id, members });
+            return core.journal.request(StoreTask::Receipts(group, id));
+        }
+        for away in core.away(now, group) {
+            if members.iter().all(|(user, _)| *user != away.name) {
+                members.push((away.name, Spread::Sent));
+            }
+        }
+        core.emit(SessionEvent::Info { re, id, members });
+    }
+
+    /// Completes the oldest such report with the store's receipts.
+    pub(crate) fn handle_receipts(&mut self, core: &mut Core, mut receipts: BTreeMap<UserName, Receipt>) {
+        let Some(AskedInfo { re, id, members }) = self.asked.pop_front() else { return };
+        receipts.remove(&core.config.name);
+        for (user, spread) in members {
+            let known = receipts.entry(user).or_insert(Receipt::Sent);
+            *known = Receipt::from(spread).max(*known);
+        }
+        let members = receipts.into_iter().map(|(user, receipt)| (user, receipt.into())).collect();
+        core.emit(SessionEvent::Info { re, id, members });
+    }
+
+    /// Whether another `!info` may wait for the store.
+    pub(crate) fn has_room(&self) -> bool {
+        self.asked.is_empty()
+    }
+
     /// Reports what has changed since the last look.
     pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
         self.watched.retain_mut(|message| message.look(core, keeper));
@@ -63,6 +117,16 @@ impl Progress {
 }
 
 impl Part for Progress {
+    fn is_idle(&self, _: &Core) -> bool {
+        self.asked.is_empty()
+    }
+
+    fn give_up(&mut self, core: &mut Core, _: Instant) {
+        for AskedInfo { re, .. } in std::mem::take(&mut self.asked) {
+            core.abandoned(re);
+        }
+    }
+
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
         self.look_at.map(|at| Wakeup { at, reason: "session: see how far messages have come" })
     }
@@ -85,19 +149,6 @@ impl WatchedMessage {
         self.reported = states;
         self.reported.iter().any(|(_, state)| matches!(state, Spread::Sent | Spread::Held))
     }
-}
-
-/// Reports how far a message has come, in the first of these groups that knows it.
-pub(crate) fn emit_info(
-    core: &mut Core,
-    keeper: &Keeper,
-    re: Option<u64>,
-    id: MessageId,
-    groups: impl Iterator<Item = GroupName>,
-) {
-    let of = |group| spread(core, keeper, group, id);
-    let members = groups.map(of).find(|found| !found.is_empty()).unwrap_or_default();
-    core.emit(SessionEvent::Info { re, id, members });
 }
 
 /// Returns how far a message has come at the other members, and then for those who are away.

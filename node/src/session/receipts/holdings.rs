@@ -93,6 +93,8 @@ impl Holdings {
             self.handle_timeout(core, now);
         } else if let Some(member) = core.endpoint.members(group).iter().find(|it| it.id.incarnation == from)
             && core.journal.is_stored(core.journal.records().saturating_sub(BACKLOG_MAX))
+            // The store would ignore a receipt for a message that is not delivered here yet.
+            && !core.undelivered().any(|(_, id, _)| holding.ranges.iter().any(|range| range.contains(id)))
         {
             let reported = &mut self.authors.entry((group, from)).or_default().reported;
             for &range in holding.ranges.iter() {

@@ -75,10 +75,12 @@ impl Receipts {
         };
         if id.sender.incarnation == core.endpoint.incarnation() {
             if view.written.is_none() {
+                let away = core.away(now, group).into_iter().map(|member| member.name);
                 let receivers = keeper
                     .spread(group, id)
                     .map(|(absent, _)| absent)
-                    .chain([&view.members, core.timeline.absent(group)].concat());
+                    .chain([&view.members, core.timeline.absent(group)].concat())
+                    .chain(away);
                 view.confirmed = receivers.filter(|user| *user != from).map(|user| (user, 0)).collect();
             }
             view.written.get_or_insert(MessageRange::of(id)).last = id.count;

@@ -16,7 +16,6 @@ use crate::model::{
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
 use crate::session::queries::list_requests::UserSearch;
-use crate::session::queries::progress;
 use crate::session::{Session, groups};
 
 impl Command {
@@ -98,7 +97,7 @@ impl Session {
             Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
             Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
             Command::Info { message } => match self.groups.resolve(None, message) {
-                Some(id) => progress::emit_info(core, &self.keeper, re, id, self.groups.joined()),
+                Some(id) => self.progress.emit_info(core, &self.keeper, now, (re, id), self.groups.joined()),
                 None => core.error(re, ErrorCode::BadCommand, groups::unknown(core, message)),
             },
             Command::Notify { of } => core.notice(re, Notice::Alerts { of }),

@@ -8,7 +8,7 @@ use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use crate::model::payload::holding::Holding;
-use crate::model::{Notice, StoreReply, StoreTask};
+use crate::model::{Chat, Notice, StoreReply, StoreTask};
 use crate::session::Session;
 use crate::session::context::Effect;
 use crate::session::files::{FileReply, FileTask};
@@ -87,7 +87,21 @@ impl Session {
                 self.draw_screens(now);
             }
             StoreReply::Quote(chat, quote) => core.handle_quote(chat, quote),
+            StoreReply::Receipts(receipts) => self.progress.handle_receipts(core, receipts),
             StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, now, group, stored),
+            StoreReply::Served(node, number, answer) => {
+                self.sync.handle_served(core, &self.groups, now, (node, number), *answer);
+            }
+            StoreReply::Compared(number, difference) => {
+                self.sync.handle_compared(number, difference.map(|it| *it))
+            }
+            StoreReply::Backfilled(chat, messages) => {
+                if let Chat::Group(group) = chat {
+                    self.groups.note_shared(group);
+                    self.holdings.note_change(now, group);
+                }
+                self.sync.handle_backfilled(core, &self.groups, now, chat, messages);
+            }
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

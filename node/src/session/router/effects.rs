@@ -41,6 +41,8 @@ impl Session {
             Effect::GroupOver(group) => {
                 self.receipts.handle_view(core, &self.keeper, group, None);
                 self.holdings.note_change(now, group);
+                core.enrol_view(now, group, None);
+                self.sync.look(core, &self.groups, now);
                 self.reachability.leave(group);
                 self.nearby.update(core, now);
                 if !core.journal.returns_to(group) {
@@ -77,9 +79,13 @@ impl Session {
             Effect::ShareFacts => {
                 self.facts.show_changes(core, &self.groups);
                 self.facts.share(core, &self.groups, now);
+                self.sync.look(core, &self.groups, now);
             }
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
-            Effect::Rekeyed(group) => self.keeper.handle_rekeyed(core, now, group),
+            Effect::Rekeyed(group) => {
+                self.facts.limit_roster(core, group);
+                self.keeper.handle_rekeyed(core, now, group);
+            }
             Effect::Expelled(group) => self.act_on(now, None, Some(group), GroupAction::Leave),
             Effect::Tell(to, text) => self.write(now, None, to, text),
             Effect::ReceiptsDue => self.receipts.look(core, &self.keeper),

@@ -6,7 +6,7 @@ use decury::endpoint::{Cause, Event, Message, StoredMessage, ViewInfo};
 
 use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
-use crate::model::payload::stamp::Stamp;
+use crate::model::payload::sync::SyncNote;
 use crate::model::payload::{self, group_codec};
 use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
 use crate::session::Session;
@@ -34,7 +34,8 @@ impl Session {
                 now,
                 &self.keeper,
                 &self.groups,
-            ) {
+            ) && !self.sync.advance(&mut self.core, &self.groups, now)
+            {
                 return self.core.poll_event();
             }
             self.settle(now);
@@ -60,6 +61,7 @@ impl Session {
             Event::View { group, view, joined, left, cause } => {
                 self.groups.report(core, now, group, &view);
                 self.groups.record_presence(core, group, &view, &left, cause);
+                core.enrol_view(now, group, Some(&view));
                 self.note_view(now, group, &view, if cause == Cause::Leave { &left } else { &[] });
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
                 if self.groups.is_member(group) {
@@ -79,13 +81,17 @@ impl Session {
             }
             Event::MergeRefused { group } => core.notice(None, Notice::MergeRefused { group }),
             Event::Writable { .. } => core.push(Effect::RetryLines),
-            Event::HistoryGap { group } => core.notice(None, Notice::HistoryGap { group }),
+            Event::HistoryGap { group } => {
+                core.notice(None, Notice::HistoryGap { group });
+                self.sync.pull_again(now, Chat::Group(group), 0);
+            }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
             Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => {
                 self.handle_private(now, event)
             }
             Event::PrivateWritable { to } => {
                 self.private.look_again(core, now, |other, _| other == to);
+                self.sync.handle_writable(core, now);
                 core.push(Effect::ShareFacts);
             }
         }
@@ -99,7 +105,13 @@ impl Session {
         {
             self.handle_note(now, *from, key, note);
         }
+        if let Event::Private { from, id, payload, .. } = &event
+            && let Some(note) = SyncNote::decode(payload)
+        {
+            self.sync.handle_note(&mut self.core, &self.groups, now, (*from, id.sender.incarnation), note);
+        }
         if let Event::Unconfirmed { to, .. } = event {
+            self.sync.handle_unconfirmed(now, to);
             self.facts.handle_unconfirmed(&mut self.core, to);
         }
         self.private.handle_event(&mut self.core, now, event);
@@ -114,11 +126,10 @@ impl Session {
             self.groups.note_shared(group);
             self.holdings.note_change(now, group);
         }
-        let label = core.label(&message);
-        let written_at = label.as_ref().and_then(|label| Stamp::micros(label));
+        let (label, times) = core.label(now, &message);
         self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
         let placement = self.receipts.handle_message(core, &self.keeper, now, &message);
-        core.record_delivery(group, stored, caught_up, written_at, placement);
+        core.record_delivery(group, stored, caught_up, times, placement);
         if caught_up && from == core.config.name {
             self.holdings.handle_recovered(core, group, id);
         }
@@ -133,7 +144,7 @@ impl Session {
                 core.emit(SessionEvent::Message {
                     message,
                     order,
-                    text: text.written(written_at),
+                    text: text.written(times.written),
                     again: false,
                 });
             }
@@ -148,6 +159,7 @@ impl Session {
             let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
             self.groups.handle_joined(core, now, group, view.clone());
             self.groups.record_presence(core, group, &view, &[], Cause::Join);
+            core.enrol_view(now, group, Some(&view));
             self.facts.show_title(core, group);
             self.facts.handle_view(core, &self.groups, now, group, &view);
             if has_letters || self.keeper.is_subscribed(core, group) {
@@ -162,6 +174,7 @@ impl Session {
         self.receipts.handle_view(&mut self.core, &self.keeper, group, Some(view));
         self.holdings.note_change(now, group);
         self.core.note_view(view);
+        self.core.sort_times.begin_view(group);
         self.core.show_card(now);
         self.nearby.update(&self.core, now);
         self.groups.note_members(&mut self.core, group, view);

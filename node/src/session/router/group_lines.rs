@@ -109,13 +109,14 @@ impl Session {
             GroupAction::Manage(what) => self.manage(now, re, group, what),
             GroupAction::Members => {
                 let members = own_members(core, group, self.reachability.absent_from(group));
-                core.emit(SessionEvent::Members { re, group, members });
+                core.emit(SessionEvent::Members { re, group, members, away: core.away(now, group) });
             }
             GroupAction::Why => {
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })
             }
             GroupAction::Leave => {
                 self.keeper.withdraw_subscription(core, now, group);
+                self.sync.announce_leave(core, &self.groups, now, group);
                 self.groups.leave_on_request(core, now, re, group);
             }
         }

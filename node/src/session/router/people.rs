@@ -25,7 +25,7 @@ impl Session {
     pub(super) fn route_people(&mut self, now: Instant, re: Option<u64>, command: PeopleCommand) {
         match command {
             PeopleCommand::Nick(name) => self.core.set_nick(now, re, name),
-            PeopleCommand::Block(user, is_on) => self.core.block(re, user, is_on),
+            PeopleCommand::Block(user, is_on) => self.core.block(now, re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
             PeopleCommand::Manage(group, what) => self.act_on(now, re, group, GroupAction::Manage(what)),
             PeopleCommand::Door(request) => self.core.emit(SessionEvent::Door { re, request }),

@@ -90,6 +90,7 @@ impl Session {
             blocked: core.people.blocked(),
             verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
             members: groups.keys().map(members).collect(),
+            away: groups.keys().map(|&group| (group, core.away(now, group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
             groups,
             lacking,

@@ -84,7 +84,7 @@ impl Session {
                 TrackerQuestion::Members { group } if self.groups.is_member(group) => {
                     if let Some(re) = self.lists.take(answer.number) {
                         let members = own_members(core, group, self.reachability.absent_from(group));
-                        core.emit(SessionEvent::Members { re, group, members });
+                        core.emit(SessionEvent::Members { re, group, members, away: core.away(now, group) });
                     }
                 }
                 _ => self.lists.handle_answer(core, answer),

@@ -118,8 +118,8 @@ fn a_returning_member_gets_only_the_messages_that_it_missed() {
         world.type_line(1, &format!("bob {round}"));
     }
     world.pass(SECOND);
-    let known = world.nodes[0].texts();
-    assert_eq!(known.len(), 10);
+    let known = history(&world.answer(0, "!h"));
+    assert_eq!((known.len(), &known), (10, &history(&world.answer(1, "!h"))));
     world.kill(0);
     world.pass(5 * SECOND);
     world.type_line(1, "missed");

@@ -124,7 +124,7 @@ fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
         let message = Box::new(StoredMessage::direct(MessageId { count, ..id }, from, Default::default()));
         world.nodes[1].plant(JournalRecord::Delivered {
             placement: Default::default(),
-            written_at: None,
+            times: Default::default(),
             group,
             message,
             caught_up: false,

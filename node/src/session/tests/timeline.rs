@@ -61,8 +61,9 @@ fn write(world: &mut SessionWorld, node: usize, count: usize) {
 #[test]
 fn only_what_a_newcomer_has_got_is_delivered_also_after_a_restart() {
     let mut world = camp();
-    stop(&mut world, BOB);
-    stop(&mut world, CID);
+    world.answer(BOB, "!e");
+    world.answer(CID, "!e");
+    world.pass(SECOND);
     write(&mut world, ANN, 105);
     assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Sent; 105]);
     enter(&mut world, "dee", ANN, None);
@@ -72,6 +73,24 @@ fn only_what_a_newcomer_has_got_is_delivered_also_after_a_restart() {
     stop(&mut world, ANN);
     let ann = come_back(&mut world, ANN, None);
     assert_eq!(open(&mut world, ann, "#camp").items[..before.items.len()], before.items);
+}
+
+#[test]
+fn a_member_who_quits_is_away_and_keeps_the_second_tick_back() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    world.answer(CID, "!e");
+    world.pass(SECOND);
+    assert_eq!(last_words(&open(&mut world, ANN, "#camp")), ["bob is away", "cid left"]);
+    write(&mut world, ANN, 1);
+    enter(&mut world, "dee", ANN, None);
+    assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Sent]);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    let SessionEvent::Members { away, .. } = world.answer(ann, "!lm") else { panic!() };
+    assert_eq!(Vec::from_iter(away.iter().map(|member| member.name.as_str())), ["bob"]);
+    come_back(&mut world, BOB, None);
+    assert_eq!(marks(&open(&mut world, ann, "#camp")), [Delivery::Delivered]);
 }
 
 #[test]

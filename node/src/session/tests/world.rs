@@ -541,7 +541,8 @@ impl SessionNode {
     fn write(&mut self, now: Instant) {
         for task in self.waiting.drain(..) {
             if let StoreTask::Append(record) = &task.1
-                && let Some((chat, id)) = record.message()
+                && !matches!(record, JournalRecord::Backfill(_))
+                && let [(chat, id)] = record.messages()[..]
             {
                 assert!(!self.store.has(chat, id).unwrap(), "kept twice: {record:?}");
             }

@@ -9,7 +9,7 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
--- the user has read.
+-- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -23,6 +23,7 @@ CREATE TABLE talks (
     secret BLOB,
     facts BLOB,
     read TEXT,
+    horizon INTEGER NOT NULL DEFAULT 0,
     UNIQUE (kind, name)
 );
 
@@ -31,7 +32,8 @@ CREATE TABLE talks (
 -- like 'ann:3 bob:0', and is empty for private messages. `proven` is 0 if another member could have changed or invented
 -- the message. `proof` is the author's signature, and `written` the time of writing in a group. `amends` is not null for a message
 -- that is no line of the conversation: it has the id of the message that it changes, or is empty if it changes none.
--- `amended` is 1 if others may change this one. `placement` has 1 for the first message of a view, plus 2 if it is not uniform.
+-- `amended` is 1 if others may change this one. `placement` has 1 for the first message of a view, plus 2 if it is not uniform,
+-- plus 4 if sync has brought it. `sort_time` and then the id give the order of reading.
 CREATE TABLE messages (
     number INTEGER PRIMARY KEY,
     incarnation INTEGER NOT NULL,
@@ -47,7 +49,8 @@ CREATE TABLE messages (
     written INTEGER,
     amends TEXT,
     amended INTEGER NOT NULL DEFAULT 0,
-    placement INTEGER NOT NULL DEFAULT 0
+    placement INTEGER NOT NULL DEFAULT 0,
+    sort_time INTEGER NOT NULL DEFAULT 0
 );
 
 -- The last known message of each member, even if it is no longer stored. All earlier ones are known too.
@@ -159,12 +162,14 @@ CREATE TABLE unsent (
     text BLOB NOT NULL
 );
 
--- System lines. `message` is the `number` of the message before one, and `content` a `SystemLine` as JSON.
+-- System lines. `message` is the `number` of the last message that has arrived before one, and `content` a `SystemLine` as
+-- JSON. A line is read after the messages with its `sort_time`.
 CREATE TABLE lines (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     message INTEGER NOT NULL,
     at INTEGER NOT NULL,
     content TEXT NOT NULL,
+    sort_time INTEGER NOT NULL DEFAULT 0,
     UNIQUE (message, content)
 );
 
@@ -178,4 +183,32 @@ CREATE TABLE receipts (
     first INTEGER NOT NULL,
     last INTEGER NOT NULL,
     PRIMARY KEY (talk, incarnation, joined, last, user, state)
+) WITHOUT ROWID;
+
+-- The order of reading, which is the same for everyone.
+CREATE INDEX reading_order ON messages (number >> 40, sort_time, incarnation, joined, count);
+
+CREATE INDEX line_order ON lines (message >> 40, sort_time);
+
+CREATE INDEX unproven ON messages (number) WHERE proven = 0;
+
+-- The other people of each group (`RosterEntry`).
+CREATE TABLE roster (
+    talk TEXT NOT NULL,
+    key BLOB NOT NULL,
+    name TEXT NOT NULL,
+    floor INTEGER,
+    seen INTEGER NOT NULL,
+    has_left INTEGER NOT NULL,
+    PRIMARY KEY (talk, key)
+) WITHOUT ROWID;
+
+-- The messages for which the system line with the number `line` reports a gap.
+CREATE TABLE gaps (
+    line INTEGER NOT NULL,
+    incarnation INTEGER NOT NULL,
+    joined INTEGER NOT NULL,
+    first INTEGER NOT NULL,
+    last INTEGER NOT NULL,
+    PRIMARY KEY (line, incarnation, joined)
 ) WITHOUT ROWID;

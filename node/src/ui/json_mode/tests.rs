@@ -10,6 +10,7 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::{Figures, Percentiles, Tally};
 
 use super::*;
+use crate::model::roster::AwayMember;
 use crate::model::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
@@ -198,8 +199,15 @@ fn every_other_event_has_exactly_its_fields() {
             r#""groups","at":7,"re":1,"groups":[{"name":"lobby","order":"fifo","members":2,"limit":10,"open":true}]"#,
         ),
         (
-            SessionEvent::Members { re: Some(2), group, members },
-            &format!(r#""members","at":7,"re":2,"group":"lobby",{rest}"#),
+            SessionEvent::Members {
+                re: Some(2),
+                group,
+                members,
+                away: vec![AwayMember { name: "eve".parse().unwrap(), last_seen: 7 }],
+            },
+            &format!(
+                r#""members","at":7,"re":2,"group":"lobby",{rest},"away":[{{"name":"eve","last_seen":7}}]"#
+            ),
         ),
     ] {
         assert_eq!(line(&event), format!("{{\"event\":{fields}}}\n"));

@@ -234,10 +234,10 @@ fn private_messages_are_marked_and_only_late_receipts_are_shown() {
 fn view_changes_are_shown_in_words() {
     for (joined, left, cause, words) in [
         (&["cid"][..], &[][..], Cause::Join, "cid joined #lobby (2 here)\n"),
-        (&[], &["bob", "cid"], Cause::Leave, "bob, cid left #lobby (2 here)\n"),
+        (&[], &["bob", "cid"], Cause::Leave, "bob, cid went away from #lobby (2 here)\n"),
         (&[], &["bob"], Cause::Suspected, "bob disconnected from #lobby (2 here)\n"),
         (&["bob"], &[], Cause::Merge, "bob joined #lobby (2 here)\n"),
-        (&["cid"], &["bob"], Cause::Leave, "cid joined #lobby, bob left #lobby (2 here)\n"),
+        (&["cid"], &["bob"], Cause::Leave, "cid joined #lobby, bob went away from #lobby (2 here)\n"),
     ] {
         let SessionEvent::Joined { group, view, .. } = self::joined(&["ann", "bob"], true) else { panic!() };
         let names = |names: &[&str]| names.iter().map(|text| name(text)).collect();
@@ -390,9 +390,14 @@ fn lists_and_notices_are_shown_one_item_a_line() {
         ready(Some(name("127.0.0.1:7400"))),
         SessionEvent::Groups { re: None, groups: vec![] },
         SessionEvent::Groups { re: None, groups: vec![summary] },
-        SessionEvent::Members { re: None, group, members },
-        SessionEvent::Members { re: None, group, members: vec![member("fay", Reached::No, None)] },
-        SessionEvent::Members { re: None, group, members: vec![] },
+        SessionEvent::Members { re: None, group, members, away: vec![] },
+        SessionEvent::Members {
+            re: None,
+            group,
+            members: vec![member("fay", Reached::No, None)],
+            away: vec![],
+        },
+        SessionEvent::Members { re: None, group, members: vec![], away: vec![] },
         SessionEvent::Notice { re: None, notice: Notice::HistoryGap { group } },
         SessionEvent::Faults { re: None, rules: vec![name("from=bob,delay=5s"), name("loss=0.1")] },
         SessionEvent::Faults { re: None, rules: vec![] },

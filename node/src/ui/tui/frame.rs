@@ -1,5 +1,7 @@
 //! Lays the screen out, and draws the panes around the conversation.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::UserName;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};
@@ -296,6 +298,9 @@ impl App {
         let row = |user: &UserName| {
             let (sign, how) = match state.person(*user).and_then(|person| person.route.as_ref()) {
                 _ if state.model.me() == Some(*user) => ('●', "you".to_owned()),
+                _ if let Some(&(_, seen)) = group.away.iter().find(|(away, _)| away == user) => {
+                    ('○', state.since(seen))
+                }
                 _ if group.absent.contains(user) => ('○', "away".to_owned()),
                 Some(Route::Lost(_)) => ('○', "silent".to_owned()),
                 Some(&Route::Via(relay)) => ('●', format!("via {}", state.name(relay))),
@@ -308,8 +313,13 @@ impl App {
         };
         let mut here = group.members.clone();
         here.sort_unstable();
+        let away: BTreeSet<UserName> =
+            group.away.iter().map(|(user, _)| *user).chain(group.absent.iter().copied()).collect();
         let mut rows = vec![(Line::raw(" Here").dim(), None)];
-        for user in here.iter().chain(&group.absent) {
+        for user in here.iter().chain(&away) {
+            if away.first() == Some(user) && !group.away.is_empty() {
+                rows.extend([(Line::default(), None), (Line::raw(" Away since").dim(), None)]);
+            }
             rows.push(row(user));
             if let Some(host) = state.person(*user).and_then(|it| it.host) {
                 let words = format!("   visitor of {}", state.name(host));

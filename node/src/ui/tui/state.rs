@@ -79,6 +79,12 @@ impl State {
         let time = i64::try_from(at).ok().and_then(|micros| Timestamp::from_microsecond(micros).ok());
         time.unwrap_or_default().to_zoned(self.zone.clone())
     }
+
+    /// Returns the time of day, or the date if that was not today.
+    pub(super) fn since(&self, at: u64) -> String {
+        let then = self.local(at);
+        then.strftime(if then.date() == self.local(self.now).date() { "%H:%M" } else { "%-d %b" }).to_string()
+    }
 }
 
 /// Formats a number of unread messages.

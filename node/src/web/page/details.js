@@ -35,10 +35,13 @@ export function showDetails(chat) {
 function aboutGroup(chat) {
   const group = groupOf(chat);
   if (!group?.members.length) return [];
+  const away = [...new Set([...group.away.map(([user]) => user), ...group.absent])].filter((user) => !group.members.includes(user)).sort();
   return [
     field('Title', { value: group.title ?? '', placeholder: chat.slice(1) }, (title) => command(`!topic ${title}`, chat)),
     heading(`${group.members.length} of 10 members · ${group.is_secret ? 'by invitation' : 'open to all'} · ${group.order} order`),
-    ...[...new Set([...group.members, ...group.absent])].sort().map((user) => member(chat, user)),
+    ...[...group.members].sort().map((user) => member(chat, user)),
+    away.length > 0 && heading('Away'),
+    ...away.map((user) => member(chat, user)),
     !me.host && group.members.some(visitorMark) && paragraph(READERS_THROUGH_VISITORS, 'soft'),
     !me.host && action('Invite', () => invite(chat)),
   ];
@@ -55,7 +58,16 @@ function member(chat, user) {
     make('span', { class: 'lines' }, make('bdi', {}, nameOf(user)), make('small', {}, about)),
     make('small', { class: 'reach' }),
   );
-  return [`member ${about} ${nameOf(user)}`, create, (element) => $('.reach', element).replaceChildren(reach(personOf(user), true))];
+  return [`member ${about} ${nameOf(user)}`, create, (element) => $('.reach', element).replaceChildren(absence(chat, user) ?? reach(personOf(user), true))];
+}
+
+/** @type {(chat: string, user: string) => string | undefined} */
+function absence(chat, user) {
+  const [, seen] = groupOf(chat)?.away.find(([away]) => away === user) ?? [];
+  if (seen === undefined) return undefined;
+  const then = new Date(seen / 1000);
+  const isToday = then.toDateString() === new Date().toDateString();
+  return `away since ${then.toLocaleString(undefined, isToday ? { timeStyle: 'short' } : { dateStyle: 'medium' })}`;
 }
 
 /**
@@ -89,7 +101,7 @@ function remove(chat, user) {
   return ask(`!remove ${user} ${chat}`).catch((error) => {
     if (error.code !== 'not_secret') return notice(error);
     const why = groupOf(chat)?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
-    const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all who are here get an invitation, except ${named(user)}.`;
+    const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
     confirmFirst({ title: `Make ${chat} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
   });
 }

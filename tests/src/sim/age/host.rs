@@ -14,6 +14,7 @@ use decury_node::ui::input::parse;
 use decury_node::ui::line_reader::InputText;
 
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
+use crate::sim::household::WITHOUT_SYNC;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
 use crate::sim::screens::{Ledger, Screens};
@@ -56,7 +57,8 @@ impl AgeingHost {
         let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
         let screens = Screens::new(&config, ledger);
         let mut session = Session::new(config, disk.restart(), boot.now);
-        session.limit_capabilities(boot.capabilities);
+        // Sync would hide a fault in catching up.
+        session.limit_capabilities(boot.capabilities.shared_with(WITHOUT_SYNC));
         // Without a time of day, a node has no card, and is not told who has its messages.
         session.set_epoch(boot.now, 1_800_000_000_000_000);
         session.set_bounds(setup.bounds, PRIVATE_SENDERS);

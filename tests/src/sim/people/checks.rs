@@ -223,7 +223,9 @@ impl<'a> End<'a> {
                     .push(excuse.ok_or_else(|| ("history stays", format!("{host} lacks {message:?}")))?);
                 continue;
             };
-            require(kept.contains(&id), "history stays", || format!("{host} no longer passes on {id}"))?;
+            require(kept.contains(&id) || user.backfilled.contains(&id), "history stays", || {
+                format!("{host} no longer passes on {id}")
+            })?;
             if copy.written_at.is_none() && self.journal.before_card.contains(&id) {
                 self.reached.push("excused: no time, because the sender's card was lost");
                 continue;

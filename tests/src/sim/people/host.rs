@@ -12,6 +12,7 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, StoredMessage};
 use decury::machine::{Machine, Wakeup};
+use decury_node::model::times::Times;
 use decury_node::model::{
     Chat, HostName, InputLine, JournalRecord, Notice, PeopleNotice, SessionEvent, StoreReply, StoreTask,
 };
@@ -187,11 +188,14 @@ impl PersonHost {
         let tasks = std::mem::take(&mut self.writing);
         self.screens.note_commit(&tasks);
         for task in &tasks {
-            if let StoreTask::Append(record) = task
-                && let Some(key) = record.message()
-                && !self.journal.borrow().users[&self.host].copies.contains_key(&key)
-            {
-                self.note_record(record.clone(), context);
+            let StoreTask::Append(record) = task else { continue };
+            for (chat, copy) in self.copies_in(record.clone()) {
+                if !self.journal.borrow().users[&self.host].copies.contains_key(&(chat, copy.message.id)) {
+                    if let JournalRecord::Backfill(_) = record {
+                        self.journal.borrow_mut().user(self.host).backfilled.insert(copy.message.id);
+                    }
+                    self.note_copy(chat, copy, context);
+                }
             }
         }
         // A disk that is shared would be copied.
@@ -208,19 +212,33 @@ impl PersonHost {
         true
     }
 
-    fn note_record(&mut self, record: JournalRecord, context: &mut HostContext<'_>) {
-        let private =
-            |user, id, from, text| (Chat::User(user), StoredMessage::direct(id, from, text), None, false);
-        let (chat, message, written_at, is_caught_up) = match record {
-            JournalRecord::Delivered { group, message, written_at, caught_up, .. } => {
-                (Chat::Group(group), *message, written_at, caught_up)
+    fn copies_in(&self, record: JournalRecord) -> Vec<(Chat, StoredCopy)> {
+        let private = |user, id, from, text| {
+            let message = StoredMessage::direct(id, from, text);
+            vec![(Chat::User(user), StoredCopy { message, written_at: None, is_caught_up: false })]
+        };
+        match record {
+            JournalRecord::Delivered { group, message, times, caught_up, .. } => {
+                let copy =
+                    StoredCopy { message: *message, written_at: times.written, is_caught_up: caught_up };
+                vec![(Chat::Group(group), copy)]
+            }
+            JournalRecord::Backfill(backfill) => {
+                let chat = backfill.chat;
+                let copy = |(message, times): (_, Times)| {
+                    let written_at = times.written.filter(|_| chat.group().is_some());
+                    (chat, StoredCopy { message, written_at, is_caught_up: true })
+                };
+                backfill.messages.into_iter().map(copy).collect()
             }
             JournalRecord::PrivateSent { to, id, text } => private(to, id, name(self.host), text),
             JournalRecord::PrivateReceived { from, id, text } => private(from, id, from, text),
-            _ => return,
-        };
-        let (mut journal, copy) =
-            (self.journal.borrow_mut(), StoredCopy { message, written_at, is_caught_up });
+            _ => Vec::new(),
+        }
+    }
+
+    fn note_copy(&mut self, chat: Chat, copy: StoredCopy, context: &mut HostContext<'_>) {
+        let mut journal = self.journal.borrow_mut();
         if let Some(trace) = &mut context.history.trace {
             trace.line(context.world_now, format_args!("{} STORES {copy:?}", self.host));
         }
@@ -230,7 +248,7 @@ impl PersonHost {
         }
         let user = journal.user(self.host);
         user.texts.extend(serial(&copy.message.payload));
-        if is_caught_up {
+        if copy.is_caught_up {
             let is_alone = user.view.as_ref().is_some_and(|(_, members)| members.len() == 1);
             journal.count(if is_alone {
                 "messages caught up alone, from the mailbox"
@@ -243,17 +261,29 @@ impl PersonHost {
 
     fn on_event(&mut self, event: SessionEvent) {
         let mut journal = self.journal.borrow_mut();
+        // A newcomer whom no remover has known does not get the next key.
+        let is_promised = journal.removals.iter().any(|it| it.known.contains(&self.setup.newcomer()));
         let user = journal.user(self.host);
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+                let offers = self.session.invitation(self.setup.group);
+                if user.offers.as_ref().zip(offers.as_ref()).is_some_and(|(old, new)| old.key != new.key)
+                    && !is_promised
+                {
+                    self.known.remove(&self.setup.newcomer());
+                }
                 self.ignores_disk = false;
                 self.known.extend(view.names().map(host_of));
                 user.view = Some((view.id, view.names().map(host_of).collect()));
-                user.offers = self.session.invitation(self.setup.group);
+                user.offers = offers;
             }
             SessionEvent::Message { message, text, .. } => {
                 user.texts.extend(serial(&message.payload));
                 user.shown.entry((Chat::Group(message.group), message.id)).or_insert(Revision::of(&text));
+            }
+            SessionEvent::Backfill { chat, message, .. } => {
+                user.texts.extend(serial(message.text.safe().as_bytes()));
+                user.shown.entry((chat, message.id)).or_insert(Revision::of(&message.text));
             }
             SessionEvent::Amended { chat, id, from, change, .. } => {
                 user.shown.entry((chat, id)).or_default().apply(from, &change);
@@ -276,9 +306,6 @@ impl PersonHost {
                     for user in removed.into_iter().flatten() {
                         journal.note_removal(Removal { by: self.host, user, known: self.known.clone() });
                     }
-                } else if !journal.removals.iter().any(|it| it.known.contains(&self.setup.newcomer())) {
-                    // The remover has not promised the newcomer the key, so this node's roster drops it too.
-                    self.known.remove(&self.setup.newcomer());
                 }
             }
             _ => {}

@@ -26,9 +26,9 @@ pub(crate) struct Ledger {
     pub(crate) reached: BTreeMap<&'static str, u64>,
 }
 
-fn copy_in(user: UserName, task: &StoreTask) -> Option<MessageCopy> {
-    let StoreTask::Append(record) = task else { return None };
-    record.message().map(|(chat, id)| (user, chat, id))
+fn copies_in(user: UserName, task: &StoreTask) -> Vec<MessageCopy> {
+    let StoreTask::Append(record) = task else { return Vec::new() };
+    record.messages().into_iter().map(|(chat, id)| (user, chat, id)).collect()
 }
 
 /// Returns the copy that a receiver would have of an author's.
@@ -43,11 +43,11 @@ impl Ledger {
         {
             self.blocks.insert((user, Chat::User(person.name)));
         }
-        self.received.extend(copy_in(user, task));
+        self.received.extend(copies_in(user, task));
     }
 
     pub(super) fn note_commit(&mut self, user: UserName, tasks: &[StoreTask]) {
-        self.durable.extend(tasks.iter().filter_map(|task| copy_in(user, task)));
+        self.durable.extend(tasks.iter().flat_map(|task| copies_in(user, task)));
     }
 
     pub(super) fn note_compared(&mut self, scene: &Scene) {

@@ -72,6 +72,7 @@ impl SessionHost {
             SessionEvent::Refused { .. } => context.record(HostEvent::Ending),
             SessionEvent::Ready { .. }
             | SessionEvent::Talking { .. }
+            | SessionEvent::Backfill { .. }
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }

@@ -179,7 +179,7 @@ impl SessionHost {
                 JournalRecord::Settled { id } => context.record(HostEvent::Settled { id }),
                 _ => {}
             }
-            let Some((chat, id)) = record.message() else { continue };
+            let [(chat, id)] = record.messages()[..] else { continue };
             // A forger can give two messages one number.
             let is_excused = context.history.is_excused();
             if (!in_batch.insert((chat, id)) || self.disk.has(chat, id)) && !is_excused {

@@ -241,6 +241,11 @@ fn a_visitor_is_shown_with_the_host() {
     stage.settle();
     stage.shows("│   visitor of bob");
     stage.shows("· 1 visitor");
-    stage.hears(SessionEvent::Members { re: Some(99), group: "camp".parse().unwrap(), members });
+    stage.hears(SessionEvent::Members {
+        re: Some(99),
+        group: "camp".parse().unwrap(),
+        members,
+        away: vec![],
+    });
     stage.shows("cleo, visitor of bob");
 }

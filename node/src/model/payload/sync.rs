@@ -1,0 +1,283 @@
+//! The private messages with which a node fetches what another one has stored (`docs/sync.md`).
+
+use bytes::Bytes;
+use decury::base::id::{GroupId, MemberId, MessageId, UserName, ViewId};
+use decury::base::limits::{MEMBERS_MAX, PAYLOAD_MAX};
+use decury::base::list::List;
+use decury::identity::{Author, AuthorProof, MessageHash, UserKey};
+use serde::{Deserialize, Serialize};
+
+use crate::model::roster::{ROSTER_ENTRIES, RosterEntry};
+use crate::model::times;
+
+/// The kind of a private message that belongs to sync.
+const SYNC: u8 = 4;
+
+/// The number of parts in an answer, and the most messages that a query may want in each.
+pub const PARTS_MAX: usize = 64;
+pub(crate) const PART_SIZE_MAX: u32 = 4_096;
+/// The number of messages in a list.
+pub const LISTED_MAX: usize = 4_096;
+/// The number of messages that one query asks for.
+pub const ASKED_MAX: usize = 1_024;
+/// The most bytes of messages after which an answer begins no further run.
+pub(crate) const PAGE_BYTES: u32 = 128 << 10;
+/// The number of messages under one signature that travel together, and their bytes.
+pub const RUN_MAX: usize = 2_048;
+pub(crate) const RUN_BYTES: usize = 256 << 10;
+/// The bytes of an encoded answer, and of each piece in which it travels.
+pub const ANSWER_BYTES: usize = 512 << 10;
+pub(crate) const PIECE_BYTES: usize = 16 << 10;
+
+/// A conversation as both nodes name it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Scope {
+    /// A group, in a view that both nodes are in.
+    Group(GroupId, ViewId),
+    /// The private messages between the two users.
+    Private,
+}
+
+/// A private message of sync.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SyncNote {
+    /// A query, with the number that the pieces of its answer repeat.
+    Ask(u32, Scope, Query),
+    /// The next bytes of an encoded [`Answer`], and whether they are the last.
+    Piece(u32, Bytes, bool),
+    /// The sender has more to give, from this sort time on.
+    Changed(Scope, u64),
+    /// The sender's user leaves this group for good.
+    Leaving(GroupId),
+}
+
+/// The sort times from `from` up to, but without, `to`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Span {
+    pub(crate) from: u64,
+    pub(crate) to: u64,
+}
+
+impl Span {
+    pub(crate) fn is_empty(self) -> bool {
+        self.from >= self.to
+    }
+
+    pub(crate) fn contains(self, time: u64) -> bool {
+        (self.from..self.to).contains(&time)
+    }
+}
+
+/// What a node wants to know.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Query {
+    /// The group's roster.
+    Roster,
+    /// The hashes of a span's parts.
+    Parts {
+        /// The span.
+        span: Span,
+        /// The number of messages in a part.
+        size: u32,
+    },
+    /// The latest messages of a span, without their contents.
+    List {
+        /// The span.
+        span: Span,
+        /// Their number.
+        limit: u32,
+    },
+    /// Whole messages.
+    Messages {
+        /// Their ids, in rising order.
+        ids: List<MessageId, ASKED_MAX>,
+        /// The size that the answer should have.
+        bytes: u32,
+        /// What is wanted of them.
+        wish: Wish,
+    },
+}
+
+/// What a node wants of the messages that it names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Wish {
+    /// It lacks them.
+    Copies,
+    /// It has unproven copies.
+    Proofs,
+    /// It has them although they are below its floor, and wants to erase those that are withdrawn.
+    Withdrawals,
+}
+
+/// The answer to a [`Query`]. Parts and lists begin with the latest messages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Answer {
+    /// The source cannot answer now.
+    Later,
+    /// The source has nothing for the asker.
+    Nothing,
+    /// A roster.
+    Roster {
+        /// The other users.
+        entries: List<(UserKey, RosterEntry), ROSTER_ENTRIES>,
+        /// Whether the source's user will not return after this run.
+        is_guest: bool,
+    },
+    /// Adjacent parts.
+    Parts {
+        /// The parts.
+        parts: List<Part, PARTS_MAX>,
+        /// Whether the span has earlier messages.
+        has_more: bool,
+    },
+    /// A list.
+    List {
+        /// The messages.
+        listed: List<Listed, LISTED_MAX>,
+        /// Whether the span has earlier ones.
+        has_more: bool,
+    },
+    /// Whole messages.
+    Messages {
+        /// The number of ids that are answered, counted from the first.
+        done: u32,
+        /// Those that the source gives, with the others under their signatures.
+        runs: List<Run, ASKED_MAX>,
+    },
+}
+
+/// The messages from a sort time up to the next part.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    pub(crate) from: u64,
+    pub(crate) count: u32,
+    pub(crate) hash: [u8; 16],
+}
+
+/// A message without its content.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listed {
+    /// Its id.
+    pub id: MessageId,
+    /// Its sort time.
+    pub sort_time: u64,
+    /// Its time of writing.
+    pub written: Option<u64>,
+}
+
+impl Listed {
+    /// Returns the times that this copy gets from another store's, if they are others.
+    ///
+    /// No member can move a message before its time of writing, or else before that member's own floor.
+    pub(crate) fn moved_by(self, theirs: Listed, floor: u64) -> Option<Listed> {
+        let written = self.written.or(theirs.written.filter(|written| *written >= floor));
+        let offered = times::believed(theirs.sort_time, written.or(Some(floor)));
+        // A time that was only guessed may have been too low.
+        let sort_time = if written == self.written { offered.min(self.sort_time) } else { offered };
+        Some(Listed { id: self.id, sort_time, written }).filter(|moved| *moved != self)
+    }
+}
+
+/// Successive messages of one sender.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Run {
+    pub(crate) sender: MemberId,
+    /// The count of the first one.
+    pub(crate) first: u64,
+    pub(crate) name: UserName,
+    /// The key by which the source knows that name, unless the proof has it.
+    pub(crate) key: Option<UserKey>,
+    /// The signature under the last one.
+    pub(crate) proof: Option<AuthorProof>,
+    pub(crate) rows: List<RunRow, RUN_MAX>,
+}
+
+/// A message in a [`Run`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunRow {
+    pub(crate) sort_time: u64,
+    pub(crate) written: Option<u64>,
+    pub(crate) clock: List<(UserName, u64), MEMBERS_MAX>,
+    pub(crate) payload: Bytes,
+}
+
+impl RunRow {
+    /// Returns an upper bound of the encoded size.
+    #[cfg(feature = "io")]
+    pub(crate) fn weight(&self) -> usize {
+        25 + self.payload.len() + self.clock.iter().map(|(name, _)| 11 + name.as_str().len()).sum::<usize>()
+    }
+}
+
+impl Run {
+    #[cfg(feature = "io")]
+    pub(crate) fn new(sender: MemberId, first: u64, name: UserName) -> Run {
+        Run { sender, first, name, key: None, proof: None, rows: List::new() }
+    }
+
+    /// Returns an upper bound of the encoded size.
+    #[cfg(feature = "io")]
+    pub(crate) fn weight(&self) -> usize {
+        130 + self.name.as_str().len() + self.rows.iter().map(RunRow::weight).sum::<usize>()
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = MessageId> + use<> {
+        let sender = self.sender;
+        (self.first..=u64::MAX).take(self.rows.len()).map(move |count| MessageId { sender, count })
+    }
+
+    /// Returns the author's key, as far as the source says.
+    pub(crate) fn author(&self) -> Option<UserKey> {
+        self.proof.map(|proof| proof.author).or(self.key)
+    }
+
+    /// Whether the proof is for exactly these messages, in a group with one of these ids.
+    pub(crate) fn is_signed(&self, lineage: &[GroupId]) -> bool {
+        let Some(proof) = self.proof.filter(|proof| usize::from(proof.messages) == self.rows.len()) else {
+            return false;
+        };
+        lineage.iter().any(|&group| {
+            let mut hash =
+                MessageHash::new(&Author { group, member: self.sender, name: self.name }, self.first);
+            for row in &self.rows {
+                hash.add(&row.payload);
+            }
+            hash.is_signed(&proof)
+        })
+    }
+}
+
+impl SyncNote {
+    /// Encodes the note as a private message.
+    pub fn encode(&self) -> Bytes {
+        // Encoding into memory cannot fail.
+        postcard::to_extend(self, vec![SYNC]).unwrap_or_default().into()
+    }
+
+    /// Decodes a private message, if it is a valid note of sync.
+    pub fn decode(payload: &[u8]) -> Option<SyncNote> {
+        postcard::from_bytes(payload.strip_prefix(&[SYNC])?).ok()
+    }
+}
+
+impl Answer {
+    /// Encodes the answer.
+    pub fn encode(&self) -> Bytes {
+        // Encoding into memory cannot fail.
+        postcard::to_stdvec(self).unwrap_or_default().into()
+    }
+
+    /// Decodes the pieces of an answer.
+    pub fn decode(bytes: &[u8]) -> Option<Answer> {
+        let answer = postcard::from_bytes(bytes).ok()?;
+        if let Answer::Messages { runs, .. } = &answer {
+            let mut rows = runs.iter().flat_map(|run| &run.rows);
+            if runs.iter().any(|run| run.first == 0)
+                || rows.any(|row| !(1..=PAYLOAD_MAX).contains(&row.payload.len()))
+            {
+                return None;
+            }
+        }
+        Some(answer)
+    }
+}

@@ -1,0 +1,257 @@
+//! The other users of each group: who is expected back, and from where on each may read (`docs/sync.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use decury::base::id::{GroupName, UserName, ViewId};
+use decury::base::time::Instant;
+use decury::endpoint::ViewInfo;
+use decury::identity::{GroupKey, UserKey};
+use decury::order::Order;
+
+use super::Core;
+use crate::model::journal_record::StoredGroup;
+use crate::model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
+use crate::model::{JournalRecord, Restored};
+
+/// The absence in microseconds after which a user of an open group is no longer expected back: 90 days.
+const EXPECTED_FOR: u64 = 90 * 24 * 3_600 * 1_000_000;
+/// The interval at which the store learns who is still here, in case this node crashes.
+const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
+
+/// The rosters of the groups that this node is in, or returns to.
+#[derive(Clone, Debug)]
+pub(crate) struct Rosters(BTreeMap<GroupName, GroupRoster>);
+
+#[derive(Clone, Debug)]
+struct GroupRoster {
+    /// Another order or key means another group of this name.
+    order: Order,
+    key: Option<GroupKey>,
+    entries: Roster,
+    view: Option<CurrentView>,
+}
+
+#[derive(Clone, Debug)]
+struct CurrentView {
+    id: ViewId,
+    users: BTreeSet<UserKey>,
+    /// The time of day at which it began, until its users have their floors.
+    began: Option<u64>,
+    seen_at: Instant,
+}
+
+impl Rosters {
+    pub(super) fn new(restored: &mut Restored) -> Rosters {
+        let mut groups = BTreeMap::new();
+        for &StoredGroup { group, order, key } in &restored.groups {
+            let entries = restored.rosters.remove(&group).unwrap_or_default();
+            groups.insert(group, GroupRoster { order, key, entries, view: None });
+        }
+        Rosters(groups)
+    }
+
+    /// Begins and ends rosters as the store does.
+    pub(super) fn handle_record(&mut self, record: &JournalRecord) {
+        match *record {
+            JournalRecord::Joined { group, order, key }
+                if self.0.get(&group).is_none_or(|known| (known.order, known.key) != (order, key)) =>
+            {
+                self.0.insert(group, GroupRoster { order, key, entries: Roster::new(), view: None });
+            }
+            JournalRecord::Rekeyed { group, key } => {
+                self.0.entry(group).and_modify(|known| known.key = Some(key));
+            }
+            JournalRecord::Left { group } => _ = self.0.remove(&group),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn entries(&self, group: GroupName) -> impl Iterator<Item = (UserKey, RosterEntry)> {
+        self.0.get(&group).into_iter().flat_map(|known| &known.entries).map(|(key, entry)| (*key, *entry))
+    }
+
+    pub(crate) fn get(&self, group: GroupName, key: UserKey) -> Option<RosterEntry> {
+        self.0.get(&group)?.entries.get(&key).copied()
+    }
+
+    /// Returns the last view, once this node has caught up in it and its users have their floors.
+    pub(crate) fn settled_view(&self, group: GroupName) -> Option<ViewId> {
+        self.view(group).filter(|view| view.began.is_none()).map(|view| view.id)
+    }
+
+    fn view(&self, group: GroupName) -> Option<&CurrentView> {
+        self.0.get(&group)?.view.as_ref()
+    }
+
+    fn is_here(&self, group: GroupName, key: UserKey) -> bool {
+        self.view(group).is_some_and(|view| view.users.contains(&key))
+    }
+}
+
+impl Core {
+    fn set_entry(&mut self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) {
+        let Some(known) = self.rosters.0.get_mut(&group) else { return };
+        let before = match entry {
+            Some(entry) => known.entries.insert(key, entry),
+            None => known.entries.remove(&key),
+        };
+        if before != entry {
+            self.append(JournalRecord::Roster { group, key, entry });
+        }
+    }
+
+    fn change_entry(&mut self, group: GroupName, key: UserKey, change: impl FnOnce(&mut RosterEntry)) {
+        if let Some(mut entry) = self.rosters.get(group, key) {
+            change(&mut entry);
+            self.set_entry(group, key, Some(entry));
+        }
+    }
+
+    /// Begins a group's next view, or notes that this node is in none.
+    pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
+        let (today, me) = (self.time_of_day(now), self.me);
+        let members = view.iter().flat_map(|view| &view.members);
+        let others: BTreeMap<UserKey, UserName> =
+            members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member.name))).collect();
+        let Some(known) = self.rosters.0.get_mut(&group) else { return };
+        let users: BTreeSet<UserKey> = others.keys().copied().collect();
+        let (before, seen_at) =
+            known.view.take().map_or((BTreeSet::new(), now), |view| (view.users, view.seen_at));
+        known.view =
+            view.map(|view| CurrentView { id: view.id, users: users.clone(), began: Some(today), seen_at });
+        for &key in before.symmetric_difference(&users) {
+            self.change_entry(group, key, |entry| entry.seen = today);
+        }
+        for (key, name) in others {
+            // Only a program that syncs says when its user leaves for good.
+            let new = RosterEntry { name: name.unmarked(), floor: None, seen: today, has_left: true };
+            let entry = RosterEntry { name: new.name, ..self.rosters.get(group, key).unwrap_or(new) };
+            self.set_entry(group, key, Some(entry));
+        }
+        while self.rosters.entries(group).count() > ROSTER_ENTRIES {
+            let rank =
+                |(key, entry): &(UserKey, RosterEntry)| (users.contains(key), !entry.has_left, entry.seen);
+            let Some((key, _)) = self.rosters.entries(group).min_by_key(rank) else { break };
+            self.set_entry(group, key, None);
+        }
+    }
+
+    /// Gives floors to the users of the views in which this node has caught up, and notes from time to time who is here.
+    pub(crate) fn settle_rosters(&mut self, now: Instant) {
+        let is_due = |group: GroupName, view: &CurrentView| {
+            (view.began.is_some() || now.since(view.seen_at) >= SEEN_EVERY)
+                && self.endpoint.is_caught_up(group)
+        };
+        let due = self
+            .rosters
+            .0
+            .iter()
+            .filter(|(group, known)| known.view.as_ref().is_some_and(|view| is_due(**group, view)));
+        for group in due.map(|(group, _)| *group).collect::<Vec<_>>() {
+            self.settle_roster(now, group);
+        }
+    }
+
+    fn settle_roster(&mut self, now: Instant, group: GroupName) {
+        let (today, above_past) = (self.time_of_day(now), self.sort_times.above_past(group));
+        let Some(view) = self.rosters.0.get_mut(&group).and_then(|known| known.view.as_mut()) else { return };
+        // The clock covers the messages that this node lacks so far. The store covers a clock that is behind.
+        let floor = view.began.take().map(|began| began.max(above_past));
+        let is_stale = now.since(view.seen_at) >= SEEN_EVERY;
+        if is_stale {
+            view.seen_at = now;
+        }
+        for key in view.users.clone() {
+            self.change_entry(group, key, |entry| {
+                entry.floor = lowest(entry.floor, floor);
+                if is_stale {
+                    entry.seen = today;
+                }
+            });
+        }
+    }
+
+    /// Takes in the roster of a member. Returns the users whose floors are lower now, each with the new one.
+    ///
+    /// The member could hand over all that it may read itself, so it can lower floors down to its own.
+    pub(crate) fn merge_roster(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        member: UserKey,
+        theirs: &[(UserKey, RosterEntry)],
+    ) -> Vec<(UserKey, u64)> {
+        let (today, mut lowered) = (self.time_of_day(now), Vec::new());
+        let Some(limit) = self.rosters.get(group, member).and_then(|entry| entry.floor) else {
+            return lowered;
+        };
+        for &(key, told) in theirs {
+            let known = self.rosters.get(group, key);
+            if key == self.me
+                || key == member
+                || (known.is_none() && self.rosters.entries(group).count() >= ROSTER_ENTRIES)
+            {
+                continue;
+            }
+            let mut entry = known.unwrap_or(RosterEntry {
+                name: told.name.unmarked(),
+                floor: None,
+                seen: 0,
+                has_left: true,
+            });
+            if !self.rosters.is_here(group, key) && told.seen > entry.seen {
+                entry.seen = told.seen.min(today).max(entry.seen);
+                entry.has_left = told.has_left;
+            }
+            let floor = lowest(entry.floor, told.floor.map(|floor| floor.max(limit)));
+            if floor != entry.floor {
+                entry.floor = floor;
+                lowered.extend(floor.map(|floor| (key, floor)));
+            }
+            self.set_entry(group, key, Some(entry));
+        }
+        lowered
+    }
+
+    /// Notes whether a user will be back after the present stay.
+    pub(crate) fn expect_back(&mut self, group: GroupName, key: UserKey, is_expected: bool) {
+        self.change_entry(group, key, |entry| entry.has_left = !is_expected);
+    }
+
+    /// Ends the entries of all other users. One who is invited again is a newcomer.
+    pub(crate) fn limit_roster(&mut self, group: GroupName, entitled: &BTreeSet<UserKey>) {
+        let keys: Vec<UserKey> = self.rosters.entries(group).map(|(key, _)| key).collect();
+        for key in keys.into_iter().filter(|key| !entitled.contains(key)) {
+            self.set_entry(group, key, None);
+        }
+    }
+
+    /// Whether the user with this name is expected back.
+    pub(crate) fn is_expected(&self, group: GroupName, user: UserName) -> bool {
+        self.rosters
+            .entries(group)
+            .any(|(key, entry)| !entry.has_left && self.name_of(entry.name, key) == user)
+    }
+
+    /// Returns the members who are not here, by name.
+    pub(crate) fn away(&self, now: Instant, group: GroupName) -> Vec<AwayMember> {
+        let today = self.time_of_day(now);
+        let oldest = if self.secrets.contains(group) { 0 } else { today.saturating_sub(EXPECTED_FOR) };
+        let mut away = Vec::new();
+        for (key, entry) in self.rosters.entries(group) {
+            if !entry.has_left && entry.seen >= oldest && !self.rosters.is_here(group, key) {
+                away.push(AwayMember {
+                    name: self.name_of(entry.name, key),
+                    last_seen: entry.seen.min(today),
+                });
+            }
+        }
+        away.sort_by_key(|member| member.name);
+        away
+    }
+}
+
+fn lowest(one: Option<u64>, other: Option<u64>) -> Option<u64> {
+    one.into_iter().chain(other).min()
+}

@@ -1,0 +1,119 @@
+//! Works out the sort times of messages as they are delivered (`model/times.rs`).
+
+use std::collections::{BTreeMap, VecDeque};
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::limits::UNDELIVERED_MAX;
+use decury::endpoint::Message;
+
+use crate::model::{Chat, times};
+
+/// The number of each member's latest messages whose times are kept. An earlier cause counts as the first of them.
+const KEPT: usize = UNDELIVERED_MAX;
+
+/// The sort times that the next messages must exceed.
+#[derive(Clone, Debug)]
+pub(crate) struct SortTimes {
+    chats: BTreeMap<Chat, ChatTimes>,
+    /// The conversations in which other nodes may have found lower times, and from which time on.
+    unsure: BTreeMap<Chat, u64>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct ChatTimes {
+    highest: u64,
+    /// The highest one among the messages that do not belong to the current view. Any of them can be a cause.
+    past: u64,
+    members: BTreeMap<UserName, MemberTimes>,
+}
+
+/// A member's messages in the current view.
+#[derive(Clone, Debug, Default)]
+struct MemberTimes {
+    count: u64,
+    latest: VecDeque<u64>,
+}
+
+impl ChatTimes {
+    /// Returns the highest time among the messages that must be read before this one.
+    fn latest_cause(&self, message: &Message) -> u64 {
+        // A position follows all earlier ones, and in `fifo` nothing says what the author had read.
+        if message.position.is_some() || message.clock.is_empty() {
+            return self.highest;
+        }
+        let of_member = |(name, count): (UserName, u64)| {
+            let member = self.members.get(&name).filter(|_| count > 0)?;
+            let later = usize::try_from(member.count.saturating_sub(count)).unwrap_or(usize::MAX);
+            member.latest.iter().nth_back(later).or(member.latest.front()).copied()
+        };
+        message.clock.iter().filter_map(of_member).fold(self.past, u64::max)
+    }
+}
+
+impl SortTimes {
+    pub(super) fn new(highest: &BTreeMap<Chat, u64>) -> SortTimes {
+        let times = |highest| ChatTimes { highest, past: highest, members: BTreeMap::new() };
+        let chats = highest.iter().map(|(&chat, &highest)| (chat, times(highest))).collect();
+        SortTimes { chats, unsure: BTreeMap::new() }
+    }
+
+    pub(crate) fn has_messages(&self, chat: Chat) -> bool {
+        self.chats.get(&chat).is_some_and(|times| times.highest > 0)
+    }
+
+    pub(crate) fn begin_view(&mut self, group: GroupName) {
+        let times = self.chats.entry(Chat::Group(group)).or_default();
+        times.past = times.highest;
+        times.members.clear();
+    }
+
+    /// Returns the lowest time above all messages from before a group's current view.
+    pub(crate) fn above_past(&self, group: GroupName) -> u64 {
+        self.chats.get(&Chat::Group(group)).map_or(0, |times| times.past).saturating_add(1)
+    }
+
+    /// Returns the time of a message in the current view. `today` stands in for an unknown time of writing.
+    pub(super) fn of_live(&mut self, message: &Message, written: Option<u64>, today: u64) -> u64 {
+        let chat = Chat::Group(message.group);
+        let times = self.chats.entry(chat).or_default();
+        let time = times::after(times.latest_cause(message), written.unwrap_or(today));
+        times.highest = times.highest.max(time);
+        let member = times.members.entry(message.from).or_default();
+        member.count += 1;
+        if member.latest.len() == KEPT {
+            member.latest.pop_front();
+        }
+        member.latest.push_back(time);
+        self.note_doubt(chat, written, time);
+        time
+    }
+
+    /// Returns the time of a message that nothing places, so that it follows all others.
+    pub(super) fn of_last(&mut self, chat: Chat, written: Option<u64>, today: u64) -> u64 {
+        let highest = self.chats.get(&chat).map_or(0, |times| times.highest);
+        let time = times::after(highest, written.unwrap_or(today));
+        self.note_past(chat, time);
+        self.note_doubt(chat, written, time);
+        time
+    }
+
+    /// Notes a message that has its time from another node.
+    pub(crate) fn note_past(&mut self, chat: Chat, time: u64) {
+        let times = self.chats.entry(chat).or_default();
+        times.past = times.past.max(time);
+        times.highest = times.highest.max(time);
+    }
+
+    /// No node can find a time below that of writing.
+    fn note_doubt(&mut self, chat: Chat, written: Option<u64>, time: u64) {
+        if written != Some(time) {
+            let from = self.unsure.entry(chat).or_insert(time);
+            *from = written.unwrap_or(0).min(*from);
+        }
+    }
+
+    /// Returns a conversation whose times may differ at other nodes, and the lowest one concerned.
+    pub(crate) fn poll_unsure(&mut self) -> Option<(Chat, u64)> {
+        self.unsure.pop_first()
+    }
+}

@@ -1,0 +1,131 @@
+//! Checks the messages that another store has sent, and passes them to this one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
+
+use crate::model::payload::extra::Extra;
+use crate::model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
+use crate::model::payload::{self, private_codec};
+use crate::model::sync::Backfill;
+use crate::model::times::{self, Times};
+use crate::model::{Amendment, Change, Chat, JournalRecord};
+use crate::session::context::Core;
+
+/// What one answer adds to a conversation.
+#[derive(Clone, Debug)]
+pub(super) struct Page(Backfill);
+
+/// Returns who has written a run, and whether that is proven. The source's word counts for its own messages.
+fn author(
+    core: &Core,
+    chat: Chat,
+    scope: Scope,
+    (source, key): (UserName, UserKey),
+    run: &Run,
+) -> Option<(UserName, bool)> {
+    let is_sources = run.author() == Some(key) && run.name == source.unmarked();
+    let (Chat::Group(group), Scope::Group(id, _)) = (chat, scope) else {
+        return Some(if is_sources { (source, true) } else { (core.config.name, false) });
+    };
+    let members = core.endpoint.view(group)?.members;
+    if members.iter().any(|member| member.id == run.sender && member.key != run.author()) {
+        return None;
+    }
+    let name = run.name.unmarked();
+    let lineage = [&[id], core.secrets.earlier(group)].concat();
+    Some((run.author().map_or(name, |key| core.name_of(name, key)), is_sources || run.is_signed(&lineage)))
+}
+
+/// Returns the message that a row withdraws, if any.
+fn withdrawn_by(chat: Chat, row: &RunRow) -> Option<MessageId> {
+    match payload::hidden(chat, &row.payload)? {
+        Extra::Amendment(Amendment { target, change: Change::Unsend, .. }) => Some(target),
+        _ => None,
+    }
+}
+
+impl Page {
+    pub(super) fn of_moved(chat: Chat, moved: Vec<Listed>) -> Page {
+        Page(Backfill { chat, messages: Vec::new(), moved, hidden: Vec::new() })
+    }
+
+    /// Takes the wanted messages out of these runs, and their ids out of `wanted`. The others only complete signatures.
+    pub(super) fn of_runs(
+        core: &Core,
+        (chat, scope): (Chat, Scope),
+        source: (UserName, UserKey),
+        runs: &[Run],
+        wanted: &mut BTreeSet<MessageId>,
+        wish: Wish,
+    ) -> Page {
+        let mut page = Page::of_moved(chat, Vec::new());
+        let answered = |id, row| if wish == Wish::Withdrawals { withdrawn_by(chat, row) } else { Some(id) };
+        for run in runs {
+            if !run
+                .ids()
+                .zip(&run.rows)
+                .any(|(id, row)| answered(id, row).is_some_and(|id| wanted.contains(&id)))
+            {
+                continue;
+            }
+            let Some((from, is_proven)) = author(core, chat, scope, source, run) else { continue };
+            let last = run.ids().last();
+            for (id, row) in run.ids().zip(&run.rows) {
+                if !answered(id, row).is_some_and(|id| wanted.remove(&id))
+                    || (wish == Wish::Proofs && !is_proven)
+                {
+                    continue;
+                }
+                let message = StoredMessage {
+                    id,
+                    from,
+                    clock: row.clock.iter().copied().collect(),
+                    payload: row.payload.clone(),
+                    // Nothing proves the user's own private messages, but a withdrawn text must not return.
+                    proven: is_proven || (chat.group().is_none() && withdrawn_by(chat, row).is_some()),
+                    proof: run.proof.filter(|_| Some(id) == last).map(Arc::new),
+                };
+                let written =
+                    if let Chat::Group(_) = chat { row.written } else { private_codec::written_at(id) };
+                let sort_time = Some(times::believed(row.sort_time, written));
+                page.0.messages.push((message, Times { written, sort_time }));
+            }
+        }
+        page.0.messages.sort_by_key(|(message, times)| (times.sort_time, message.id));
+        page
+    }
+
+    /// Passes the page to the store, and returns the lowest sort time in it. A group must have no unread event.
+    pub(super) fn store(mut self, core: &mut Core) -> Option<u64> {
+        let chat = self.0.chat;
+        let known = chat.group().map(|group| (group, self.claim(core, group)));
+        let added = self.0.messages.iter().filter_map(|(_, times)| times.sort_time);
+        let times = added.chain(self.0.moved.iter().map(|moved| moved.sort_time));
+        let (lowest, highest) = times.clone().min().zip(times.max())?;
+        core.sort_times.note_past(chat, highest);
+        self.0.hidden = core.people.blocked();
+        core.append(JournalRecord::Backfill(Box::new(self.0)));
+        if let Some((group, last)) = known.filter(|(_, last)| !last.is_empty()) {
+            core.endpoint.learn_history(group, &last);
+            core.append(JournalRecord::Known { group, last });
+        }
+        Some(lowest)
+    }
+
+    /// Returns each sender's last message that the group does not know. It must not deliver these later.
+    fn claim(&mut self, core: &Core, group: GroupName) -> Vec<MessageId> {
+        let is_known = |id| core.endpoint.has_delivered(group, id);
+        // Otherwise the source could take the place of a present member's next message.
+        self.0.messages.retain(|(it, _)| it.proven || core.endpoint.is_past(group, it.id));
+        let mut last = BTreeMap::new();
+        for (message, _) in self.0.messages.iter().filter(|(message, _)| !is_known(message.id)) {
+            let count = last.entry(message.id.sender).or_insert(0);
+            *count = message.id.count.max(*count);
+        }
+        last.into_iter().map(|(sender, count)| MessageId { sender, count }).collect()
+    }
+}

@@ -1,0 +1,355 @@
+//! One pull: narrows down where another store has more than this one, and fetches that, the latest messages first.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use decury::base::id::MessageId;
+use decury::base::time::Instant;
+use decury::endpoint::Correspondent;
+use decury::identity::UserKey;
+
+use super::import::Page;
+use super::{PeerId, scope_of};
+use crate::model::payload::sync::{
+    ANSWER_BYTES, ASKED_MAX, Answer, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
+};
+use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
+use crate::model::{Chat, StoreTask};
+use crate::session::context::Core;
+use crate::session::groups::Groups;
+
+/// The time in which the next piece of an answer must come.
+const PIECE_WITHIN: Duration = Duration::from_secs(30);
+/// The bytes of the first answer, and the fewest.
+const FIRST_BYTES: u32 = 8 << 10;
+const FEWEST_BYTES: u32 = 2 << 10;
+/// The time that an answer should take at most. Private messages wait behind it.
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// The usual bytes of a listed message, and of a whole one.
+const LISTED_BYTES: u32 = 33;
+const MESSAGE_BYTES: u32 = 128;
+/// The number of parts into which a differing one is cut, unless it has so few messages that they are listed.
+const CUT_INTO: u32 = 16;
+const LISTED_FROM: u32 = 64;
+
+/// What a pull has done in one turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Turn {
+    Waited,
+    Worked,
+    /// This node has all that the source could give.
+    Finished,
+    /// It has stopped for a new view, or for other pulls.
+    Interrupted,
+    Failed,
+}
+
+impl Turn {
+    pub(super) fn is_last(self) -> bool {
+        !matches!(self, Turn::Waited | Turn::Worked)
+    }
+}
+
+/// Something that is still to find out.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    Roster,
+    Parts(Span, u32),
+    List(Span),
+    Proofs,
+    /// The user has this floor at the source.
+    Withdrawals(u64),
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    Ready,
+    Asked(Asked),
+    /// The store compares the answer to this query. `rest` is the span's earlier end, which the answer has not covered.
+    Comparing {
+        number: u32,
+        step: Step,
+        rest: Option<Span>,
+    },
+    Failed,
+}
+
+#[derive(Clone, Debug)]
+struct Asked {
+    number: u32,
+    query: Query,
+    at: Instant,
+    /// The pieces so far, and when the next one is overdue.
+    bytes: Vec<u8>,
+    until: Instant,
+}
+
+/// The exchange with one node about one conversation.
+#[derive(Clone, Debug)]
+pub(super) struct Pull {
+    chat: Chat,
+    scope: Scope,
+    source: Correspondent,
+    key: UserKey,
+    from: u64,
+    stage: Stage,
+    /// The next one last.
+    steps: Vec<Step>,
+    /// The messages to ask for, the latest first, and what is wanted of them.
+    wanted: Vec<MessageId>,
+    wish: Wish,
+    /// What waits to be stored, and the number of records up to the page before.
+    page: Option<Page>,
+    recorded: u64,
+    /// The size that answers should have.
+    bytes: u32,
+    /// The number of messages that the source seems to have in addition.
+    expected: u32,
+    /// The lowest sort time at which this store has changed.
+    changed_from: Option<u64>,
+    /// The users whose floors the source has lowered.
+    lowered: Vec<(UserKey, u64)>,
+}
+
+impl Pull {
+    pub(super) fn new(chat: Chat, scope: Scope, source: Correspondent, key: UserKey, from: u64) -> Pull {
+        let parts = Step::Parts(Span { from, to: u64::MAX }, PART_SIZE_MAX);
+        Pull {
+            chat,
+            scope,
+            source,
+            key,
+            from,
+            stage: Stage::Ready,
+            steps: match chat {
+                Chat::Group(_) if from == 0 => vec![Step::Proofs, parts, Step::Roster],
+                _ => vec![parts],
+            },
+            wanted: Vec::new(),
+            wish: Wish::Copies,
+            page: None,
+            recorded: 0,
+            bytes: FIRST_BYTES,
+            expected: 0,
+            changed_from: None,
+            lowered: Vec::new(),
+        }
+    }
+
+    pub(super) fn peer(&self) -> PeerId {
+        (self.chat, self.source.incarnation)
+    }
+
+    pub(super) fn from(&self) -> u64 {
+        self.from
+    }
+
+    pub(super) fn expected(&self) -> u32 {
+        self.expected
+    }
+
+    pub(super) fn changed_from(&self) -> Option<u64> {
+        self.changed_from
+    }
+
+    pub(super) fn take_lowered(&mut self) -> Vec<(UserKey, u64)> {
+        std::mem::take(&mut self.lowered)
+    }
+
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        if let Stage::Asked(asked) = &self.stage { Some(asked.until) } else { None }
+    }
+
+    pub(super) fn fail(&mut self) {
+        self.stage = Stage::Failed;
+    }
+
+    /// Stores a page or asks the next question, whose number follows `number`.
+    ///
+    /// The store writes one page while the source reads the next.
+    pub(super) fn advance(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        number: &mut u32,
+        must_yield: bool,
+    ) -> Turn {
+        let is_stored = core.journal.is_stored(self.recorded);
+        let is_current = scope_of(core, groups, self.chat) == Some(self.scope);
+        match self.stage {
+            Stage::Failed if is_stored => return Turn::Failed,
+            _ if is_stored && !is_current => return Turn::Interrupted,
+            Stage::Ready if is_current => {}
+            _ => return Turn::Waited,
+        }
+        if self.page.is_some() {
+            let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
+            let Some(page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
+            self.changed_from = self.changed_from.into_iter().chain(page.store(core)).min();
+            self.recorded = core.journal.records();
+            return Turn::Worked;
+        }
+        if self.wanted.is_empty() && (self.steps.is_empty() || must_yield) {
+            return match (is_stored, self.steps.is_empty()) {
+                (false, _) => Turn::Waited,
+                (true, true) => Turn::Finished,
+                (true, false) => Turn::Interrupted,
+            };
+        }
+        *number = number.wrapping_add(1);
+        self.ask(core, now, *number);
+        Turn::Worked
+    }
+
+    fn ask(&mut self, core: &mut Core, now: Instant, number: u32) {
+        let query = match self.steps.pop_if(|_| self.wanted.is_empty()) {
+            Some(Step::Roster) => Query::Roster,
+            Some(Step::Parts(span, size)) => Query::Parts { span, size },
+            Some(Step::List(span)) => Query::List { span, limit: self.bytes / LISTED_BYTES },
+            Some(step @ Step::Withdrawals(floor)) => {
+                return self.compare(core, number, step, None, Theirs::Withdrawals { floor });
+            }
+            Some(Step::Proofs) => return self.compare(core, number, Step::Proofs, None, Theirs::Proofs),
+            None => {
+                let count = ASKED_MAX.min((self.bytes / MESSAGE_BYTES) as usize);
+                let ids: BTreeSet<MessageId> = self.wanted.iter().take(count).copied().collect();
+                Query::Messages { ids: ids.into_iter().collect(), bytes: self.bytes, wish: self.wish }
+            }
+        };
+        let note = SyncNote::Ask(number, self.scope, query.clone());
+        self.stage = match core.endpoint.send_private(now, &self.source, note.encode()) {
+            Ok(_) => {
+                Stage::Asked(Asked { number, query, at: now, bytes: Vec::new(), until: now + PIECE_WITHIN })
+            }
+            Err(_) => Stage::Failed,
+        };
+    }
+
+    fn compare(&mut self, core: &mut Core, number: u32, step: Step, rest: Option<Span>, theirs: Theirs) {
+        core.journal.request(StoreTask::Compare(Box::new(Comparison { number, chat: self.chat, theirs })));
+        self.stage = Stage::Comparing { number, step, rest };
+    }
+
+    pub(super) fn handle_piece(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        number: u32,
+        piece: &[u8],
+        is_last: bool,
+    ) {
+        let Stage::Asked(asked) = &mut self.stage else { return };
+        if asked.number != number {
+            return;
+        }
+        if piece.is_empty() || asked.bytes.len() + piece.len() > ANSWER_BYTES {
+            return self.fail();
+        }
+        asked.bytes.extend_from_slice(piece);
+        asked.until = now + PIECE_WITHIN;
+        if !is_last {
+            return;
+        }
+        let Stage::Asked(asked) = std::mem::replace(&mut self.stage, Stage::Ready) else { return };
+        let taken = now.since(asked.at);
+        if taken > ANSWER_WITHIN {
+            self.bytes = FEWEST_BYTES.max(self.bytes / 2);
+        } else if taken < ANSWER_WITHIN / 2 && asked.bytes.len() as u32 > self.bytes / 4 {
+            self.bytes = PAGE_BYTES.min(2 * self.bytes);
+        }
+        let answer = Answer::decode(&asked.bytes);
+        if answer.and_then(|answer| self.handle_answer(core, now, number, asked.query, answer)).is_none() {
+            self.fail();
+        }
+    }
+
+    /// Returns `None` unless the answer fits the query, and brings the pull nearer to its end.
+    fn handle_answer(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        number: u32,
+        query: Query,
+        answer: Answer,
+    ) -> Option<()> {
+        match (query, answer) {
+            (_, Answer::Nothing) => self.wanted.clear(),
+            (Query::Roster, Answer::Roster { entries, is_guest }) => {
+                let group = self.chat.group()?;
+                core.expect_back(group, self.key, !is_guest);
+                let own = entries.iter().find(|(key, _)| *key == core.me);
+                self.steps.extend(own.and_then(|(_, entry)| entry.floor).map(Step::Withdrawals));
+                self.lowered = core.merge_roster(now, group, self.key, &entries);
+            }
+            (Query::Parts { span, size }, Answer::Parts { parts, has_more }) => {
+                let rest = rest(span, parts.iter().map(|part| part.from), has_more)?;
+                let theirs = Theirs::Parts { to: span.to, parts: parts.to_vec() };
+                parts.is_sorted_by(|later, earlier| later.from > earlier.from).then_some(())?;
+                self.compare(core, number, Step::Parts(span, size), rest, theirs);
+            }
+            (Query::List { span, .. }, Answer::List { listed, has_more }) => {
+                let rest = rest(span, listed.iter().map(|listed| listed.sort_time), has_more)?;
+                let entry = self.chat.group().and_then(|group| core.rosters.get(group, self.key));
+                let floor = entry.and_then(|entry| entry.floor).unwrap_or(0);
+                self.compare(
+                    core,
+                    number,
+                    Step::List(span),
+                    rest,
+                    Theirs::List { listed: listed.to_vec(), floor },
+                );
+            }
+            (Query::Messages { ids, .. }, Answer::Messages { done, runs }) => {
+                let done = ids.get(..done as usize).filter(|done| !done.is_empty())?;
+                let mut wanted: BTreeSet<MessageId> = self.wanted.iter().copied().collect();
+                let source = (self.source.name, self.key);
+                let page =
+                    Page::of_runs(core, (self.chat, self.scope), source, &runs, &mut wanted, self.wish);
+                self.wanted.retain(|id| wanted.contains(id) && done.binary_search(id).is_err());
+                self.page = Some(page);
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    pub(super) fn handle_difference(&mut self, number: u32, difference: Option<Difference>) {
+        let Stage::Comparing { number: awaited, step, rest } = self.stage else { return };
+        if awaited != number {
+            return;
+        }
+        let Some(Difference { horizon, parts, wanted, moved }) = difference else { return self.fail() };
+        self.stage = Stage::Ready;
+        self.wanted = wanted;
+        self.wish = match step {
+            Step::Proofs => Wish::Proofs,
+            Step::Withdrawals(_) => Wish::Withdrawals,
+            _ => Wish::Copies,
+        };
+        self.page = (!moved.is_empty()).then(|| Page::of_moved(self.chat, moved));
+        let rest =
+            rest.map(|rest| Span { from: rest.from.max(horizon), ..rest }).filter(|rest| !rest.is_empty());
+        let Step::Parts(_, size) = step else { return self.steps.extend(rest.map(Step::List)) };
+        self.steps.extend(rest.map(|rest| Step::Parts(rest, size)));
+        for DifferingPart { span, theirs, own } in parts.into_iter().rev() {
+            if size == PART_SIZE_MAX {
+                self.expected = self.expected.saturating_add(theirs.saturating_sub(own));
+            }
+            let count = theirs.min(size);
+            let is_cut = count > LISTED_FROM && own > theirs / 2;
+            self.steps.push(if is_cut {
+                Step::Parts(span, count.div_ceil(CUT_INTO))
+            } else {
+                Step::List(span)
+            });
+        }
+    }
+}
+
+/// Returns what an answer with these sort times leaves of a span. Returns `None` if they do not fit it.
+fn rest(span: Span, mut times: impl Iterator<Item = u64> + Clone, has_more: bool) -> Option<Option<Span>> {
+    let lowest = times.clone().min();
+    times.all(|time| span.contains(time)).then_some(())?;
+    if has_more { Some(Some(Span { to: lowest?, ..span })) } else { Some(None) }
+}

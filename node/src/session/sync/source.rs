@@ -1,0 +1,174 @@
+//! Answers the queries of other nodes. Each has one query open, and a new one replaces it.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use decury::base::id::Incarnation;
+use decury::base::time::Instant;
+use decury::endpoint::{Correspondent, SendError};
+
+use super::{chat_of, correspondent_key, scope_of};
+use crate::model::payload::sync::{
+    Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
+};
+use crate::model::sync::Serving;
+use crate::model::{Chat, StoreTask};
+use crate::session::context::Core;
+use crate::session::groups::Groups;
+
+/// The open queries of other nodes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Source {
+    askers: BTreeMap<Incarnation, Asker>,
+}
+
+#[derive(Clone, Debug)]
+struct Asker {
+    node: Correspondent,
+    number: u32,
+    scope: Scope,
+    query: Query,
+    /// Whether the store works for this node, on this query or an earlier one.
+    is_reading: bool,
+    /// The rest of the encoded answer.
+    unsent: Bytes,
+}
+
+impl Asker {
+    /// Returns the conversation and the node's floor in it, or the answer for a node that gets nothing now.
+    fn access(&self, core: &Core, groups: &Groups) -> Result<(Chat, u64), Answer> {
+        let chat = chat_of(groups, self.node.name, self.scope).ok_or(Answer::Later)?;
+        // A text whose withdrawal is not saved would still be in the file.
+        if scope_of(core, groups, chat) != Some(self.scope) || core.journal.is_in_trouble() {
+            return Err(Answer::Later);
+        }
+        let floor = match chat {
+            Chat::User(user) => correspondent_key(core, user, self.node.incarnation).map(|_| 0),
+            Chat::Group(group) => {
+                let mut members = groups.view(core, group).into_iter().flat_map(|view| view.members);
+                let member = members.find(|member| member.id.incarnation == self.node.incarnation);
+                member.and_then(|member| core.rosters.get(group, member.key?)?.floor)
+            }
+        };
+        Ok((chat, floor.ok_or(Answer::Nothing)?))
+    }
+
+    fn begin(&mut self, core: &mut Core, groups: &Groups) {
+        let answer = match (self.access(core, groups), &self.query) {
+            (Err(answer), _) => answer,
+            (Ok((Chat::Group(group), _)), Query::Roster) => Answer::Roster {
+                entries: core.rosters.entries(group).collect(),
+                is_guest: core.config.is_guest,
+            },
+            (Ok((chat, floor)), query) => {
+                let (node, number, query) = (self.node.incarnation, self.number, bounded(query.clone()));
+                self.is_reading = true;
+                return core.journal.request(StoreTask::Serve(Box::new(Serving {
+                    node,
+                    number,
+                    chat,
+                    floor,
+                    query,
+                })));
+            }
+        };
+        self.unsent = answer.encode();
+    }
+
+    /// Returns whether anything is left to do.
+    fn send(&mut self, core: &mut Core, now: Instant) -> bool {
+        while !self.unsent.is_empty() {
+            let piece = self.unsent.slice(..self.unsent.len().min(PIECE_BYTES));
+            let rest = self.unsent.slice(piece.len()..);
+            let note = SyncNote::Piece(self.number, piece, rest.is_empty());
+            match core.endpoint.send_private(now, &self.node, note.encode()) {
+                Ok(_) => self.unsent = rest,
+                Err(error) => return error == SendError::Busy,
+            }
+        }
+        self.is_reading
+    }
+}
+
+fn bounded(mut query: Query) -> Query {
+    match &mut query {
+        Query::Parts { size, .. } => *size = PART_SIZE_MAX.min(*size),
+        Query::Messages { bytes, .. } => *bytes = PAGE_BYTES.min(*bytes),
+        Query::Roster | Query::List { .. } => {}
+    }
+    query
+}
+
+/// Replaces this node's name for an author with the login name and the key.
+fn translate(core: &Core, run: &mut Run) {
+    let key = if run.name == core.config.name { Some(core.me) } else { core.known_users.key(run.name) };
+    run.key = key.filter(|_| run.proof.is_none());
+    run.name = run.name.unmarked();
+}
+
+impl Source {
+    pub(super) fn handle_query(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        node: Correspondent,
+        (number, scope, query): (u32, Scope, Query),
+    ) {
+        let is_reading = self.askers.get(&node.incarnation).is_some_and(|asker| asker.is_reading);
+        let mut asker = Asker { node, number, scope, query, is_reading, unsent: Bytes::new() };
+        if !is_reading {
+            asker.begin(core, groups);
+        }
+        self.askers.insert(asker.node.incarnation, asker);
+        self.send(core, now);
+    }
+
+    pub(super) fn handle_served(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        (node, number): (Incarnation, u32),
+        mut answer: Answer,
+    ) {
+        let Some(asker) = self.askers.get_mut(&node).filter(|asker| asker.is_reading) else { return };
+        asker.is_reading = false;
+        // The store may have read messages of a later view, in which the asker may be removed.
+        match asker.access(core, groups) {
+            _ if asker.number != number => asker.begin(core, groups),
+            Err(refusal) => asker.unsent = refusal.encode(),
+            Ok((chat, _)) => {
+                if let Answer::Messages { runs, .. } = &mut answer {
+                    *runs = std::mem::take(runs)
+                        .into_iter()
+                        .filter_map(|run| past_part(core, chat, run))
+                        .collect();
+                }
+                asker.unsent = answer.encode();
+            }
+        }
+        self.send(core, now);
+    }
+
+    /// Sends as many pieces as the endpoint has room for.
+    pub(super) fn send(&mut self, core: &mut Core, now: Instant) {
+        self.askers.retain(|_, asker| asker.send(core, now));
+    }
+
+    pub(super) fn forget_absent(&mut self, core: &Core) {
+        self.askers.retain(|node, asker| asker.is_reading || core.endpoint.certificate(*node).is_some());
+    }
+}
+
+/// Returns a run as it travels, without the messages of the current view. Multicast brings those.
+fn past_part(core: &Core, chat: Chat, mut run: Run) -> Option<Run> {
+    let past =
+        run.ids().take_while(|id| chat.group().is_none_or(|group| core.endpoint.is_past(group, *id))).count();
+    if past < run.rows.len() {
+        run.rows = run.rows.into_iter().take(past).collect();
+        run.proof = None;
+    }
+    translate(core, &mut run);
+    (past > 0).then_some(run)
+}

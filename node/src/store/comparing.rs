@@ -1,0 +1,145 @@
+//! Compares what another store has answered with this one.
+
+use decury::base::id::MessageId;
+use decury::base::limits::HISTORY_MAX;
+use ring::digest;
+use rusqlite::{Error, OptionalExtension as _, params};
+
+use super::place::{Place, Stretch};
+use super::reading::Talk;
+use super::row::{BY_ID, bytes, id_columns, message_id, number, optional_number, time_column};
+use crate::model::payload;
+use crate::model::payload::sync::{Listed, Part, Span};
+use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
+
+/// The number of latest unproven messages to look at, and how many of them to ask for.
+const UNPROVEN_SEEN: i64 = 1_024;
+const UNPROVEN_ASKED: usize = 64;
+
+/// The hash of the ids and sort times in a part, the latest first. Contents differ once a store has erased a text.
+pub(super) struct PartHash {
+    context: digest::Context,
+    count: u32,
+}
+
+impl Default for PartHash {
+    fn default() -> PartHash {
+        PartHash { context: digest::Context::new(&digest::SHA256), count: 0 }
+    }
+}
+
+impl PartHash {
+    pub(super) fn add(&mut self, id: MessageId, sort_time: u64) {
+        self.context.update(&id.to_bytes());
+        self.context.update(&sort_time.to_le_bytes());
+        self.count = self.count.saturating_add(1);
+    }
+
+    pub(super) fn count(&self) -> u32 {
+        self.count
+    }
+
+    pub(super) fn finish(self, from: u64) -> Part {
+        let hash = self.context.finish().as_ref().first_chunk().copied().unwrap_or_default();
+        Part { from, count: self.count, hash }
+    }
+}
+
+pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result<Difference, Error> {
+    let mut difference = Difference::default();
+    if let Some(talk) = talk {
+        let mut select = talk.db.prepare_cached("SELECT horizon FROM talks WHERE number = ?")?;
+        difference.horizon = select.query_row([talk.number], |row| number(row, 0))?;
+    }
+    match &comparison.theirs {
+        Theirs::Parts { to, parts } => {
+            let mut to = *to;
+            for &part in parts {
+                let span = Span { from: part.from.max(difference.horizon), to };
+                to = part.from;
+                if span.is_empty() {
+                    break;
+                }
+                let own = talk.map(|talk| talk.part(span, part.count)).transpose()?;
+                if own != Some(part) {
+                    difference.parts.push(DifferingPart {
+                        span,
+                        theirs: part.count,
+                        own: own.map_or(0, |own| own.count),
+                    });
+                }
+            }
+        }
+        Theirs::List { listed, floor } => {
+            for &theirs in listed {
+                match talk.map(|talk| talk.listed(theirs.id)).transpose()?.flatten() {
+                    Some(own) => difference.moved.extend(own.moved_by(theirs, *floor)),
+                    None if theirs.sort_time >= difference.horizon => difference.wanted.push(theirs.id),
+                    None => {}
+                }
+            }
+        }
+        Theirs::Proofs => difference.wanted = talk.map(Talk::unproven).transpose()?.unwrap_or_default(),
+        &Theirs::Withdrawals { floor } => {
+            difference.wanted = talk.map(|talk| talk.standing_before(floor)).transpose()?.unwrap_or_default();
+        }
+    }
+    Ok(difference)
+}
+
+impl Talk<'_> {
+    /// Hashes a span. It stops once there are more messages than the other store has.
+    fn part(self, span: Span, theirs: u32) -> Result<Part, Error> {
+        let mut select = self.db.prepare_cached(
+            "SELECT incarnation, joined, count, sort_time FROM messages WHERE number >> 40 = ? AND sort_time >= ? AND sort_time < ?
+             ORDER BY sort_time DESC, incarnation DESC, joined DESC, count DESC",
+        )?;
+        let mut rows = select.query([self.number, time_column(span.from), time_column(span.to)])?;
+        let mut hash = PartHash::default();
+        while hash.count() <= theirs
+            && let Some(row) = rows.next()?
+        {
+            hash.add(message_id(row)?, number(row, 3)?);
+        }
+        Ok(hash.finish(span.from))
+    }
+
+    fn listed(self, id: MessageId) -> Result<Option<Listed>, Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let mut select =
+            self.db.prepare_cached(&format!("SELECT sort_time, written FROM messages WHERE {BY_ID}"))?;
+        let found = select.query_row(params![self.number, incarnation, joined, count], |row| {
+            Ok(Listed { id, sort_time: number(row, 0)?, written: optional_number(row, 1)? })
+        });
+        found.optional()
+    }
+
+    /// Returns the lines that a newcomer may have got from before its floor.
+    fn standing_before(self, floor: u64) -> Result<Vec<MessageId>, Error> {
+        let mut ids = Vec::new();
+        let end = Place::of_line(time_column(floor).saturating_sub(1), 0);
+        self.scan(&Stretch::UpTo(end), &[], |_, _, line| {
+            ids.extend((!line.text.is_withdrawn()).then_some(line.id));
+            ids.len() < HISTORY_MAX
+        })?;
+        Ok(ids)
+    }
+
+    /// Returns the latest messages for which another store may have a proof.
+    fn unproven(self) -> Result<Vec<MessageId>, Error> {
+        let mut select = self.db.prepare_cached(
+            "SELECT incarnation, joined, count, text FROM messages INDEXED BY unproven
+             WHERE proven = 0 AND number >= ? AND number < ? ORDER BY number DESC LIMIT ?",
+        )?;
+        let mut rows = select.query([self.whole().start, self.whole().end, UNPROVEN_SEEN])?;
+        let mut ids = Vec::new();
+        while ids.len() < UNPROVEN_ASKED
+            && let Some(row) = rows.next()?
+        {
+            if !payload::is_erased(self.chat, &bytes(row, 3)?) {
+                ids.push(message_id(row)?);
+            }
+        }
+        Ok(ids)
+    }
+}

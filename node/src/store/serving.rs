@@ -1,0 +1,220 @@
+//! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for the
+//! withdrawals of messages that it names.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::MessageId;
+use decury::base::limits::HISTORY_MAX;
+use decury::base::list::List;
+use decury::endpoint::VectorClock;
+use rusqlite::{Error, OptionalExtension as _, Row, params};
+
+use super::comparing::PartHash;
+use super::reading::Talk;
+use super::row::{
+    COUNT_BITS, author_proof, bytes, id_columns, message_id, number, optional_number, parsed, time_column,
+};
+use crate::model::payload::sync::{Answer, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish};
+use crate::model::rows::{MessageRange, Receipt};
+use crate::model::sync::Serving;
+use crate::model::{Change, Chat};
+
+const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ? AND incarnation = ? AND joined = ?";
+
+pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer, Error> {
+    let Some(talk) = talk else { return Ok(Answer::Nothing) };
+    let source = Source { talk, floor: serving.floor, first_row: talk.first_shared_row()? };
+    match serving.query {
+        Query::Roster => Ok(Answer::Nothing),
+        Query::Parts { span, size } => source.parts(span, size),
+        Query::List { span, limit } => source.list(span, limit),
+        Query::Messages { ref ids, wish: Wish::Withdrawals, .. } => source.withdrawals(ids),
+        Query::Messages { ref ids, bytes, wish } => {
+            source.messages(ids, bytes as usize, wish == Wish::Proofs)
+        }
+    }
+}
+
+impl Talk<'_> {
+    /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.
+    fn first_shared_row(self) -> Result<i64, Error> {
+        let mut select = self.db.prepare_cached("SELECT since FROM talks WHERE number = ?")?;
+        Ok((self.number << COUNT_BITS) + select.query_row([self.number], |row| row.get::<_, i64>(0))?)
+    }
+}
+
+/// A conversation as far as one asker may read it.
+#[derive(Clone, Copy)]
+struct Source<'a> {
+    talk: Talk<'a>,
+    floor: u64,
+    first_row: i64,
+}
+
+impl Source<'_> {
+    /// Passes the messages of a span to `more`, the latest first. Returns false if that has ended early.
+    fn scan(
+        self,
+        span: Span,
+        columns: &str,
+        mut more: impl FnMut(MessageId, u64, &Row<'_>) -> Result<bool, Error>,
+    ) -> Result<bool, Error> {
+        let mut select = self.talk.db.prepare_cached(&format!(
+            "SELECT incarnation, joined, count, sort_time {columns} FROM messages
+             WHERE number >> 40 = ? AND sort_time >= ? AND sort_time < ? AND +number >= ?
+             ORDER BY sort_time DESC, incarnation DESC, joined DESC, count DESC"
+        ))?;
+        let from = time_column(span.from.max(self.floor));
+        let mut rows = select.query([self.talk.number, from, time_column(span.to), self.first_row])?;
+        while let Some(row) = rows.next()? {
+            if !more(message_id(row)?, number(row, 3)?, row)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Cuts a span into parts of this size. Messages with the same time stay together.
+    fn parts(self, span: Span, size: u32) -> Result<Answer, Error> {
+        let mut parts = List::new();
+        let (mut hash, mut from) = (PartHash::default(), span.to);
+        let is_all = self.scan(span, "", |id, time, _| {
+            if hash.count() >= size.max(1) && time < from {
+                let _has_room = parts.try_push(std::mem::take(&mut hash).finish(from));
+            }
+            hash.add(id, time);
+            from = time;
+            Ok(!parts.is_full())
+        })?;
+        if is_all && hash.count() > 0 {
+            let last: Part = hash.finish(span.from.max(self.floor));
+            let _has_room = parts.try_push(last);
+        }
+        Ok(Answer::Parts { parts, has_more: !is_all })
+    }
+
+    /// Lists about this many messages of a span. Those with the same time stay together, unless a list cannot hold them.
+    fn list(self, span: Span, limit: u32) -> Result<Answer, Error> {
+        let mut listed = List::<Listed, _>::new();
+        let is_all = self.scan(span, ", written", |id, sort_time, row| {
+            let is_enough = listed.len() >= limit as usize
+                && listed.last().is_some_and(|last| sort_time < last.sort_time);
+            Ok(!is_enough
+                && listed.try_push(Listed { id, sort_time, written: optional_number(row, 4)? }).is_ok())
+        })?;
+        Ok(Answer::List { listed, has_more: !is_all })
+    }
+
+    /// Returns the first of these messages that fill so many bytes, each with all others under the same signature.
+    fn messages(self, ids: &[MessageId], mut room: usize, only_proven: bool) -> Result<Answer, Error> {
+        let (mut runs, mut done) = (List::new(), 0);
+        let mut sent = BTreeSet::new();
+        // The messages that are known to have no signature that can be checked.
+        let mut unsigned = None::<MessageRange>;
+        for &id in ids {
+            if room == 0 && !runs.is_empty() {
+                break;
+            }
+            done += 1;
+            if sent.contains(&id) || self.is_withheld(id)? {
+                continue;
+            }
+            let mut run = None;
+            if matches!(self.talk.chat, Chat::Group(_)) && !unsigned.is_some_and(|range| range.contains(id)) {
+                let (range, is_signed) = self.signed_range(id)?;
+                run = if is_signed { self.run(range, only_proven)? } else { None };
+                unsigned = run.is_none().then_some(range);
+            }
+            if run.is_none() {
+                run = self.run(MessageRange::of(id), only_proven)?;
+            }
+            let Some(run) = run else { continue };
+            sent.extend(run.ids());
+            room = room.saturating_sub(run.weight());
+            let _has_room = runs.try_push(run);
+        }
+        Ok(Answer::Messages { done, runs })
+    }
+
+    /// Returns the withdrawals of these messages, each alone. Others under its signature may be below the floor.
+    fn withdrawals(self, ids: &[MessageId]) -> Result<Answer, Error> {
+        let mut runs = List::new();
+        let ids = &ids[..ids.len().min(HISTORY_MAX)];
+        for &id in ids {
+            let amendments = self.talk.amendments(id)?;
+            let Some(unsend) = amendments.iter().find(|one| one.amendment.change == Change::Unsend) else {
+                continue;
+            };
+            if let Some(run) = (Source { floor: 0, ..self }).run(MessageRange::of(unsend.id), false)? {
+                let _has_room = runs.try_push(run);
+            }
+        }
+        Ok(Answer::Messages { done: ids.len() as u32, runs })
+    }
+
+    /// Whether a private message is still on its ordinary way, or was given up.
+    fn is_withheld(self, id: MessageId) -> Result<bool, Error> {
+        let Chat::User(user) = self.talk.chat else { return Ok(false) };
+        let (incarnation, joined, count) = id_columns(id);
+        let sql = "SELECT 1 FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
+        let is_on_its_way = self.talk.db.prepare_cached(sql)?.exists(params![incarnation, joined, count])?;
+        Ok(is_on_its_way || self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed))
+    }
+
+    /// Returns the messages that one signature covers with this one. Otherwise returns some for which there is none.
+    fn signed_range(self, id: MessageId) -> Result<(MessageRange, bool), Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let reach = id.count.saturating_add(RUN_MAX as u64);
+        let sql = format!(
+            "SELECT count, proof {OF_SENDER} AND count >= ? AND count < ? AND proof IS NOT NULL ORDER BY count"
+        );
+        let row = params![self.talk.number, incarnation, joined, count, time_column(reach)];
+        let read = |row: &Row<'_>| Ok((number(row, 0)?, author_proof(row, 1)?));
+        let Some((last, Some(proof))) = self.talk.db.prepare_cached(&sql)?.query_row(row, read).optional()?
+        else {
+            return Ok((MessageRange { last: reach, ..MessageRange::of(id) }, false));
+        };
+        let first = (last + 1).saturating_sub(proof.messages.into());
+        if first > id.count {
+            return Ok((MessageRange { last: first - 1, ..MessageRange::of(id) }, false));
+        }
+        Ok((MessageRange { sender: id.sender, first, last }, true))
+    }
+
+    /// Returns the messages of a range, if the asker may read them all and they fit.
+    fn run(self, range: MessageRange, only_proven: bool) -> Result<Option<Run>, Error> {
+        let mut select = self.talk.db.prepare_cached(&format!(
+            "SELECT sender, proof, sort_time, written, clock, text {OF_SENDER} AND count BETWEEN ? AND ?
+             AND +sort_time >= ? AND +number >= ? AND proven >= ? ORDER BY count"
+        ))?;
+        let (incarnation, joined, first) = id_columns(MessageId { sender: range.sender, count: range.first });
+        let (last, floor) = (range.last.cast_signed(), time_column(self.floor));
+        let mut rows = select.query(params![
+            self.talk.number,
+            incarnation,
+            joined,
+            first,
+            last,
+            floor,
+            self.first_row,
+            only_proven
+        ])?;
+        let (mut found, mut weight) = (None::<Run>, 0);
+        while let Some(row) = rows.next()? {
+            let run = match &mut found {
+                Some(run) => run,
+                None => found.insert(Run::new(range.sender, range.first, parsed(row, 0)?)),
+            };
+            run.proof = author_proof(row, 1)?.map(|proof| *proof);
+            let (clock, payload) = (parsed::<VectorClock>(row, 4)?, bytes(row, 5)?);
+            let clock = clock.iter().map(|(name, count)| (name.unmarked(), count)).collect();
+            let next =
+                RunRow { sort_time: number(row, 2)?, written: optional_number(row, 3)?, clock, payload };
+            weight += next.weight();
+            if weight > RUN_BYTES || run.rows.try_push(next).is_err() {
+                return Ok(None);
+            }
+        }
+        Ok(found.filter(|run| run.rows.len() as u64 - 1 == range.last - range.first))
+    }
+}

@@ -1,0 +1,72 @@
+//! Deletes the messages of a full conversation that are read first. So a withdrawal outlasts its message.
+
+use rusqlite::{Error, OptionalExtension as _, params};
+
+use super::place::{PLACE, Place};
+use super::reading::Talk;
+use super::row::{message_id, number};
+
+/// The fixed part of a message's size in bytes. Its text and its clock add to this.
+pub(super) const MESSAGE_COST: u64 = 64;
+
+impl Talk<'_> {
+    /// Makes a conversation of so many bytes fit a limit, and returns its new size. Reads only the rows that it deletes.
+    pub(super) fn trim(self, mut bytes: u64, limit: u64) -> Result<u64, Error> {
+        let sql = format!(
+            "SELECT {PLACE}, length(text) + length(clock) FROM messages WHERE number >> 40 = ? ORDER BY {PLACE}"
+        );
+        let mut oldest = self.db.prepare_cached(&sql)?;
+        let mut rows = oldest.query([self.number])?;
+        let mut last = Place::START;
+        while bytes > limit {
+            let Some(row) = rows.next()? else {
+                bytes = 0;
+                break;
+            };
+            last = Place::of_message(row, 0)?;
+            bytes = bytes.saturating_sub(MESSAGE_COST + number(row, 4)?);
+        }
+        drop(rows);
+        self.delete_up_to(last)?;
+        Ok(bytes)
+    }
+
+    fn delete_up_to(self, last: Place) -> Result<(), Error> {
+        let read = self.read_mark()?;
+        let trimmed = format!("FROM messages WHERE number >> 40 = ?1 AND ({PLACE}) <= (?2, ?3, ?4, ?5)");
+        let receipts = format!(
+            "DELETE FROM receipts WHERE talk = ?1 AND (incarnation, joined, last) IN
+             (SELECT incarnation, joined, count {trimmed})"
+        );
+        for sql in [receipts, format!("DELETE {trimmed}")] {
+            self.db.prepare_cached(&sql)?.execute(last.parameters(self.number))?;
+        }
+        let sql = "DELETE FROM lines WHERE message >> 40 = ? AND sort_time < ?";
+        self.db.prepare_cached(sql)?.execute([self.number, last.sort_time()])?;
+        self.raise_horizon(last.sort_time().saturating_add(1))?;
+        read.map_or(Ok(()), |read| self.keep_read_mark(read))
+    }
+
+    /// Makes sync leave out all messages before this time.
+    pub(super) fn raise_horizon(self, time: i64) -> Result<(), Error> {
+        let sql = "UPDATE talks SET horizon = max(horizon, ?) WHERE number = ?";
+        self.db.prepare_cached(sql)?.execute([time, self.number]).map(drop)
+    }
+
+    /// Returns the row number of the last message that the user has read.
+    pub(super) fn read_mark(self) -> Result<Option<i64>, Error> {
+        let mut select = self.db.prepare_cached("SELECT read FROM talks WHERE number = ?")?;
+        let read: Option<String> = select.query_row([self.number], |row| row.get(0))?;
+        let Some(id) = read.and_then(|id| id.parse().ok()) else { return Ok(None) };
+        Ok(self.find(id)?.map(|(number, _)| number))
+    }
+
+    /// A late message can be deleted before those that have arrived earlier. They stay read.
+    fn keep_read_mark(self, read: i64) -> Result<(), Error> {
+        let sql = "SELECT incarnation, joined, count FROM messages WHERE number BETWEEN ? AND ? ORDER BY number DESC";
+        let id = self.db.prepare_cached(sql)?.query_row([self.whole().start, read], message_id).optional()?;
+        let Some(id) = id else { return Ok(()) };
+        let sql = "UPDATE talks SET read = ? WHERE number = ?";
+        self.db.prepare_cached(sql)?.execute(params![id.to_string(), self.number]).map(drop)
+    }
+}
