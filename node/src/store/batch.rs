@@ -15,7 +15,7 @@ use super::row::{BACKFILLED, COUNT_BITS, chat_key, id_columns, number, parsed, p
 use super::trimming::MESSAGE_COST;
 use super::{comparing, offered_files, rows, serving};
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
-use crate::model::payload::{self, extra::Extra, private_codec};
+use crate::model::payload::{self, extra::Extra, group_codec, private_codec};
 use crate::model::roster::RosterEntry;
 use crate::model::rows::{Placement, Quote, SystemLine};
 use crate::model::times::{self, Times};
@@ -44,6 +44,8 @@ pub(super) struct StoredChat {
     highest_line: i64,
     /// The line of the gap that the current catch-up has reported.
     gap: Option<i64>,
+    /// The sort time and the row number of the message that is marked as the first of the current view.
+    first_of_view: Option<(i64, i64)>,
     known: KnownSenders,
     is_changed: bool,
     /// Whether an amendment may have come before its message.
@@ -450,10 +452,28 @@ impl<'a> Batch<'a> {
             let sql = "UPDATE lines SET sort_time = ?2 - 1 WHERE message >> 40 = ?1 AND sort_time >= ?2";
             self.execute(sql, [number, sort_time])?;
         }
+        if let Arrival::Live(placement) = arrival
+            && target.is_none()
+            && group_codec::subscription(text).is_none()
+        {
+            self.mark_first_of_view(chat, (sort_time, place), placement.is_first_of_view)?;
+        }
         if let Some(original) = target.unwrap_or(Some(id)).filter(|_| has_amendments) {
             self.review(chat, original, id)?;
         }
         Ok(true)
+    }
+
+    /// Moves the mark from the message that has arrived first in a view to one that is read before it.
+    fn mark_first_of_view(&mut self, chat: Chat, new: (i64, i64), is_marked: bool) -> Result<(), Error> {
+        let first = &mut self.stored(chat)?.first_of_view;
+        let former = first.take_if(|first| !is_marked && new < *first);
+        if is_marked || former.is_some() {
+            *first = Some(new);
+        }
+        let Some((_, former)) = former else { return Ok(()) };
+        let sql = "UPDATE messages SET placement = (placement & ~1) + (number = ?1) WHERE number IN (?1, ?2)";
+        self.execute(sql, [new.1, former])
     }
 
     pub(super) fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
@@ -503,6 +523,7 @@ impl<'a> Batch<'a> {
                         highest: row.get(4)?,
                         highest_line: row.get(5)?,
                         gap: None,
+                        first_of_view: None,
                         known: KnownSenders::default(),
                         is_changed: false,
                         has_amendments: row.get(3)?,

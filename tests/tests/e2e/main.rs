@@ -33,6 +33,7 @@ mod release;
 mod remembered;
 mod resize;
 mod store;
+mod sync;
 mod terminal;
 mod text;
 mod tracker;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName, ViewId};
+use decury::base::id::{GroupId, GroupName, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
-use decury::identity::{GroupKey, UserKey};
+use decury::identity::UserKey;
 use decury::order::Order;
 
 use super::Core;
@@ -25,9 +25,9 @@ pub(crate) struct Rosters(BTreeMap<GroupName, GroupRoster>);
 
 #[derive(Clone, Debug)]
 struct GroupRoster {
-    /// Another order or key means another group of this name.
+    /// Another id means another group of this name.
+    id: GroupId,
     order: Order,
-    key: Option<GroupKey>,
     entries: Roster,
     view: Option<CurrentView>,
 }
@@ -44,9 +44,11 @@ struct CurrentView {
 impl Rosters {
     pub(super) fn new(restored: &mut Restored) -> Rosters {
         let mut groups = BTreeMap::new();
-        for &StoredGroup { group, order, key } in &restored.groups {
+        for (&group, former) in restored.former.iter().filter(|(_, former)| former.is_complete) {
+            let place = restored.groups.iter().find(|place| place.group == group);
+            let order = place.map(|place| place.order).unwrap_or_default();
             let entries = restored.rosters.remove(&group).unwrap_or_default();
-            groups.insert(group, GroupRoster { order, key, entries, view: None });
+            groups.insert(group, GroupRoster { id: former.group, order, entries, view: None });
         }
         Rosters(groups)
     }
@@ -54,13 +56,14 @@ impl Rosters {
     /// Begins and ends rosters as the store does.
     pub(super) fn handle_record(&mut self, record: &JournalRecord) {
         match *record {
-            JournalRecord::Joined { group, order, key }
-                if self.0.get(&group).is_none_or(|known| (known.order, known.key) != (order, key)) =>
-            {
-                self.0.insert(group, GroupRoster { order, key, entries: Roster::new(), view: None });
+            JournalRecord::Joined { group, order, key } => {
+                let id = StoredGroup { group, order, key }.id();
+                let known = self.0.remove(&group).filter(|known| known.id == id);
+                let entries = known.map(|known| known.entries).unwrap_or_default();
+                self.0.insert(group, GroupRoster { id, order, entries, view: None });
             }
             JournalRecord::Rekeyed { group, key } => {
-                self.0.entry(group).and_modify(|known| known.key = Some(key));
+                self.0.entry(group).and_modify(|known| known.id = key.group(known.order));
             }
             JournalRecord::Left { group } => _ = self.0.remove(&group),
             _ => {}
@@ -110,6 +113,8 @@ impl Core {
 
     /// Begins a group's next view, or notes that this node is in none.
     pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
+        // The last view may have ended before this node had caught up in it.
+        self.settle_roster(now, group);
         let (today, me) = (self.time_of_day(now), self.me);
         let members = view.iter().flat_map(|view| &view.members);
         let others: BTreeMap<UserKey, UserName> =

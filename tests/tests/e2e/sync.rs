@@ -1,0 +1,108 @@
+//! Holes that catching up leaves, with real programs.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+
+use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use crate::people::ask;
+
+fn start(world: &TestWorld, tracker: &RunningTracker, name: &str) -> RunningNode {
+    let node = world.node(name, &["--tracker", &tracker.address, "--join", "lobby"]);
+    node.event("the join", |event| event["event"] == "joined");
+    node
+}
+
+fn quit(mut node: RunningNode) {
+    node.types("!q");
+    assert_eq!(node.ended().code, Some(0));
+}
+
+fn write(node: &mut RunningNode, count: u64) {
+    node.counts(1..=count);
+    node.messages("lobby", count as usize);
+}
+
+fn backfilled(node: &RunningNode) -> Vec<Value> {
+    node.notice("synced");
+    node.until("its events", |said| {
+        Some(said.lines.iter().filter(|it| it["event"] == "backfill").cloned().collect())
+    })
+}
+
+fn exported(node: &mut RunningNode, path: &Path) -> String {
+    ask(node, &format!("!export text {}", path.display()));
+    fs::read_to_string(path).unwrap()
+}
+
+#[test]
+fn a_member_who_has_missed_more_than_members_keep_gets_all_once_and_in_the_same_order() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, mut bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    ask(&mut bob, "!nick Bobby");
+    ann.event("his card", |event| event["event"] == "name");
+    quit(bob);
+    write(&mut ann, 9_000);
+    quit(ann);
+
+    let mut ann = start(&world, &tracker, "ann");
+    assert_eq!(ask(&mut ann, "!lm")["away"][0]["name"], "bob");
+    let mut bob = start(&world, &tracker, "bob");
+    let all = [backfilled(&bob), bob.messages("lobby", 1)].concat();
+    let ids: BTreeSet<&str> = all.iter().filter_map(|message| message["id"].as_str()).collect();
+    assert_eq!((all.len(), ids.len()), (9_000, 9_000));
+    let texts = |export: String| {
+        Vec::from_iter(export.lines().map(|line| line.rsplit(' ').next().map(str::to_owned)))
+    };
+    let [at_ann, at_bob] =
+        [(&mut ann, "ann.txt"), (&mut bob, "bob.txt")].map(|(node, file)| exported(node, &world.data(file)));
+    assert_eq!(texts(at_ann), texts(at_bob));
+}
+
+#[test]
+fn a_member_who_first_meets_a_newcomer_gets_the_rest_from_the_author() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, cid] = world.lobby(&tracker, "causal", ["ann", "cid"]);
+    quit(cid);
+    write(&mut ann, 150);
+    let mut dee = start(&world, &tracker, "dee");
+    dee.messages("lobby", 100);
+    quit(ann);
+
+    let mut cid = start(&world, &tracker, "cid");
+    cid.messages("lobby", 100);
+    assert!(exported(&mut cid, &world.data("before.txt")).starts_with("(some messages are missing here)"));
+    let _ann = start(&world, &tracker, "ann");
+    assert_eq!(backfilled(&cid).len(), 50);
+    let after = exported(&mut cid, &world.data("after.txt"));
+    assert!(after.lines().count() == 150 && !after.contains("missing"));
+    assert_eq!(exported(&mut dee, &world.data("dee.txt")).lines().count(), 100);
+}
+
+#[test]
+fn a_restored_backup_gets_its_private_messages_and_withdrawals_back() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    let regretted = ask(&mut ann, "!p bob regretted")["id"].clone();
+    bob.event("the message", |event| event["event"] == "private");
+    quit(ann);
+    let (file, backup) = (world.data("ann").join("node.db"), world.data("backup.db"));
+    fs::copy(&file, &backup).unwrap();
+
+    let mut ann = start(&world, &tracker, "ann");
+    ask(&mut ann, &format!("!unsend {}", regretted.as_str().unwrap()));
+    ask(&mut ann, "!p bob later");
+    bob.event("the next one", |event| event["text"] == "later");
+    quit(ann);
+    fs::copy(&backup, &file).unwrap();
+
+    let ann = start(&world, &tracker, "ann");
+    let back = backfilled(&ann);
+    assert!(matches!(&back[..], [it] if it["text"] == "later" && it["to"] == "bob" && it["proven"] == false));
+    ann.event("the withdrawal", |event| event["event"] == "unsent" && event["id"] == regretted);
+}
