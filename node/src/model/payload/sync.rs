@@ -22,9 +22,10 @@ pub const LISTED_MAX: usize = 4_096;
 pub const ASKED_MAX: usize = 1_024;
 /// The most bytes of messages after which an answer begins no further run.
 pub(crate) const PAGE_BYTES: u32 = 128 << 10;
-/// The number of messages under one signature that travel together, and their bytes.
+/// The number of messages under one signature that travel together.
 pub const RUN_MAX: usize = 2_048;
-pub(crate) const RUN_BYTES: usize = 256 << 10;
+/// The most bytes that those may have.
+pub const RUN_BYTES: usize = 256 << 10;
 /// The bytes of an encoded answer, and of each piece in which it travels.
 pub const ANSWER_BYTES: usize = 512 << 10;
 pub(crate) const PIECE_BYTES: usize = 16 << 10;
@@ -169,7 +170,7 @@ impl Listed {
     /// Returns the times that this copy gets from another store's, if they are others.
     ///
     /// No member can move a message before its time of writing, or else before that member's own floor.
-    pub(crate) fn moved_by(self, theirs: Listed, floor: u64) -> Option<Listed> {
+    pub fn moved_by(self, theirs: Listed, floor: u64) -> Option<Listed> {
         let written = self.written.or(theirs.written.filter(|written| *written >= floor));
         let offered = times::believed(theirs.sort_time, written.or(Some(floor)));
         // A time that was only guessed may have been too low.

@@ -9,7 +9,7 @@ use decury::identity::UserKey;
 
 use crate::model::payload::extra::Extra;
 use crate::model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
-use crate::model::payload::{self, private_codec};
+use crate::model::payload::{self, group_codec, private_codec};
 use crate::model::sync::Backfill;
 use crate::model::times::{self, Times};
 use crate::model::{Amendment, Change, Chat, JournalRecord};
@@ -117,12 +117,15 @@ impl Page {
     }
 
     /// Returns each sender's last message that the group does not know. It must not deliver these later.
+    ///
+    /// That also ends catching up on the sender's earlier ones. So amendments, of which a second copy is harmless, do not count.
     fn claim(&mut self, core: &Core, group: GroupName) -> Vec<MessageId> {
         let is_known = |id| core.endpoint.has_delivered(group, id);
         // Otherwise the source could take the place of a present member's next message.
         self.0.messages.retain(|(it, _)| it.proven || core.endpoint.is_past(group, it.id));
         let mut last = BTreeMap::new();
-        for (message, _) in self.0.messages.iter().filter(|(message, _)| !is_known(message.id)) {
+        let is_line = |message: &StoredMessage| group_codec::is_line(&message.payload);
+        for (message, _) in self.0.messages.iter().filter(|(it, _)| is_line(it) && !is_known(it.id)) {
             let count = last.entry(message.id.sender).or_insert(0);
             *count = message.id.count.max(*count);
         }

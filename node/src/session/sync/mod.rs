@@ -407,9 +407,12 @@ impl Part for StoreSync {
     }
 
     fn handle_timeout(&mut self, _: &mut Core, now: Instant) {
-        let quiet: Vec<_> = self.unsure.extract_if(.., |_, due| due.at.is_none_or(|at| at <= now)).collect();
-        for (chat, due) in quiet {
-            self.pull_again(now, chat, due.from);
+        for (chat, due) in std::mem::take(&mut self.unsure) {
+            if due.at.is_some_and(|at| now < at) {
+                self.unsure.insert(chat, due);
+            } else {
+                self.pull_again(now, chat, due.from);
+            }
         }
         for due in self.peers.values_mut().flat_map(|peer| [&mut peer.pull, &mut peer.news]).flatten() {
             due.at.take_if(|at| *at <= now);

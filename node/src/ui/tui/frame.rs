@@ -296,11 +296,10 @@ impl App {
             return Vec::new();
         };
         let row = |user: &UserName| {
+            let since = group.away.iter().find(|(away, _)| away == user).map(|&(_, seen)| state.since(seen));
             let (sign, how) = match state.person(*user).and_then(|person| person.route.as_ref()) {
                 _ if state.model.me() == Some(*user) => ('●', "you".to_owned()),
-                _ if let Some(&(_, seen)) = group.away.iter().find(|(away, _)| away == user) => {
-                    ('○', state.since(seen))
-                }
+                _ if since.is_some() => ('○', since.unwrap_or_default()),
                 _ if group.absent.contains(user) => ('○', "away".to_owned()),
                 Some(Route::Lost(_)) => ('○', "silent".to_owned()),
                 Some(&Route::Via(relay)) => ('●', format!("via {}", state.name(relay))),

@@ -11,6 +11,7 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, StoredMessage};
+use decury::identity::GroupKey;
 use decury::machine::{Machine, Wakeup};
 use decury_node::model::times::Times;
 use decury_node::model::{
@@ -50,6 +51,8 @@ pub(super) struct PersonHost {
     reported: u64,
     /// The users whom this node has had in a view, unless a removal has left them behind.
     known: BTreeSet<HostId>,
+    /// The group's key in the last view.
+    key: Option<GroupKey>,
     /// Whether the node wants to leave the group. Its user kills it before it can say or store that.
     is_stopped: bool,
     /// Whether the session was started without the group that is on its disk. A restart would then show more than it does.
@@ -136,6 +139,7 @@ impl PersonHost {
             lines: 0,
             reported: 0,
             known: BTreeSet::new(),
+            key: None,
             is_stopped: false,
             ignores_disk,
         }
@@ -267,9 +271,8 @@ impl PersonHost {
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
                 let offers = self.session.invitation(self.setup.group);
-                if user.offers.as_ref().zip(offers.as_ref()).is_some_and(|(old, new)| old.key != new.key)
-                    && !is_promised
-                {
+                let key = offers.as_ref().and_then(|offers| offers.key).or(self.key);
+                if std::mem::replace(&mut self.key, key).is_some_and(|old| Some(old) != key) && !is_promised {
                     self.known.remove(&self.setup.newcomer());
                 }
                 self.ignores_disk = false;
