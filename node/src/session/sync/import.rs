@@ -99,6 +99,13 @@ impl Page {
         page
     }
 
+    /// Drops the messages that the group does not know. Returns whether there were any.
+    pub(super) fn drop_unknown(&mut self, core: &Core) -> bool {
+        let (Some(group), before) = (self.0.chat.group(), self.0.messages.len()) else { return false };
+        self.0.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
+        self.0.messages.len() < before
+    }
+
     /// Passes the page to the store, and returns the lowest sort time in it. A group must have no unread event.
     pub(super) fn store(mut self, core: &mut Core) -> Option<u64> {
         let chat = self.0.chat;

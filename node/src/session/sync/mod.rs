@@ -31,6 +31,8 @@ use tally::Tally;
 /// The time from meeting a node to the first query, in which views settle. Each failure doubles it, up to a limit.
 const PAUSE: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The longest pause after which a pull still leaves unknown messages to catching up.
+const DEFERRED_UP_TO: Duration = Duration::from_secs(4);
 /// The time without a new message after which doubtful sort times are compared.
 const QUIET_FOR: Duration = Duration::from_secs(3);
 /// The time after which a pull gives way to others that are due.
@@ -371,7 +373,8 @@ impl StoreSync {
         let from = peer.pull.take().map_or(0, |due| due.from);
         peer.pulled_at = Some(now);
         peer.tally.begin(now);
-        self.pull = Some(Pull::new(chat, scope, peer.node.clone(), peer.key, from));
+        self.pull =
+            Some(Pull::new(chat, scope, peer.node.clone(), peer.key, from, peer.pause <= DEFERRED_UP_TO));
         true
     }
 

@@ -109,10 +109,22 @@ pub(super) struct Pull {
     changed_from: Option<u64>,
     /// The users whose floors the source has lowered.
     lowered: Vec<(UserKey, u64)>,
+    /// Whether it leaves messages that the group does not know to the next view change, and whether it has met any.
+    ///
+    /// Only those that come by catching up are passed on to newcomers and to older releases.
+    defers_unknown: bool,
+    has_deferred: bool,
 }
 
 impl Pull {
-    pub(super) fn new(chat: Chat, scope: Scope, source: Correspondent, key: UserKey, from: u64) -> Pull {
+    pub(super) fn new(
+        chat: Chat,
+        scope: Scope,
+        source: Correspondent,
+        key: UserKey,
+        from: u64,
+        defers_unknown: bool,
+    ) -> Pull {
         let parts = Step::Parts(Span { from, to: u64::MAX }, PART_SIZE_MAX);
         Pull {
             chat,
@@ -133,6 +145,8 @@ impl Pull {
             expected: 0,
             changed_from: None,
             lowered: Vec::new(),
+            defers_unknown,
+            has_deferred: false,
         }
     }
 
@@ -185,10 +199,14 @@ impl Pull {
         }
         if self.page.is_some() {
             let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
-            let Some(page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
+            let Some(mut page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
+            self.has_deferred |= self.defers_unknown && page.drop_unknown(core);
             self.changed_from = self.changed_from.into_iter().chain(page.store(core)).min();
             self.recorded = core.journal.records();
             return Turn::Worked;
+        }
+        if self.has_deferred {
+            return if is_stored { Turn::Failed } else { Turn::Waited };
         }
         if self.wanted.is_empty() && (self.steps.is_empty() || must_yield) {
             return match (is_stored, self.steps.is_empty()) {

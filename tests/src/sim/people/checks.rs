@@ -202,7 +202,11 @@ impl<'a> End<'a> {
             Chat::Group(_) => {
                 let mut members = self.members.iter().map(|member| &self.journal.users[member]);
                 let is_passed_on = host == self.setup.newcomer()
-                    && members.any(|it| it.has_gap && !it.copies.contains_key(&(chat, message.id)));
+                    && members.any(|it| {
+                        it.has_gap
+                            && (it.backfilled.contains(&message.id)
+                                || !it.copies.contains_key(&(chat, message.id)))
+                    });
                 is_passed_on.then_some("excused: a gap in a newcomer's source")
             }
         }

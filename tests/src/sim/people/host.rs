@@ -11,7 +11,6 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, StoredMessage};
-use decury::identity::GroupKey;
 use decury::machine::{Machine, Wakeup};
 use decury_node::model::times::Times;
 use decury_node::model::{
@@ -51,8 +50,6 @@ pub(super) struct PersonHost {
     reported: u64,
     /// The users whom this node has had in a view, unless a removal has left them behind.
     known: BTreeSet<HostId>,
-    /// The group's key in the last view.
-    key: Option<GroupKey>,
     /// Whether the node wants to leave the group. Its user kills it before it can say or store that.
     is_stopped: bool,
     /// Whether the session was started without the group that is on its disk. A restart would then show more than it does.
@@ -139,7 +136,6 @@ impl PersonHost {
             lines: 0,
             reported: 0,
             known: BTreeSet::new(),
-            key: None,
             is_stopped: false,
             ignores_disk,
         }
@@ -268,17 +264,16 @@ impl PersonHost {
         // A newcomer whom no remover has known does not get the next key.
         let is_promised = journal.removals.iter().any(|it| it.known.contains(&self.setup.newcomer()));
         let user = journal.user(self.host);
+        let is_new_key = matches!(event, SessionEvent::Joined { .. }) && user.view.is_some();
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
-                let offers = self.session.invitation(self.setup.group);
-                let key = offers.as_ref().and_then(|offers| offers.key).or(self.key);
-                if std::mem::replace(&mut self.key, key).is_some_and(|old| Some(old) != key) && !is_promised {
+                if is_new_key && !is_promised {
                     self.known.remove(&self.setup.newcomer());
                 }
                 self.ignores_disk = false;
                 self.known.extend(view.names().map(host_of));
                 user.view = Some((view.id, view.names().map(host_of).collect()));
-                user.offers = offers;
+                user.offers = self.session.invitation(self.setup.group);
             }
             SessionEvent::Message { message, text, .. } => {
                 user.texts.extend(serial(&message.payload));
