@@ -196,7 +196,7 @@ pub enum Notice {
     },
     /// Sync has been bringing messages for a while.
     Syncing(SyncProgress),
-    /// Sync has brought messages, and has ended for now.
+    /// A sync that has brought messages is complete, or its source has gone.
     Synced(SyncProgress),
     /// A member has left a group for good.
     MemberLeft {

@@ -5,13 +5,13 @@ use serde_json::Value;
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
 
-fn start(world: &TestWorld, tracker: &RunningTracker, name: &str) -> RunningNode {
+pub(crate) fn start(world: &TestWorld, tracker: &RunningTracker, name: &str) -> RunningNode {
     let node = world.node(name, &["--tracker", &tracker.address, "--join", "lobby"]);
     node.event("the join", |event| event["event"] == "joined");
     node
 }
 
-fn quit(mut node: RunningNode) {
+pub(crate) fn quit(mut node: RunningNode) {
     node.types("!q");
     assert_eq!(node.ended().code, Some(0));
 }

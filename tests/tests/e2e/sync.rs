@@ -6,19 +6,9 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use crate::age::{quit, start};
+use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
-
-fn start(world: &TestWorld, tracker: &RunningTracker, name: &str) -> RunningNode {
-    let node = world.node(name, &["--tracker", &tracker.address, "--join", "lobby"]);
-    node.event("the join", |event| event["event"] == "joined");
-    node
-}
-
-fn quit(mut node: RunningNode) {
-    node.types("!q");
-    assert_eq!(node.ended().code, Some(0));
-}
 
 fn write(node: &mut RunningNode, count: u64) {
     node.counts(1..=count);
