@@ -18,6 +18,8 @@ pub(crate) const SUSPECT_AFTER: &str = "4s";
 /// The programs of one test and their files. If the test fails, it shows the output of each program.
 pub(crate) struct TestWorld {
     directory: PathBuf,
+    /// Where its nodes listen. They look for former peers at ports that another test's nodes may have by then.
+    bind: String,
     records: RefCell<Vec<Arc<OutputRecord>>>,
 }
 
@@ -43,10 +45,16 @@ pub(crate) struct Ended {
 impl TestWorld {
     pub(crate) fn new() -> TestWorld {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        let name = format!("decury-e2e-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let directory = std::env::temp_dir().join(name);
+        let (process, number) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let directory = std::env::temp_dir().join(format!("decury-e2e-{process}-{number}"));
+        // Only Linux has further loopback addresses by default.
+        let bind = if cfg!(target_os = "linux") {
+            format!("127.{}.{}.{}:0", 1 + process % 250, number / 250, 1 + number % 250)
+        } else {
+            "127.0.0.1:0".to_owned()
+        };
         std::fs::create_dir_all(&directory).unwrap();
-        TestWorld { directory, records: RefCell::default() }
+        TestWorld { directory, bind, records: RefCell::default() }
     }
 
     /// Returns the directory with a user's data.
@@ -116,7 +124,7 @@ impl TestWorld {
     ) -> RunningNode {
         let directory = if data == ":memory:" { PathBuf::from(data) } else { self.data(data) };
         command.args(["--name", name, "--data"]).arg(directory);
-        for (option, value) in [("--bind", "127.0.0.1:0"), ("--suspect-after", SUSPECT_AFTER)] {
+        for (option, value) in [("--bind", self.bind.as_str()), ("--suspect-after", SUSPECT_AFTER)] {
             if !arguments.contains(&option) {
                 command.args([option, value]);
             }

@@ -118,7 +118,7 @@ fn a_group_continues_after_the_node_that_hosts_the_tracker_ends() {
     let mut ann = world.node("ann", &["--host=127.0.0.1:0", "--join", "lobby"]);
     let ready = ann.event("ready", |event| event["event"] == "ready");
     let address = &ann.signs_in();
-    assert!(ready["udp"].as_str().unwrap().starts_with("127.0.0.1:"));
+    assert!(ready["udp"].as_str().unwrap().starts_with("127."));
     let [mut bob, cid] =
         ["bob", "cid"].map(|name| world.node(name, &["--tracker", address, "--join", "lobby"]));
     for node in [&ann, &bob, &cid] {

@@ -3,10 +3,15 @@
 use decury_tracker::host::{Hosted, StartError, TrackerOptions};
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 
+use crate::alone::ran_alone;
 use crate::support::Client;
 
 #[test]
 fn a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port() {
+    // A program that another test is starting has copies of this process's sockets for a moment.
+    if ran_alone("hosted::a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port", "true") {
+        return;
+    }
     let any = TrackerOptions::at("127.0.0.1:0".parse().unwrap());
     let hosted = Hosted::start(any).unwrap();
     assert_eq!(hosted.reachable_at(), [hosted.address()]);
@@ -16,5 +21,5 @@ fn a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port() {
     assert!(matches!(Hosted::start(same.clone()), Err(StartError::InUse(_))));
     drop(hosted);
     assert_eq!(ann.told(), Some(TrackerFrame::Closing(Closing::Ending)));
-    assert!(Hosted::start(same).is_ok());
+    Hosted::start(same).unwrap();
 }

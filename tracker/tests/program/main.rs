@@ -2,6 +2,8 @@
 #![allow(clippy::unwrap_used, reason = "all of this is tests, the helpers too")]
 
 mod accounts;
+#[path = "../tcp/alone.rs"]
+mod alone;
 mod clients;
 mod closed;
 mod hosted;

@@ -8,7 +8,8 @@ use decury::machine::Wakeup;
 use decury_tracker::stream_machine::StreamAction;
 use decury_tracker::tcp::limits;
 
-use crate::support::{EchoServer, Loop, loopback, ran_alone, turn, turns_until};
+use crate::alone::ran_alone;
+use crate::support::{EchoServer, Loop, loopback, turn, turns_until};
 
 /// More than one turn accepts, and few enough for a process with 1,024 descriptors.
 const ACCEPTED_MAX: usize = limits::ACCEPTS_PER_TURN + 6;

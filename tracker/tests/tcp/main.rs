@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
+mod alone;
 mod client;
 mod connections;
 mod descriptors;

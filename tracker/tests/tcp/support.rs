@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
-use std::process::Command;
 use std::time::{Duration, Instant as StdInstant};
 
 use decury::base::time::Instant;
@@ -96,21 +95,4 @@ pub(crate) fn turns_until(tcp: &mut Loop, mut done: impl FnMut(&mut Loop) -> boo
         let at = tcp.driver.clock().now() + Duration::from_millis(5);
         tcp.driver.wait(Some(Wakeup { at, reason: "test" })).unwrap();
     }
-}
-
-/// Runs the calling test in a separate process, which a line of shell prepares.
-///
-/// Returns false in that process, so that the test continues there.
-pub(crate) fn ran_alone(test: &str, prepare: &str) -> bool {
-    const ALONE: &str = "DECURY_TEST_ALONE";
-    if std::env::var_os(ALONE).is_some() {
-        return false;
-    }
-    let script = format!("{prepare} && exec \"$0\" --exact {test} --nocapture");
-    let this = std::env::current_exe().unwrap();
-    let output = Command::new("sh").arg("-c").arg(script).arg(this).env(ALONE, "1").output().unwrap();
-    let text = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
-    assert!(text.contains("1 passed"), "{text}");
-    true
 }
