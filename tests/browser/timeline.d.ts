@@ -293,6 +293,10 @@ done: number,
  */
 bytes_per_s: number | null,
 /**
+ * The name of the author, while no node in reach has the file.
+ */
+waits_for: string | null,
+/**
  * The reason for a failure.
  */
 why: string | null, };

@@ -8,6 +8,7 @@ use super::Endpoint;
 use crate::base::id::Incarnation;
 use crate::base::limits::{LABEL_MAX, PEERS_MAX};
 use crate::base::time::Instant;
+use crate::identity::UserKey;
 use crate::wire::application::AppDatagram;
 use crate::wire::{CARDS, Frame, Packer};
 
@@ -19,6 +20,8 @@ pub(super) struct Cards {
     due: BTreeSet<Incarnation>,
     /// The peers whose new cards the application has not noticed.
     news: BTreeSet<Incarnation>,
+    /// The user whose nodes' cards are wanted without a group or a conversation.
+    pub(super) user: Option<UserKey>,
 }
 
 impl Endpoint {
@@ -28,6 +31,18 @@ impl Endpoint {
         self.cards.own = Some(card);
         self.cards.due = self.groups.values().flat_map(|group| group.peers()).collect();
         self.schedule.handle_command(now);
+    }
+
+    /// Exchanges heartbeats, and so cards, with the other nodes of this user for as long as they are peers.
+    #[doc(hidden)]
+    pub fn watch_own_nodes(&mut self, now: Instant, user: UserKey) {
+        self.cards.user = Some(user);
+        for node in self.nodes_of(user) {
+            if !self.mesh.wants(node.incarnation) {
+                self.mesh.want(now, node.incarnation, &node.addresses);
+                self.schedule.handle_command(now);
+            }
+        }
     }
 
     /// Returns the card of a peer, or this node's own.

@@ -12,6 +12,7 @@ use crate::base::time::Instant;
 use crate::channel::{OpenedSession, PeerNeed};
 use crate::gossip::GossipPeer;
 use crate::group::ViewInfo;
+use crate::identity::UserKey;
 use crate::machine::Transmit;
 use crate::mesh::{Arrival, MeshEvent};
 use crate::order::Order;
@@ -223,6 +224,21 @@ impl Endpoint {
         };
         let last = self.gossip.peers().filter(|&(node, peer)| is_it(node, peer));
         last.max_by_key(|(_, peer)| peer.since()).filter(|(node, _)| !self.mesh.suspects(*node))
+    }
+
+    /// Returns all other nodes in reach whose user has this key.
+    #[doc(hidden)]
+    pub fn nodes_of(&self, user: UserKey) -> Vec<Correspondent> {
+        let mut nodes = Vec::new();
+        for (incarnation, peer) in self.gossip.peers() {
+            if self.certificate(incarnation).is_some_and(|its| its.user == user)
+                && !self.mesh.suspects(incarnation)
+            {
+                let name = self.translated(incarnation, peer.name());
+                nodes.push(Correspondent { name, incarnation, addresses: peer.addresses() });
+            }
+        }
+        nodes
     }
 
     pub(super) fn find_peer(&self, name: UserName) -> Option<Correspondent> {

@@ -251,6 +251,14 @@ impl Endpoint {
         }
     }
 
+    /// Sets whether this node gives another view of a group time to admit a joiner first.
+    #[doc(hidden)]
+    pub fn set_hesitant(&mut self, group: GroupName, is_on: bool) {
+        if let Some(group) = self.group_mut(group) {
+            group.set_hesitant(is_on);
+        }
+    }
+
     /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
     #[doc(hidden)]
     pub fn await_members(&mut self, group: GroupName, nodes: &[Incarnation], until: Instant) {
@@ -574,7 +582,11 @@ impl Machine for Endpoint {
         self.conversations.advance(now, &mut self.mesh);
         self.datagrams.handle_timeout(now);
         let (groups, conversations, datagrams) = (&self.groups, &self.conversations, &self.datagrams);
-        let is_needed = |node| conversations.knows(node) || datagrams.knows(node);
+        let is_own = |node| {
+            self.channel.certificate(node).is_some_and(|its| Some(its.user) == self.cards.user)
+                && self.gossip.peers().any(|(peer, _)| peer == node)
+        };
+        let is_needed = |node| conversations.knows(node) || datagrams.knows(node) || is_own(node);
         self.mesh.retain(now, |node| is_needed(node) || groups.values().any(|group| group.knows(node)));
         self.discard_for_unknown(now);
         self.gossip.handle_timeout(now, |node| self.mesh.next_hop(node).is_some());

@@ -34,10 +34,35 @@ impl Endpoint {
         key: GroupKey,
         earlier: Vec<GroupId>,
     ) -> Result<MemberId, JoinError> {
-        self.former.succeed(join.name, &earlier, join.id);
         let mut peers = self.peers_to_ask();
         peers.retain(|peer| join.contacts.iter().all(|known| known.incarnation != peer.incarnation));
         join.contacts.extend(peers);
+        self.start_secret(now, join, key, earlier)
+    }
+
+    /// Founds such a group at once, and only then asks the peers. Its view merges with theirs when it can.
+    #[doc(hidden)]
+    pub fn found_successor(
+        &mut self,
+        now: Instant,
+        join: JoinGroup,
+        key: GroupKey,
+        earlier: Vec<GroupId>,
+    ) -> Result<MemberId, JoinError> {
+        let name = join.name;
+        let member = self.start_secret(now, join, key, earlier)?;
+        self.add_contacts(now, name, &self.peers_to_ask());
+        Ok(member)
+    }
+
+    fn start_secret(
+        &mut self,
+        now: Instant,
+        join: JoinGroup,
+        key: GroupKey,
+        earlier: Vec<GroupId>,
+    ) -> Result<MemberId, JoinError> {
+        self.former.succeed(join.name, &earlier, join.id);
         self.start_group(now, join, None, |group| {
             group.keep_secret(key);
             group.succeed(earlier);

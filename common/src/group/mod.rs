@@ -185,6 +185,11 @@ impl Group {
         self.membership.require_members();
     }
 
+    /// Sets whether to give another view time to admit a joiner first.
+    pub(crate) fn set_hesitant(&mut self, is_on: bool) {
+        self.membership.set_hesitant(is_on);
+    }
+
     /// Keeps this node from founding the group before these contacts have answered, or `until` has come.
     pub fn await_members(&mut self, nodes: &[Incarnation], until: Instant) {
         self.membership.await_members(nodes, until);

@@ -25,6 +25,7 @@ mod bulk_transfer;
 mod coordinator;
 mod cut;
 mod full_view;
+mod hesitation;
 mod joiner;
 mod key_holders;
 mod known_messages;
@@ -60,6 +61,7 @@ use crate::wire::{Beacon, Frame, Packer, Section};
 use attempt::{Attempt, ViewChange};
 use bulk_transfer::BulkTransfer;
 use full_view::Overflow;
+use hesitation::Hesitation;
 use key_holders::KeyHolders;
 use roster::{BeaconNews, Roster};
 
@@ -178,6 +180,7 @@ pub struct Membership {
     bulk: BulkTransfer,
     /// Whether this node, while joining, may found the group.
     may_found: bool,
+    hesitation: Hesitation,
     /// Until when it waits for members before that, if it has no one to ask who they are.
     found_at: Option<Instant>,
     /// The nodes that are said to be in the group, and until when it waits for a beacon of each.
@@ -230,6 +233,7 @@ impl Membership {
             bulk: BulkTransfer::new(me.id.join, suspect_after),
             me,
             may_found: true,
+            hesitation: Hesitation::default(),
             found_at: None,
             awaited: Vec::new(),
             leaving: false,
@@ -255,6 +259,11 @@ impl Membership {
     /// Makes this joining node give up instead of founding the group.
     pub fn require_members(&mut self) {
         self.may_found = false;
+    }
+
+    /// Sets whether to give another view time to admit a joiner first.
+    pub fn set_hesitant(&mut self, is_on: bool) {
+        self.hesitation.is_on = is_on;
     }
 
     /// Returns this node as a member.
@@ -398,6 +407,9 @@ impl Membership {
         let mut member = join.member;
         let node = member.id.incarnation;
         if self.view.as_ref().is_none_or(|mine| mine.contains(member.id)) {
+            return;
+        }
+        if view.is_none() && self.hesitation.ignores_request(cx.now) {
             return;
         }
         let direct = from == node;

@@ -9,7 +9,7 @@ const AFTER_HELP: &str = "\
 Examples:
   decury                talk with the people in your local network
   decury --web          the same in your browser
-  decury 'decury:...'   join with an invitation, which !invite shows
+  decury 'decury:...'   join with an invitation (!invite), or add a computer (!device)
   decury tracker        help people in different networks to meet
   decury lesson         see how messages find their order
 
@@ -19,7 +19,7 @@ Each option can also be set in the environment, or by its long name in ~/.config
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 9] = [
+const HELP: [(&str, &str); 10] = [
     (
         "name",
         "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \
@@ -44,6 +44,11 @@ const HELP: [(&str, &str); 9] = [
     (
         "discover",
         "Find others in the local network, and let them find you (the default; multicast and broadcast, port 7468)",
+    ),
+    (
+        "file_cache",
+        "Room for groups' files of up to 8 MB, which are fetched unasked so that members can get them after their authors have \
+         quit; 0 turns that off [default: 256M]",
     ),
     (
         "bind",

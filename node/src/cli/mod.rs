@@ -21,6 +21,7 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use crate::identity::IdentityCommand;
+use crate::model::DeviceCode;
 use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
@@ -33,6 +34,9 @@ use values::{
 
 /// A history below this size cannot hold one long message.
 const HISTORY_SMALL: u64 = 64 * 1024;
+
+/// The size of the file cache of `decury`, unless an option names one.
+const FILE_CACHE: u64 = 256 << 20;
 
 /// The path of the configuration file, below the XDG configuration directory's `decury`.
 const CONFIG_FILE: &str = "node.toml";
@@ -85,7 +89,12 @@ pub struct NodeArgs {
     #[arg(skip)]
     pub is_host_remembered: bool,
 
-    /// Invitation to a group, as !invite shows it. Nothing else is needed to join: no --join, --tracker or --peer
+    /// The code with which this computer becomes another one of its user.
+    #[arg(skip)]
+    pub device: Option<DeviceCode>,
+
+    /// Invitation to a group, as !invite shows it. Nothing else is needed to join: no --join, --tracker or --peer. With the
+    /// code that !device shows, this computer becomes another one of yours
     #[arg(value_name = "INVITATION", value_parser = InvitationParser)]
     pub invitation: Option<Invitation>,
 
@@ -155,6 +164,11 @@ pub struct NodeArgs {
     /// The oldest messages are deleted first
     #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", default_value = "64M", value_parser = history)]
     pub history: u64,
+
+    /// Room for groups' files of up to 8 MB, which are fetched unasked so that members can get them after their authors
+    /// have quit; 0 turns that off [default: 0]
+    #[arg(long, env = "DECURY_FILE_CACHE", value_name = "SIZE", value_parser = values::file_cache)]
+    pub file_cache: Option<u64>,
 
     /// Group to join at the start, as in lobby, or as in ops:total to create it with that order (fifo, causal, total or
     /// safe). Can be repeated; typed text goes to the last group
@@ -296,7 +310,8 @@ impl NodeArgs {
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
     pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
-        let arguments = values::with_whole_invitation(arguments);
+        let mut arguments = values::with_whole_invitation(arguments);
+        let device = values::take_device_code(&mut arguments);
         let mut args: NodeArgs = match program {
             Program::Node => decury_cli::parse(arguments, CONFIG_FILE),
             Program::Decury => decury_cli::parse::<DecuryArgs>(arguments, CONFIG_FILE).into(),
@@ -304,7 +319,12 @@ impl NodeArgs {
         if args.data.as_deref().is_some_and(data_dir::is_memory) {
             args.data = Some(":memory:".into());
         }
-        args
+        NodeArgs { device, ..args }
+    }
+
+    /// Returns the size of the file cache.
+    pub(crate) fn file_cache(&self) -> u64 {
+        self.file_cache.unwrap_or(if self.program == Program::Decury { FILE_CACHE } else { 0 })
     }
 
     /// Returns a warning about an option that is valid, but probably not meant.

@@ -10,6 +10,7 @@ use decury::base::duration::parse_duration;
 use decury_cli::address::{look_up, split};
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
 
+use crate::model::DeviceCode;
 use crate::model::{HostName, Invitation, TRACKER_PORT};
 
 /// The range of accepted suspicion times.
@@ -80,6 +81,13 @@ pub(super) fn with_whole_invitation(mut arguments: Vec<OsString>) -> Vec<OsStrin
     arguments
 }
 
+/// Takes the code of `!device` out of the arguments, where it stands in the place of an invitation.
+pub(super) fn take_device_code(arguments: &mut Vec<OsString>) -> Option<DeviceCode> {
+    let code = |argument: &OsString| argument.to_str()?.parse::<DeviceCode>().ok();
+    let place = arguments.iter().position(|argument| code(argument).is_some())?;
+    code(&arguments.remove(place))
+}
+
 /// Parses a token as the tracker reads it from its file.
 pub(super) fn token(text: &str) -> Result<TrackerToken, EmptyToken> {
     decury_cli::small_text::trim(text).parse()
@@ -118,8 +126,16 @@ fn explain_host(text: &str, expected: &str) -> String {
     }
 }
 
-/// Parses the size of the history: a number of bytes, with units in powers of 1024.
 pub(super) fn history(text: &str) -> Result<u64, String> {
+    size(text, "delete the history")
+}
+
+pub(super) fn file_cache(text: &str) -> Result<u64, String> {
+    if text.eq_ignore_ascii_case("off") { Ok(0) } else { size(text, "hold no file") }
+}
+
+/// Parses a number of bytes, with units in powers of 1024. `harm` is what a forgotten unit would do.
+fn size(text: &str, harm: &str) -> Result<u64, String> {
     const EXPECTED: &str = "expected a number with one of the units B, K, M or G, as in 500K, 64M or 1.5G";
     let (number, unit) =
         text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
@@ -137,7 +153,7 @@ pub(super) fn history(text: &str) -> Result<u64, String> {
     let bytes = (number.parse::<f64>().map_err(|_| EXPECTED)? * f64::from(1 << shift)) as u64;
     if unit.is_empty() && NEEDS_UNIT.contains(&bytes) {
         return Err(format!(
-            "without a unit this is {bytes} bytes, which would delete the history; write {bytes}M for megabytes, or \
+            "without a unit this is {bytes} bytes, which would {harm}; write {bytes}M for megabytes, or \
              {bytes}B if you mean bytes"
         ));
     }

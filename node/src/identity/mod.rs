@@ -132,21 +132,37 @@ pub fn run(
         }
         IdentityCommand::Import { file, phrase } => {
             let secret = read(file, phrase, ask)?;
-            let former = current()?;
             let mut report = format!("{name} has the key {} now\n", secret.key());
-            if former != secret {
-                let kept = directory.path().join(format!("identity-{}", former.key().short()));
-                // The file exists if this key was replaced before.
-                if !kept.exists() {
-                    write(&kept, &IdentityFile::Open(former))?;
-                }
+            if let Some(kept) = replace(directory.path(), name, &fresh, &secret)? {
                 report += &format!("the former one is in {}\n", kept.display());
             }
-            exchange_user(&store, name, &secret, Some(&secret))?;
             report
         }
     };
     out.write_all(report.as_bytes()).and_then(|()| out.flush()).map_err(IdentityError::Output)
+}
+
+/// Gives a locked data directory another key. Returns the file that has the former one, if that differs.
+///
+/// A directory without a key counts as having had `fresh`.
+pub(crate) fn replace(
+    directory: &Path,
+    name: UserName,
+    fresh: &UserSecret,
+    secret: &UserSecret,
+) -> Result<Option<PathBuf>, IdentityError> {
+    let store = directory.join(STORE_FILE);
+    let former = exchange_user(&store, name, fresh, None)?;
+    if former == *secret {
+        return Ok(None);
+    }
+    let kept = directory.join(format!("identity-{}", former.key().short()));
+    // The file exists if this key was replaced before.
+    if !kept.exists() {
+        write(&kept, &IdentityFile::Open(former))?;
+    }
+    exchange_user(&store, name, secret, Some(secret))?;
+    Ok(Some(kept))
 }
 
 /// Writes a key to a new file that only its owner can read.

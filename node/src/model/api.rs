@@ -220,6 +220,8 @@ pub enum SessionEvent {
         order: Option<Order>,
         /// The message, after the amendments that have come before it.
         message: Box<HistoryEntry>,
+        /// Whether it has just been written, and has come through another computer of its author or of the user.
+        is_live: bool,
         /// Whether the former run may have shown the message just before its end.
         again: bool,
     },

@@ -63,7 +63,8 @@ pub struct Removal {
     pub secret: Half,
     /// The users who get those keys.
     pub stay: Vec<UserKey>,
-    /// The users who were removed before. They stay so if the admin who did it is removed.
+    /// The users who were removed before, once for each removal. They stay so if the admin who did it is removed. One who is
+    /// also in `stay` has been invited again.
     pub gone: Vec<UserKey>,
 }
 
@@ -164,7 +165,7 @@ impl Charter {
 
     /// Whether a user may remove others.
     pub fn may_remove(&self, user: UserKey) -> bool {
-        self.has_office(user) && !self.gone().contains(&user)
+        self.has_office(user) && !self.is_dismissed(user) && !self.gone().contains(&user)
     }
 
     fn all_removals(&self) -> impl Iterator<Item = (UserKey, &Removal)> {
@@ -183,11 +184,31 @@ impl Charter {
         self.all_removals().filter(|(by, _)| !self.is_dismissed(*by))
     }
 
-    /// Returns the removed users.
+    /// Returns the removed users, except those who were members again at a later removal.
     pub fn gone(&self) -> BTreeSet<UserKey> {
         let ratified =
             self.removals().filter(|(by, _)| *by == self.founder).flat_map(|(_, removal)| &removal.gone);
-        self.removals().map(|(_, removal)| removal.key).chain(ratified.copied()).collect()
+        let ever = self.removals().map(|(_, removal)| removal.key).chain(ratified.copied());
+        ever.filter(|user| !self.is_back(*user)).collect()
+    }
+
+    fn times_removed(&self, user: UserKey) -> usize {
+        self.all_removals().filter(|(_, removal)| removal.key == user).count().max(1)
+    }
+
+    /// Whether someone who knew of all removals of a user has promised that user a key.
+    fn is_back(&self, user: UserKey) -> bool {
+        let knows_all = |removal: &Removal| {
+            removal.gone.iter().filter(|key| **key == user).count() >= self.times_removed(user)
+        };
+        self.removals().any(|(_, removal)| removal.stay.contains(&user) && knows_all(removal))
+    }
+
+    /// Returns [`Removal::gone`] for a new removal.
+    pub fn removed_so_far(&self) -> Vec<UserKey> {
+        let gone =
+            self.gone().into_iter().flat_map(|user| std::iter::repeat_n(user, self.times_removed(user)));
+        gone.take(CHARTER_MAX + CONCURRENT_MAX).collect()
     }
 
     /// Returns the users whom removals have promised the new key, and who have not been removed since.
@@ -262,7 +283,12 @@ mod tests {
     }
 
     fn removing(charter: &Charter, by: u8, whom: u8) -> Charter {
-        let (stay, gone) = ((1..=6).map(|n| user(n).key()).collect(), charter.gone().into_iter().collect());
+        let stay = (1..=6).map(|n| user(n).key()).filter(|key| !charter.gone().contains(key)).collect();
+        removing_with(charter, by, whom, stay)
+    }
+
+    fn removing_with(charter: &Charter, by: u8, whom: u8, stay: Vec<UserKey>) -> Charter {
+        let gone = charter.removed_so_far();
         let (key, name) = (user(whom).key(), "x".parse().unwrap());
         let mut charter = charter.clone();
         let removal = Removal { key, name, left: GroupId(1), secret: [16 * by + whom; 16], stay, gone };
@@ -293,6 +319,18 @@ mod tests {
         assert!(full.merge(&side(2, 40..44)));
         assert!(!full.merge(&side(2, 40..45)));
         assert!(full.has_reserve() && full.is_bounded());
+    }
+
+    #[test]
+    fn a_user_who_was_invited_again_stays_until_removed_again() {
+        let (eve, first) = (user(3).key(), removing(&with_admin(), 1, 3));
+        let unaware = removing(&with_admin(), 2, 4);
+        assert!(merged(&first, &unaware).gone().contains(&eve));
+        let back = removing_with(&first, 1, 5, vec![eve]);
+        assert!(back.staying().contains(&eve));
+        let again = removing(&back, 2, 3);
+        assert!(again.gone().contains(&eve) && removing(&again, 1, 6).gone().contains(&eve));
+        assert!(removing_with(&again, 1, 6, vec![eve]).staying().contains(&eve));
     }
 
     #[test]

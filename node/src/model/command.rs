@@ -218,6 +218,8 @@ pub enum Command {
         /// The code that the other user sees.
         code: Option<String>,
     },
+    /// Add another computer of the user.
+    Device(DeviceCommand),
     /// Show the statistics of this run.
     Figures,
     /// Show the injected faults, after applying a change if there is one.
@@ -249,6 +251,17 @@ pub enum Command {
         /// The error as a sentence for the user.
         text: String,
     },
+}
+
+/// A step in adding another computer of the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeviceCommand {
+    /// Show a new code.
+    Code,
+    /// Give the key to the computer that shows this number.
+    Confirm(u32),
+    /// Withdraw the code.
+    Off,
 }
 
 /// A change of the injected faults.

@@ -51,6 +51,8 @@ pub struct FileReport {
     pub modified_us: Option<u64>,
     /// The reason for a failure.
     pub why: Option<String>,
+    /// Whether the file is on its way, but no node in reach has it. Its author does.
+    pub lacks_source: bool,
     /// Whether this is the last report: the offer is withdrawn, or has made room for newer ones.
     pub is_forgotten: bool,
 }
@@ -59,6 +61,11 @@ impl FileReport {
     /// Whether others can get the file from this node, as far as is known.
     pub(crate) fn is_there(&self) -> bool {
         matches!(self.state, FileState::Offered | FileState::Complete) && self.modified_us.is_some()
+    }
+
+    /// Returns the user for whom a download waits.
+    pub fn waits_for(&self) -> Option<UserName> {
+        self.lacks_source.then_some(self.from)
     }
 
     /// Whether others can get the file from this place on this node's disk.
@@ -80,6 +87,7 @@ impl FileReport {
             path: None,
             modified_us: None,
             why: None,
+            lacks_source: false,
             is_forgotten: false,
         }
     }

@@ -4,6 +4,7 @@
 //! checksum. Its case does not matter. It fits a QR code that a terminal with 24 lines can show, so a long name of a
 //! group leaves room for fewer addresses.
 
+mod device_code;
 mod scan;
 
 use std::fmt;
@@ -21,6 +22,8 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
+
+pub use device_code::{DeviceCode, PairingSecret};
 
 /// The beginning of each invitation.
 const PREFIX: &str = "decury:";
@@ -58,7 +61,7 @@ pub struct Invitation {
 }
 
 /// The reason why a text is not a usable invitation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum BadInvitation {
     /// The text is something else.
     #[error("expected an invitation ({PREFIX}...); to join a group by its name, use --join GROUP")]
@@ -72,6 +75,9 @@ pub enum BadInvitation {
     /// The text has different invitations.
     #[error("this text has several invitations; copy only the one that you want to accept")]
     Several,
+    /// The text is the code for another computer of the user.
+    #[error("this is no invitation but a code of !device; on the new computer, start with decury 'CODE'")]
+    Device(Box<DeviceCode>),
 }
 
 impl Invitation {
@@ -153,9 +159,14 @@ impl fmt::Display for Invitation {
         // Encoding into memory cannot fail.
         bytes.extend(postcard::to_stdvec(self).unwrap_or_default());
         bytes.extend(self.tracker_token.into_iter().flat_map(TrackerToken::to_bytes));
-        bytes.extend(checksum(&bytes));
-        write!(f, "{PREFIX}{}", BASE32_NOPAD.encode(&bytes))
+        write_code(f, bytes)
     }
+}
+
+/// Writes a version and its fields as text.
+fn write_code(f: &mut fmt::Formatter<'_>, mut bytes: Vec<u8>) -> fmt::Result {
+    bytes.extend(checksum(&bytes));
+    write!(f, "{PREFIX}{}", BASE32_NOPAD.encode(&bytes))
 }
 
 impl FromStr for Invitation {
@@ -167,7 +178,8 @@ impl FromStr for Invitation {
         for (_, next) in Invitation::find_all(text) {
             best = match (best, next) {
                 (Ok(first), Ok(second)) if first != second => return Err(BadInvitation::Several),
-                (best @ Ok(_), _) | (best @ Err(BadInvitation::Version), Err(_)) => best,
+                (best @ Ok(_), _)
+                | (best @ Err(BadInvitation::Version | BadInvitation::Device(_)), Err(_)) => best,
                 (Err(_), next) => next,
             };
         }
@@ -185,6 +197,10 @@ fn unseal(base32: &[u8]) -> Option<Result<Invitation, BadInvitation>> {
             let (fields, token) = rest.split_last_chunk()?;
             let invitation = decode(fields).filter(|invitation| invitation.tracker.is_some())?;
             Some(Ok(Invitation { tracker_token: Some(TrackerToken::from_bytes(*token)), ..invitation }))
+        }
+        (&device_code::VERSION, fields) => {
+            let code = DeviceCode::decode(fields).map(Box::new);
+            Some(Err(code.map_or(BadInvitation::Version, BadInvitation::Device)))
         }
         _ => Some(Err(BadInvitation::Version)),
     }

@@ -18,10 +18,12 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
 use super::chat::Chat;
+use super::choice::DatedChoice;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
+use super::payload::parcel::{Parcel, ParcelId};
 use super::person::Person;
 use super::roster::{Roster, RosterEntry};
 use super::rows::{MessageRange, Placement, Receipt, SystemLine};
@@ -137,6 +139,19 @@ pub enum JournalRecord {
         /// The lowest sort time that is wanted.
         sort_time: u64,
     },
+    /// The user has read a conversation on another computer.
+    ReadElsewhere {
+        /// The conversation.
+        chat: Chat,
+        /// The highest sort time that is read.
+        sort_time: u64,
+    },
+    /// The user has decided something, here or on another computer.
+    Chosen(Box<DatedChoice>),
+    /// This node carries a parcel from this time of day on.
+    ParcelTaken(u64, Box<Parcel>),
+    /// A parcel is delivered, or too old.
+    ParcelDropped(ParcelId),
     /// What is known about another user of a group.
     Roster {
         /// The group.
@@ -272,7 +287,9 @@ impl JournalRecord {
             Self::PrivateSent { to: user, .. } | Self::PrivateReceived { from: user, .. } => {
                 Some(Chat::User(user))
             }
-            Self::Receipt { chat, .. } | Self::Read { chat, .. } => Some(chat),
+            Self::Receipt { chat, .. } | Self::Read { chat, .. } | Self::ReadElsewhere { chat, .. } => {
+                Some(chat)
+            }
             _ => None,
         }
     }
@@ -487,6 +504,10 @@ pub struct Restored {
     pub highest: BTreeMap<Chat, u64>,
     /// The other users of the groups that this node had not left.
     pub rosters: BTreeMap<GroupName, Roster>,
+    /// The user's decisions.
+    pub choices: Vec<DatedChoice>,
+    /// The parcels that this node carries, the oldest first, each with the time of day since when.
+    pub parcels: Vec<(u64, Parcel)>,
     /// Whether more messages are stored than the limit of this run allows.
     pub excess: Option<HistoryExcess>,
 }
@@ -595,6 +616,8 @@ impl Restored {
             times: BTreeMap::new(),
             highest: BTreeMap::new(),
             rosters: BTreeMap::new(),
+            choices: Vec::new(),
+            parcels: Vec::new(),
             excess: None,
         }
     }

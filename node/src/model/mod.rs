@@ -8,7 +8,9 @@ mod api;
 pub(crate) mod as_text;
 pub mod charter;
 mod chat;
+pub mod choice;
 mod command;
+mod device_notice;
 mod error_code;
 mod fault_rule;
 mod file_offer;
@@ -47,14 +49,19 @@ pub use alerts::{Alerts, BadAlerts};
 pub use amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use chat::Chat;
-pub use command::{Command, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response};
+pub use command::{
+    Command, DeviceCommand, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response,
+};
+pub use device_notice::DeviceNotice;
 pub use error_code::ErrorCode;
 pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
 pub use file_offer::{FileHash, FileOffer, file_name, size};
 pub use file_report::{FileReport, FileState};
 pub use fold::fold;
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
-pub use invitation::{BadInvitation, INVITATION_MAX, Invitation, VERSION as INVITATION_VERSION};
+pub use invitation::{
+    BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
+};
 pub use journal_record::{HistoryPart, JournalRecord, Restored};
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;

@@ -11,6 +11,7 @@ use decury::order::Order;
 
 use super::account_notice::AccountNotice;
 use super::alerts::Alerts;
+use super::device_notice::DeviceNotice;
 use super::host_name::HostName;
 use super::journal_record::{HistoryExcess, StoreTrouble};
 use super::obstacle::Obstacle;
@@ -229,6 +230,25 @@ pub enum Notice {
     Account(AccountNotice),
     /// Something about a person.
     People(PeopleNotice),
+    /// Something about another computer of the user.
+    Device(DeviceNotice),
+    /// A member carries private messages to a user who is away.
+    Carried {
+        /// The receiver.
+        user: UserName,
+        /// The member.
+        by: UserName,
+    },
+    /// The node ends, and no other member has the user's last message to a group.
+    OnlyHere {
+        /// The group.
+        group: GroupName,
+    },
+    /// The node ends, and no one has fetched a file that the user has offered in this run.
+    FileOnlyHere {
+        /// The file's name.
+        name: String,
+    },
     /// Messages are not being saved at the moment.
     StoreTrouble {
         /// The reason.
@@ -303,6 +323,9 @@ impl Notice {
             Notice::SignedInElsewhere => "signed_in_elsewhere",
             Notice::Account(account) => account.kind(),
             Notice::People(people) => people.kind(),
+            Notice::Device(device) => device.kind(),
+            Notice::Carried { .. } => "carried",
+            Notice::OnlyHere { .. } | Notice::FileOnlyHere { .. } => "only_here",
             Notice::KeyChanged { .. } => "key_changed",
             Notice::VerifyCode { .. } => "verify_code",
             Notice::Verified { .. } => "verified",
@@ -351,6 +374,8 @@ impl Notice {
             | Notice::HistoryGap { group }
             | Notice::MemberLeft { group, .. }
             | Notice::NotInYet { group }
+            | Notice::OnlyHere { group }
+            | Notice::Device(DeviceNotice::Following(group, _))
             | Notice::InvitationPending { group }
             | Notice::MergeRefused { group } => Some(group),
             Notice::TrackerAwaited { group } => group,
@@ -376,8 +401,9 @@ impl Notice {
             | Notice::Verified { user }
             | Notice::MemberLeft { user, .. }
             | Notice::ClockAhead { user, .. }
+            | Notice::Carried { user, .. }
             | Notice::Outbox { user, .. } => Some(*user),
-            Notice::Syncing(progress) | Notice::Synced(progress) => Some(progress.source),
+            Notice::Syncing(progress) | Notice::Synced(progress) => progress.source,
             Notice::Account(account) => account.about().1,
             Notice::People(people) => people.about().1,
             _ => None,

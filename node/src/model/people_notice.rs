@@ -54,6 +54,10 @@ pub enum PeopleNotice {
     KeysFull(UserName),
     /// An invitation has replaced a pending one, and the history does not follow.
     NotCarriedOver(GroupName),
+    /// A removal has not given a group's new key to this user, whom its author did not know.
+    LeftOut(GroupName, UserName),
+    /// Such a user gets the key now.
+    LetIn(GroupName, UserName),
 }
 
 impl PeopleNotice {
@@ -76,6 +80,8 @@ impl PeopleNotice {
             PeopleNotice::CharterFull(_) => "charter_full",
             PeopleNotice::KeysFull(_) => "keys_full",
             PeopleNotice::NotCarriedOver(_) => "not_carried_over",
+            PeopleNotice::LeftOut(..) => "left_out",
+            PeopleNotice::LetIn(..) => "let_in",
         }
     }
 
@@ -83,7 +89,8 @@ impl PeopleNotice {
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
             Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, KeysFull, Knock,
-            KnockAgain, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull, Secured, Visitor,
+            KnockAgain, LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull,
+            Secured, Visitor,
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
@@ -99,12 +106,14 @@ impl PeopleNotice {
             | Admitted(group, user)
             | Visitor { group, user, .. }
             | RosterFull(group, user)
+            | LeftOut(group, user)
+            | LetIn(group, user)
             | Denied(group, user) => (Some(group), Some(user)),
         }
     }
 }
 
-fn listed(users: &[UserName], names: &Names) -> String {
+pub(super) fn listed(users: &[UserName], names: &Names) -> String {
     match users {
         [] => "no one else".to_owned(),
         _ => users.iter().map(|user| names.of(*user)).collect::<Vec<_>>().join(", "),
@@ -172,6 +181,14 @@ impl PeopleNotice {
                 "this invitation may lead to other people, so they do not get what you wrote in #{group} \
                  while you waited; send it again if it is for them"
             ),
+            PeopleNotice::LeftOut(group, user) => format!(
+                "{} has joined #{group} without the knowledge of whoever made a removal, and lacks the new key. Make sure \
+                 that this is not the removed user under another name; then answer with !admit {user} or !deny {user}",
+                names.of(*user)
+            ),
+            PeopleNotice::LetIn(group, user) => {
+                format!("{} gets the new key of #{group} from the next member in reach", names.of(*user))
+            }
             PeopleNotice::KeysFull(user) => format!(
                 "you know too many users for the key of {user} to be remembered, so another could take \
                  that name unnoticed; !verify {user} keeps it"

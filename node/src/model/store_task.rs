@@ -46,10 +46,13 @@ pub enum StoreTask {
 impl StoreTask {
     /// Whether nothing that the user sees waits for this task.
     pub fn can_wait(&self) -> bool {
-        use JournalRecord::{Delivered, Known, Line, Read, Receipt, Roster, Shown, Synced};
+        use JournalRecord::{Delivered, Known, Line, Read, ReadElsewhere, Receipt, Roster, Shown, Synced};
         let StoreTask::Append(record) = self else { return false };
         matches!(record, Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
-            || matches!(record, Line { .. } | Receipt { .. } | Roster { .. } | Synced { .. })
+            || matches!(
+                record,
+                Line { .. } | Receipt { .. } | Roster { .. } | Synced { .. } | ReadElsewhere { .. }
+            )
     }
 
     /// Returns the answer to a request that has failed.

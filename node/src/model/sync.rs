@@ -15,6 +15,8 @@ pub struct Serving {
     pub(crate) chat: Chat,
     /// The lowest sort time that the node may learn of.
     pub(crate) floor: u64,
+    /// Whether the node belongs to this user.
+    pub(crate) is_own: bool,
     pub(crate) query: Query,
 }
 
@@ -78,8 +80,8 @@ pub struct Backfill {
 pub struct SyncProgress {
     /// The conversation.
     pub chat: Chat,
-    /// The user from whom messages come.
-    pub source: UserName,
+    /// The user from whom messages come, unless they come from another computer of this node's user.
+    pub source: Option<UserName>,
     /// The number of messages that have come.
     pub count: u32,
     /// An estimate of their final number.

@@ -49,6 +49,11 @@ impl DataLocation {
         self.folder(crate::web::UPLOADS)
     }
 
+    /// Returns the directory of the file cache, unless nothing is stored.
+    pub(super) fn file_cache(&self) -> Option<PathBuf> {
+        self.path().map(|_| self.folder("file-cache"))
+    }
+
     /// Returns the directory of the visitors.
     pub(super) fn visitors(&self) -> PathBuf {
         self.folder("visitors")

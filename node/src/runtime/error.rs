@@ -31,6 +31,12 @@ pub(crate) enum RunError {
     /// The store cannot be opened.
     #[error(transparent)]
     Store(#[from] DatabaseError),
+    /// The other computer has not given the user's key.
+    #[error(transparent)]
+    KeyRequest(#[from] crate::session::KeyRequestFailure),
+    /// That key cannot be stored.
+    #[error(transparent)]
+    Identity(#[from] crate::identity::IdentityError),
     /// The store's thread has ended, so no more records can be saved.
     #[error("internal error: the storage thread has ended, so messages cannot be saved")]
     StoreEnded,

@@ -10,6 +10,7 @@ pub(crate) mod lesson;
 mod local_time;
 mod main_loop;
 mod network;
+mod new_device;
 mod own_tracker;
 pub mod program;
 mod start;

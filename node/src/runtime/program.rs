@@ -55,6 +55,15 @@ pub fn main(program: Program) -> ExitCode {
     if is_page_found && platform::is_stderr_journal() {
         hide_secrets();
     }
+    if let Some(code) = &args.device {
+        if args.name.as_ref().is_some_and(|name| name.login != code.name) {
+            return failed(
+                &format!("this code adds a computer of {}; start without --name", code.name),
+                USAGE,
+            );
+        }
+        args.name = Some(code.name.into());
+    }
     args.name = name(&args);
     let Some(name) = args.name.as_ref().map(|name| name.login) else {
         let or = if program == Program::Decury { ", or start decury once in a terminal" } else { "" };

@@ -15,18 +15,18 @@ use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
-use super::guest;
 use super::host::Host;
 use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::own_tracker::OwnTracker;
+use super::{guest, new_device};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::model::{Command, Invitation, PeopleCommand, Program, Restored};
 use crate::session::Session;
 use crate::status::print_status;
 use crate::store::{STORE_FILE, Store};
-use crate::user_files::UserFiles;
+use crate::user_files::{UserFiles, open_cache};
 use crate::web::{Certificate, Guest, Guests, PagePlace, Pages, delete_unused_uploads};
 
 /// Runs a node until it is asked to end or cannot continue.
@@ -37,6 +37,9 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         }
         data => data?,
     };
+    if let Some(code) = args.device.take() {
+        new_device::adopt(&mut args, &code, data.path())?;
+    }
     let remembering = data.path().filter(|_| args.program == Program::Decury);
     let mut settings = remembering.map(Remembered::read).unwrap_or_default();
     settings.exchange(&mut args);
@@ -79,6 +82,16 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let FrontEndHandles { output, input, terminal } = front_end::start(&driver, args, &beginning)?;
     let files = UserFiles::start(driver.waker(), data.uploads())?;
     let mut session = Session::new(config, restored, driver.now());
+    if args.program == Program::Decury {
+        session.keep_by_default();
+    }
+    match data.file_cache().map(|directory| open_cache(directory, args.file_cache())) {
+        Some(Ok(contents)) => session.set_file_cache(driver.now(), contents),
+        Some(Err(error)) => {
+            print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"))
+        }
+        None => {}
+    }
     if ui == Ui::Line {
         session.resolve_quotes();
     }

@@ -18,7 +18,9 @@
 //! down.
 
 mod account;
+mod carrier;
 mod context;
+mod devices;
 mod facts;
 mod files;
 mod groups;
@@ -42,13 +44,16 @@ use decury::group::HistoryBounds;
 use decury::identity::UserKey;
 
 pub use context::{Ending, SessionConfig, TrackerChoice};
-pub use files::{FileReply, FileTask, FoundFile};
+pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
+pub use files::{CacheContents, FileReply, FileTask, FoundFile};
 
 use crate::model::{Invitation, Restored, SessionEvent, journal_record};
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
 use account::tracker_adoption::TrackerAdoption;
+use carrier::Carrier;
 use context::{Core, Part, SessionPhase};
+use devices::{Devices, Pairing};
 use facts::Facts;
 use files::Files;
 use groups::{Groups, JoinIntent};
@@ -115,6 +120,9 @@ pub struct Session {
     receipts: Receipts,
     holdings: Holdings,
     sync: StoreSync,
+    carrier: Carrier,
+    devices: Devices,
+    pairing: Pairing,
 }
 
 /// Lists the fields that implement [`Part`], for shared and for exclusive access.
@@ -155,6 +163,7 @@ impl Session {
         receipts,
         holdings,
         sync,
+        carrier,
         inbox,
         keeper
     ];
@@ -205,6 +214,9 @@ impl Session {
             receipts: Receipts::default(),
             holdings: Holdings::default(),
             sync: StoreSync::default(),
+            carrier: Carrier::new(std::mem::take(&mut restored.parcels)),
+            devices: Devices::new(now),
+            pairing: Pairing::default(),
         };
         session.lookups.start(&session.core.config, now);
         session.set_trackers(now);
@@ -279,6 +291,17 @@ impl Session {
     /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
     pub fn set_epoch(&mut self, now: Instant, epoch: u64) {
         self.core.set_epoch(now, epoch);
+        self.core.choices.today = self.core.time_of_day(now);
+    }
+
+    /// Subscribes to each group's messages whenever a tracker can store them, unless the user types `!keep off`.
+    pub fn keep_by_default(&mut self) {
+        self.keep_checks.is_default = true;
+    }
+
+    /// Fetches the small files of groups into a cache, for members who come later. Call this first.
+    pub fn set_file_cache(&mut self, now: Instant, contents: CacheContents) {
+        self.files.set_cache(&mut self.core, now, contents);
     }
 
     /// Makes the user a visitor of the user with this key. Call this first.
@@ -348,7 +371,7 @@ impl Session {
     pub fn poll_event(&mut self, now: Instant) -> Option<SessionEvent> {
         let mut event = self.next_event(now)?;
         self.core.add_names(&mut event);
-        self.files.note_offer(&mut self.core, &event);
+        self.files.note_offer(&mut self.core, now, &event);
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);

@@ -11,9 +11,12 @@ use std::collections::BTreeMap;
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::reading::{self, Talk};
-use super::row::{BACKFILLED, COUNT_BITS, chat_key, id_columns, number, parsed, proof_column, time_column};
+use super::row::{
+    BACKFILLED, COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, proof_column, time_column,
+};
 use super::trimming::MESSAGE_COST;
 use super::{comparing, offered_files, rows, serving};
+use crate::model::choice::Choice;
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
 use crate::model::payload::{self, extra::Extra, group_codec, private_codec};
 use crate::model::roster::RosterEntry;
@@ -203,6 +206,21 @@ impl<'a> Batch<'a> {
             &JournalRecord::Horizon { chat, sort_time } => {
                 self.created(chat)?.raise_horizon(time_column(sort_time))
             }
+            &JournalRecord::ReadElsewhere { chat, sort_time } => {
+                let sql = "UPDATE talks SET read_time = ?1 WHERE number = ?2 AND read_time < ?1";
+                let talk = self.created(chat)?;
+                self.execute(sql, [time_column(sort_time), talk.number])
+            }
+            JournalRecord::Chosen(chosen) => {
+                let row =
+                    params![chosen.choice.subject(), time_column(chosen.at), encoded_column(&chosen.choice)?];
+                self.execute("INSERT OR REPLACE INTO choices VALUES (?, ?, ?)", row)
+            }
+            JournalRecord::ParcelTaken(at, parcel) => {
+                let row = params![parcel.id(), time_column(*at), encoded_column(parcel)?];
+                self.execute("INSERT OR IGNORE INTO parcels (id, at, parcel) VALUES (?, ?, ?)", row)
+            }
+            JournalRecord::ParcelDropped(id) => self.execute("DELETE FROM parcels WHERE id = ?", [id]),
             &JournalRecord::Roster { group, key, entry } => self.roster(group, key, entry),
             JournalRecord::Line { group, line } => self.line(*group, line),
             &JournalRecord::Receipt { chat, user, range, receipt } => {
@@ -370,12 +388,16 @@ impl<'a> Batch<'a> {
         let sql = "DELETE FROM roster WHERE talk IN
                    (SELECT name FROM talks WHERE number = ? AND (group_order IS NOT ? OR secret IS NOT ?))";
         self.execute(sql, params![number, order.as_str(), key])?;
+        // The user may have returned earlier, on another computer.
+        let sql = "SELECT min(?1, coalesce(max(at), ?1)) FROM choices WHERE subject = ?2";
+        let subject = Choice::Group(group, None).subject();
+        let returned: i64 = self.transaction.query_row(sql, params![self.at, subject], |row| row.get(0))?;
         let sql = "UPDATE talks SET group_order = ?1, secret = ?4,
                    since = CASE WHEN group_order IS ?1 AND secret IS ?4 THEN since ELSE ?2 + 1 END,
                    horizon = CASE WHEN joined = 0 AND group_order IS NOT NULL THEN max(horizon, ?5) ELSE horizon END,
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";
-        self.execute(sql, params![order.as_str(), last, number, key, self.at])
+        self.execute(sql, params![order.as_str(), last, number, key, returned])
     }
 
     fn set_fact(&self, name: &str, value: Option<impl ToSql>) -> Result<(), Error> {

@@ -22,10 +22,11 @@ use super::format::FORMAT;
 use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
 use super::row::{
-    BACKFILLED, COUNT_BITS, author_proof, bytes, chat, message_id, number, optional_number, parsed,
+    BACKFILLED, COUNT_BITS, author_proof, bytes, chat, decoded, message_id, number, optional_number, parsed,
     pending_invitation, subscription,
 };
 use super::{limit, offered_files};
+use crate::model::choice::DatedChoice;
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     ExportFormat, ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
@@ -43,8 +44,10 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 const MEMORY_PAGES: u32 = 1 << 18;
 /// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
 const REBUILT_PAGES: u32 = 2_048;
+/// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
+const CHOICES_MAX: i64 = 16_384;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 96;
+const STATEMENTS: usize = 112;
 const FACT: &str = "SELECT value FROM facts WHERE name = ?";
 
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
@@ -62,7 +65,7 @@ pub struct Database {
 impl Database {
     /// Opens the file, and reads the state that a session starts with. If the file is missing, creates it.
     /// If it has no key of the user yet, `fresh` becomes that.
-    pub(super) fn open(
+    pub fn open(
         path: &Path,
         me: UserName,
         history: u64,
@@ -345,6 +348,12 @@ fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
             |row| Ok((chat(row, 0)?, number(row, 2)?)),
         )?,
         rosters: rosters(db)?,
+        choices: list(db, "SELECT at, choice FROM choices", |row| {
+            Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
+        })?,
+        parcels: list(db, "SELECT at, parcel FROM parcels ORDER BY number", |row| {
+            Ok((number(row, 0)?, decoded(row, 1)?))
+        })?,
         backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
             Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
         })?,
@@ -514,6 +523,10 @@ fn tidy(connection: &Connection) -> Result<(), Error> {
          (SELECT talk, incarnation, joined FROM
           (SELECT *, row_number() OVER (PARTITION BY talk ORDER BY at DESC) AS place FROM known) WHERE place > ?)",
         params![KNOWN_SENDERS_MAX as i64],
+    )?;
+    connection.execute(
+        "DELETE FROM choices WHERE subject IN (SELECT subject FROM choices ORDER BY at DESC LIMIT -1 OFFSET ?)",
+        [CHOICES_MAX],
     )?;
     Ok(())
 }

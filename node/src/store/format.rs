@@ -101,7 +101,8 @@ mod tests {
         let scratch = StoreDir::new();
         drop(scratch.open(PLENTY));
         let aged = "DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts; DROP TABLE roster; DROP TABLE gaps;
-            DROP INDEX reading_order; DROP INDEX unproven;
+            DROP INDEX reading_order; DROP INDEX unproven; DROP TABLE choices; DROP TABLE parcels;
+            ALTER TABLE talks DROP COLUMN read_time;
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

@@ -8,6 +8,8 @@ use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::identity::AuthorProof;
 use rusqlite::types::Type;
 use rusqlite::{Error, Row};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::model::journal_record::HistoryEntry;
 use crate::model::payload::{group_codec, private_codec};
@@ -110,4 +112,15 @@ pub(super) fn chat_key(chat: &Chat) -> (i64, &str) {
 /// Returns the columns `incarnation`, `joined` and `count` of an id.
 pub(super) fn id_columns(id: MessageId) -> (i64, u32, i64) {
     (id.sender.incarnation.0.cast_signed(), id.sender.join, id.count.cast_signed())
+}
+
+/// Encodes a value for a column in postcard.
+pub(super) fn encoded_column(value: &impl Serialize) -> Result<Vec<u8>, Error> {
+    postcard::to_stdvec(value).map_err(|error| Error::ToSqlConversionFailure(error.into()))
+}
+
+/// Reads such a column.
+pub(super) fn decoded<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> Result<T, Error> {
+    postcard::from_bytes(&bytes(row, column)?)
+        .map_err(|error| Error::FromSqlConversionFailure(column, Type::Blob, error.into()))
 }

@@ -153,8 +153,8 @@ impl Talk<'_> {
     }
 
     fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
-        let mut select = self.db.prepare_cached("SELECT last FROM talks WHERE number = ?")?;
-        let last: i64 = select.query_row([self.number], |row| row.get(0))?;
+        let mut select = self.db.prepare_cached("SELECT last, read_time FROM talks WHERE number = ?")?;
+        let (last, read_time): (i64, i64) = select.query_row([self.number], |row| row.try_into())?;
         let mut rows = self.whole();
         rows.start += (last - COUNTED_MAX).max(0);
         if let Some(read) = self.read_mark()? {
@@ -163,7 +163,8 @@ impl Talk<'_> {
         let mut unread = Unread::default();
         let mut first = Place::END;
         self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
-            if !query.me.is(entry.from) && !entry.text.is_withdrawn() && entry.text.announcement.is_none() {
+            let is_line = !entry.text.is_withdrawn() && entry.text.announcement.is_none();
+            if is_line && !query.me.is(entry.from) && place.sort_time() > read_time {
                 unread.count += 1;
                 unread.mentions += usize::from(query.me.is_mentioned(entry.from, &entry.text));
                 if place < first {

@@ -23,9 +23,11 @@ const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ? AND incarnation = 
 
 pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer, Error> {
     let Some(talk) = talk else { return Ok(Answer::Nothing) };
-    let source = Source { talk, floor: serving.floor, first_row: talk.first_shared_row()? };
+    let source =
+        Source { talk, floor: serving.floor, is_own: serving.is_own, first_row: talk.first_shared_row()? };
     match serving.query {
-        Query::Roster => Ok(Answer::Nothing),
+        Query::Read if serving.is_own => talk.highest_read().map(Answer::Read),
+        Query::Roster | Query::Read => Ok(Answer::Nothing),
         Query::Parts { span, size } => source.parts(span, size),
         Query::List { span, limit } => source.list(span, limit),
         Query::Messages { ref ids, wish: Wish::Withdrawals, .. } => source.withdrawals(ids),
@@ -36,6 +38,19 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
 }
 
 impl Talk<'_> {
+    /// Returns the highest sort time that the user has read, on any computer.
+    fn highest_read(self) -> Result<u64, Error> {
+        let mut select = self.db.prepare_cached("SELECT read_time FROM talks WHERE number = ?")?;
+        let elsewhere: i64 = select.query_row([self.number], |row| row.get(0))?;
+        let last = self.read_mark()?;
+        let sql = "SELECT sort_time FROM messages WHERE number >> 40 = ? AND sort_time > ? AND +number <= ?
+                   ORDER BY sort_time DESC";
+        let mut select = self.db.prepare_cached(sql)?;
+        let here = last
+            .map(|last| select.query_row([self.number, elsewhere, last], |row| number(row, 0)).optional());
+        Ok(here.transpose()?.flatten().unwrap_or(elsewhere.cast_unsigned()))
+    }
+
     /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.
     fn first_shared_row(self) -> Result<i64, Error> {
         let mut select = self.db.prepare_cached("SELECT since FROM talks WHERE number = ?")?;
@@ -48,6 +63,7 @@ impl Talk<'_> {
 struct Source<'a> {
     talk: Talk<'a>,
     floor: u64,
+    is_own: bool,
     first_row: i64,
 }
 
@@ -152,13 +168,13 @@ impl Source<'_> {
         Ok(Answer::Messages { done: ids.len() as u32, runs })
     }
 
-    /// Whether a private message is still on its ordinary way, or was given up.
+    /// Whether a private message is still on its ordinary way to the asker, or was given up.
     fn is_withheld(self, id: MessageId) -> Result<bool, Error> {
         let Chat::User(user) = self.talk.chat else { return Ok(false) };
         let (incarnation, joined, count) = id_columns(id);
         let sql = "SELECT 1 FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
         let is_on_its_way = self.talk.db.prepare_cached(sql)?.exists(params![incarnation, joined, count])?;
-        Ok(is_on_its_way || self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed))
+        Ok((is_on_its_way && !self.is_own) || self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed))
     }
 
     /// Returns the messages that one signature covers with this one. Otherwise returns some for which there is none.
@@ -184,7 +200,7 @@ impl Source<'_> {
     /// Returns the messages of a range, if the asker may read them all and they fit.
     fn run(self, range: MessageRange, only_proven: bool) -> Result<Option<Run>, Error> {
         let mut select = self.talk.db.prepare_cached(&format!(
-            "SELECT sender, proof, sort_time, written, clock, text {OF_SENDER} AND count BETWEEN ? AND ?
+            "SELECT sender, proof, sort_time, written, clock, text, proven {OF_SENDER} AND count BETWEEN ? AND ?
              AND +sort_time >= ? AND +number >= ? AND proven >= ? ORDER BY count"
         ))?;
         let (incarnation, joined, first) = id_columns(MessageId { sender: range.sender, count: range.first });
@@ -206,6 +222,7 @@ impl Source<'_> {
                 None => found.insert(Run::new(range.sender, range.first, parsed(row, 0)?)),
             };
             run.proof = author_proof(row, 1)?.map(|proof| *proof);
+            run.is_proven &= row.get::<_, bool>(6)?;
             let (clock, payload) = (parsed::<VectorClock>(row, 4)?, bytes(row, 5)?);
             let clock = clock.iter().map(|(name, count)| (name.unmarked(), count)).collect();
             let next =

@@ -44,7 +44,7 @@ fn store(limit: u64, counts: impl IntoIterator<Item = u64>) -> Database {
 }
 
 fn serve(database: &mut Database, floor: u64, query: Query) -> Answer {
-    let serving = Serving { node: Incarnation(1), number: 1, chat: chat(), floor, query };
+    let serving = Serving { node: Incarnation(1), number: 1, chat: chat(), floor, is_own: false, query };
     match database.run(&[(0, StoreTask::Serve(Box::new(serving)))]).unwrap().pop() {
         Some(StoreReply::Served(_, _, answer)) => *answer,
         reply => panic!("{reply:?}"),
@@ -146,7 +146,8 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
     let older = "UPDATE messages SET written = CASE count WHEN 1 THEN 100 WHEN 2 THEN 50 ELSE 300 END;
         DROP TABLE roster; DROP TABLE gaps; DROP INDEX reading_order; DROP INDEX unproven; DROP INDEX line_order;
         ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
-        ALTER TABLE lines DROP COLUMN sort_time; PRAGMA user_version = 14;";
+        ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
+        DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();
     let database = scratch.open(PLENTY);
     let times = Vec::from_iter(database.listed(chat()).unwrap().iter().map(|it| (it.id.count, it.sort_time)));

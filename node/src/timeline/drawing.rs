@@ -263,11 +263,12 @@ impl Drawing<'_> {
         let states = self.reported.files.values().rfind(|states| states.get(&None).is_some_and(is_it));
         let here = states.and_then(|states| states.get(&None));
         let is_host = !self.present.is_visitor;
-        let transfer = |&FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
+        let transfer = |file @ &FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
             by,
             state,
             done,
             bytes_per_s,
+            waits_for: file.waits_for().map(|user| self.present.names.of(user)),
             why: why.clone().filter(|_| is_host),
         };
         File {

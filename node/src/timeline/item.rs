@@ -100,7 +100,7 @@ pub enum Delivery {
     Pending,
     /// It is in the group, but a member has not confirmed it, or no one else was there.
     Sent,
-    /// All who lack it have it in their mailboxes.
+    /// For all who lack it, a mailbox or a member keeps it.
     Stored,
     /// All its receivers have it.
     Delivered,
@@ -137,6 +137,8 @@ pub struct Transfer {
     pub done: u64,
     /// The speed.
     pub bytes_per_s: Option<u64>,
+    /// The name of the author, while no node in reach has the file.
+    pub waits_for: Option<String>,
     /// The reason for a failure.
     pub why: Option<String>,
 }

@@ -3,7 +3,7 @@
 use decury::base::id::UserName;
 
 use super::overview::Standing;
-use crate::model::{Chat, Names, Notice, PeopleNotice, SessionEvent};
+use crate::model::{Chat, DeviceNotice, Names, Notice, PeopleNotice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -95,6 +95,8 @@ pub(crate) fn lasts(notice: &Notice) -> bool {
     matches!(
         notice,
         Notice::KeyChanged { .. }
+            | Notice::Device(DeviceNotice::Asking(_) | DeviceNotice::Following(..))
+            | Notice::People(PeopleNotice::LeftOut(..))
             | Notice::TrackerLost
             | Notice::TrackerFull { .. }
             | Notice::NameTaken { .. }
@@ -134,7 +136,8 @@ impl StandingNotice {
                     _ if self.notice.group() != Some(*group) => false,
                     Notice::PeerSuspected { user, .. } => !has(user),
                     Notice::Unreachable { user, .. } => has(user),
-                    Notice::Alone { .. } | Notice::InvitationPending { .. } => has_others,
+                    Notice::Alone { .. } | Notice::InvitationPending { .. } | Notice::Device(_) => has_others,
+                    Notice::People(PeopleNotice::LeftOut(_, user)) => has(user),
                     // The node reports them again in each view in which they hold.
                     Notice::MergeRefused { .. } | Notice::NameConflict { .. } => true,
                     _ => false,
@@ -155,7 +158,16 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::TrackerBack { .. },
         )
         | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
+        | (Notice::TrackerLost, Notice::SignedInElsewhere | Notice::Device(DeviceNotice::SignedIn))
+        | (Notice::SignedInElsewhere, Notice::Device(DeviceNotice::Met))
         | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
+        (Notice::Device(DeviceNotice::Asking(_)), Notice::Device(news)) => {
+            matches!(news, DeviceNotice::Code(_) | DeviceNotice::Paired | DeviceNotice::Withdrawn)
+        }
+        (Notice::Device(DeviceNotice::Following(..)), Notice::Device(DeviceNotice::Gone)) => true,
+        (Notice::Alone { .. } | Notice::Device(_), Notice::Device(DeviceNotice::Following(..))) => {
+            standing.group() == news.group()
+        }
         (Notice::Syncing(before), Notice::Syncing(now) | Notice::Synced(now)) => {
             (before.chat, before.source) == (now.chat, now.source)
         }
@@ -168,6 +180,10 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         | (
             Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..)),
             Notice::People(PeopleNotice::Admitted(..) | PeopleNotice::Denied(..)),
+        )
+        | (
+            Notice::People(PeopleNotice::LeftOut(..)),
+            Notice::People(PeopleNotice::LetIn(..) | PeopleNotice::Removed(..)),
         )
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
             (standing.group(), standing.user()) == (news.group(), news.user())

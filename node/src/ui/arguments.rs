@@ -14,8 +14,8 @@ use super::words::{
 use crate::model::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::model::{
     Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, BadShortText, Change, Chat, Command,
-    DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management, MessageRef, PeopleCommand,
-    Response, fold, sanitise,
+    DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management, MessageRef,
+    PeopleCommand, Response, fold, sanitise,
 };
 
 /// The text after a command's name.
@@ -401,6 +401,17 @@ impl<'a> Arguments<'a> {
             return Err(self.wrong("no name given"));
         }
         Ok(Command::People(PeopleCommand::Door(request(sanitise(name).chars().take(128).collect()))))
+    }
+
+    pub(super) fn device(&mut self) -> Result<Command, CommandError> {
+        let rest: String = fold(self.take_rest()).chars().filter(|c| c.is_alphanumeric()).collect();
+        let command = match (rest.as_str(), rest.parse()) {
+            ("", _) => DeviceCommand::Code,
+            ("off" | "no", _) => DeviceCommand::Off,
+            (_, Ok(number)) if rest.len() == 6 => DeviceCommand::Confirm(number),
+            _ => return Err(self.wrong("expected the six digits that the new computer shows")),
+        };
+        Ok(Command::Device(command))
     }
 
     /// Refuses what the command's parser has left.

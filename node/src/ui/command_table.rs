@@ -430,7 +430,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "admit a visitor",
         aliases: &[],
         usage: "!admit NAME",
-        about: "admit a person who wants to join from a browser",
+        about: "admit a person who wants to join from a browser, or a member whom a removal has left out",
         example: "!admit pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Admit)),
     },
@@ -439,9 +439,20 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "refuse a visitor",
         aliases: &[],
         usage: "!deny NAME",
-        about: "refuse a person who wants to join from a browser, or send a visitor away and delete that visitor's data",
+        about: "refuse a person who wants to join from a browser or whom a removal has left out, or send a visitor away \
+                and delete that visitor's data",
         example: "!deny pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Deny)),
+    },
+    CommandSpec {
+        names: &["device"],
+        brief: "add another computer of yours",
+        aliases: &["pair"],
+        usage: "!device [DIGITS|off]",
+        about: "show a code with which your other computer starts, and then confirm with the six digits that it shows. It \
+                gets your key, groups and messages",
+        example: "!device",
+        parse: Some(|arguments| arguments.device()),
     },
     CommandSpec {
         names: &["link"],

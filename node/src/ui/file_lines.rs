@@ -27,6 +27,10 @@ impl FileLines {
         let transfer = (*number, *by);
         let (from, by) = (names.of(*from), by.map(|by| names.of(by)));
         let line = match (file.state, &by) {
+            (FileState::Running, None) if file.lacks_source => {
+                self.0.insert(transfer, at);
+                return Some(format!("{name}: {}; it continues by itself", waiting_for(&from)));
+            }
             (FileState::Running, _) => {
                 let last = self.0.insert(transfer, at);
                 if last.is_none() && by.is_none() {
@@ -84,6 +88,7 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
         let from = if me == Some(file.from) { "you".to_owned() } else { names.of(file.from) };
         let state = match (file.state, &file.path) {
             (FileState::Offered, _) => "offered".to_owned(),
+            (FileState::Running, _) if file.lacks_source => waiting_for(&from),
             (FileState::Running, _) => progress(file.done, file.offer.bytes, file.bytes_per_s),
             (FileState::Complete, Some(path)) => path.display().to_string(),
             (FileState::Complete, None) => "complete".to_owned(),
@@ -93,6 +98,11 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
         format!("\n  {}: {} from {from}: {state}", file.number, file.offer.title())
     };
     format!("files:{}", files.iter().map(line).collect::<String>())
+}
+
+/// Says why a download does not move.
+pub(super) fn waiting_for(author: &str) -> String {
+    format!("waiting for {author}, since no one in reach has it")
 }
 
 /// Formats how far a file has come, as in `45 % (12.3 MB/s, 3 s left)`.

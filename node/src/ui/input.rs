@@ -14,7 +14,7 @@ use super::line_reader::InputText;
 use super::naming::Naming;
 use super::words::{CommandError, is_secret_option};
 use crate::model::{
-    Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sanitise,
+    BadInvitation, Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sanitise,
 };
 
 /// The length in bytes from which a damaged invitation in a sentence counts as one, with its prefix.
@@ -154,6 +154,9 @@ pub(super) fn held_invitation(text: &str) -> Option<Command> {
             Ok(Invitation { group, key: Some(_), .. }) => format!("an invitation to the secret group #{group}"),
             Ok(Invitation { group, tracker_token: Some(_), .. }) => format!("an invitation to #{group} with a tracker's token"),
             Ok(Invitation { group, .. }) if is_alone => format!("an invitation to #{group}"),
+            Err(bad @ BadInvitation::Device(_)) => {
+                return Some(Command::Refuse { code: ErrorCode::LooksLikeInvitation, text: format!("not sent: {bad}") });
+            }
             Err(_) if is_alone || range.len() >= DAMAGED_MIN => "an invitation, or a part of one".to_owned(),
             _ => return None,
         };

@@ -17,7 +17,8 @@ use super::{FrontEnd, qr_code};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::rows::Receipt;
 use crate::model::{
-    Change, Chat, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names, SessionEvent, Text,
+    Change, Chat, DeviceNotice, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names, Notice,
+    SessionEvent, Text,
 };
 
 /// The front end for programs.
@@ -138,7 +139,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.field("caught_up", message.caught_up);
             object.optional("proven", (!message.proven).then_some(false));
         }
-        SessionEvent::Backfill { chat, to, order, message, again } => {
+        SessionEvent::Backfill { chat, to, order, message, again, .. } => {
             object.flag("again", *again).optional("group", group_of(*chat)).optional("with", user_of(*chat));
             object.field("from", message.from).optional("to", to.or(user_of(*chat))).string("id", message.id);
             content(object, &message.text);
@@ -221,6 +222,9 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Notice { notice, .. } => {
             object.field("kind", notice.kind());
             object.optional("group", notice.group()).optional("user", notice.user());
+            if let Notice::Device(DeviceNotice::Code(code)) = notice {
+                object.field("code", code.to_string());
+            }
             object.optional("count", notice.count()).field("text", notice.worded(names));
         }
         SessionEvent::Error { code, id, text, .. } => {
@@ -286,7 +290,7 @@ fn file(object: &mut Object<impl Write>, file: &FileReport) {
     object.field("done", file.done).field("state", file.state);
     object.optional("bytes_per_s", file.bytes_per_s).optional("by", file.by);
     object.optional("path", file.path.as_ref().map(|path| path.to_string_lossy()));
-    object.optional("why", file.why.as_ref());
+    object.optional("why", file.why.as_ref()).optional("waits_for", file.waits_for());
 }
 
 fn group(object: &mut Object<impl Write>, group: &GroupSummary) {

@@ -106,6 +106,15 @@ impl<M: Write, T: Write> LineMode<M, T> {
                     (self.time(at, *again || *stored, text), if *again { " (earlier)" } else { "" });
                 Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
             }
+            SessionEvent::Backfill { chat, message, is_live: true, .. } => {
+                let (time, mark) = (self.time(at, false, &message.text), marks(false, false, message.proven));
+                Some(format!(
+                    "{time}{}{mark} {}: {}",
+                    self.place(*chat),
+                    self.speaker(message.from),
+                    self.answer(&message.text)
+                ))
+            }
             SessionEvent::Amended { chat, from, change, quote, .. } => {
                 Some(self.amended(*chat, quote, *from, change))
             }

@@ -133,6 +133,16 @@ impl UserFileDisk {
                     }
                 })
             }
+            FileTask::Copy { number, from } => {
+                let bytes = fs::read(from).unwrap_or_default().into();
+                self.handle_short(FileTask::Write { number, at: 0, bytes })
+            }
+            FileTask::Delete { path } => {
+                if let Err(error) = fs::remove_file(path) {
+                    log::warn!("a file stays in the cache until the next start: {error}");
+                }
+                None
+            }
             FileTask::Finish { number } => Some(match self.parts.remove(&number)?.finish() {
                 Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us },
                 Err(error) => failed(number, &error),

@@ -3,6 +3,7 @@
 //! One thread reads and writes pieces. Others read whole files, which takes long for large ones: those that are offered,
 //! and incomplete ones that continue.
 
+mod cache_dir;
 mod content;
 mod disk;
 mod download_dir;
@@ -19,6 +20,7 @@ use decury::io::Waker;
 
 use crate::session::{FileReply, FileTask};
 use crate::wake::LoopWaker;
+pub(crate) use cache_dir::open_cache;
 pub(crate) use disk::{UserFileDisk, explain};
 use disk::{Work, read_whole_file, reads_whole_file};
 pub(crate) use download_dir::download_dir;

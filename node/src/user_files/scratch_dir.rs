@@ -1,5 +1,6 @@
 //! Directories for tests.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -38,6 +39,11 @@ impl ScratchDir {
     /// Returns the number of files.
     pub(crate) fn count(&self) -> usize {
         fs::read_dir(&self.0).unwrap().count()
+    }
+
+    /// Returns the sizes of all files.
+    pub(crate) fn sizes(&self) -> BTreeSet<u64> {
+        fs::read_dir(&self.0).unwrap().map(|entry| entry.unwrap().metadata().unwrap().len()).collect()
     }
 
     /// Returns the size of the incomplete file.

@@ -191,7 +191,7 @@ fn with_stay_a_node_runs_on_after_the_end_of_input() {
     node.answer(1);
     // The node is still there for a node that starts later.
     let other = NodeProgram::start("ann", &["--tracker", &tracker]).ended_by_itself();
-    assert_eq!(other.events[0]["code"], "name_taken");
+    assert!(other.events.iter().any(|event| event["code"] == "name_taken"), "{:?}", other.events);
     node.signal("INT");
     let ended = node.ended_by_itself();
     assert_eq!((ended.code(), &ended.last()["event"]), (Some(0), &"bye".into()));

@@ -16,8 +16,12 @@ use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
 use decury_node::identity::file::IdentityFile;
+use decury_node::model::DeviceCode;
 use decury_node::model::group_facts::StoredFacts;
+use decury_node::model::payload::device::DeviceNote;
+use decury_node::model::payload::parcel::{CarrierNote, ParcelContent};
 use decury_node::model::payload::private_codec;
+use decury_node::model::payload::sync::{Answer, SyncNote};
 use decury_node::model::visit::HostTag;
 use decury_node::model::{Invitation, Text, markup};
 use decury_node::ui::input;
@@ -97,6 +101,7 @@ pub(super) fn http(bytes: &[u8]) {
 
 pub(super) fn invitation(bytes: &[u8]) {
     text::<Invitation>(bytes);
+    text::<DeviceCode>(bytes);
 }
 
 pub(super) fn identity_file(bytes: &[u8]) {
@@ -152,7 +157,6 @@ fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
 
 /// Decodes what nodes tell each other about people: amendments, cards, labels and notes.
 pub(super) fn people(bytes: &[u8]) {
-    use decury_node::model::payload::sync::{Answer, SyncNote};
     use decury_node::model::payload::{extra::Extra, holding::Holding, note::Note, stamp::Stamp};
     if let Some(extra) = Extra::decode(&Bytes::copy_from_slice(bytes)) {
         assert_eq!(Extra::decode(&extra.encode()), Some(extra));
@@ -165,12 +169,6 @@ pub(super) fn people(bytes: &[u8]) {
     if let Some(holding) = Holding::decode(bytes) {
         assert!(holding.encode().len() <= decury::base::limits::APP_DATAGRAM_MAX);
         assert_eq!(Holding::decode(&holding.encode()), Some(holding));
-    }
-    if let Some(note) = SyncNote::decode(bytes) {
-        assert_eq!(SyncNote::decode(&note.encode()), Some(note));
-    }
-    if let Some(answer) = Answer::decode(bytes) {
-        assert_eq!(Answer::decode(&answer.encode()), Some(answer));
     }
     if let Some(host) = HostTag::from_card(bytes) {
         assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));
@@ -187,5 +185,20 @@ pub(super) fn people(bytes: &[u8]) {
             charter.merge(&theirs);
             assert!(charter.key().is_none_or(|key| charter.fits(key)));
         }
+    }
+}
+
+/// Decodes what stores, carriers and one user's computers tell each other.
+pub(super) fn sync(bytes: &[u8]) {
+    survives(bytes, SyncNote::decode, SyncNote::encode);
+    survives(bytes, Answer::decode, Answer::encode);
+    survives(bytes, CarrierNote::decode, CarrierNote::encode);
+    survives(bytes, ParcelContent::decode, ParcelContent::encode);
+    survives(bytes, DeviceNote::decode, DeviceNote::encode);
+}
+
+fn survives<T: PartialEq + Debug>(bytes: &[u8], decode: fn(&[u8]) -> Option<T>, encode: fn(&T) -> Bytes) {
+    if let Some(value) = decode(bytes) {
+        assert_eq!(decode(&encode(&value)), Some(value));
     }
 }

@@ -105,6 +105,9 @@ fn execute(task: FileTask) -> Option<FileReply> {
         }
         FileTask::Write { number, at, bytes } => FileReply::Written { number, done: at + bytes.len() as u64 },
         FileTask::Finish { number } => FileReply::Finished { number, path: PathBuf::new(), modified_us: 1 },
-        FileTask::Discard { .. } | FileTask::Release { .. } => return None,
+        FileTask::Copy { .. }
+        | FileTask::Delete { .. }
+        | FileTask::Discard { .. }
+        | FileTask::Release { .. } => return None,
     })
 }

@@ -210,6 +210,14 @@ impl Boot {
         }
     }
 
+    /// Makes the program one of another host's user.
+    pub(super) fn for_user_of(mut self, owner: HostId, name: UserName) -> Boot {
+        self.protection = Boot::protection(owner, name, true, [self.incarnation().0, self.seed]);
+        let empty = || Disk::Node(NodeDisk::new(name, &UserSecret::from_bytes(&[owner.0 as u8; 32])));
+        self.disk.get_or_insert_with(empty);
+        Boot { name, ..self }
+    }
+
     /// Returns the protection of a new program on this host, which `number` and `seed` make unique.
     pub fn protection(host: HostId, name: UserName, is_sealed: bool, [number, seed]: [u64; 2]) -> Protection {
         if !is_sealed {

@@ -153,6 +153,21 @@ impl TestWorld {
         nodes
     }
 
+    /// Starts `decury` with `--ui json` in this data directory. It discovers no one.
+    pub(crate) fn decury(&self, data: &str, arguments: &[&str]) -> RunningNode {
+        let mut command = program("decury");
+        command.args([
+            "--no-discover",
+            "--ui",
+            "json",
+            "--bind",
+            &self.bind,
+            "--suspect-after",
+            SUSPECT_AFTER,
+        ]);
+        self.run(data, command.arg("--data").arg(self.data(data)).args(arguments))
+    }
+
     pub(crate) fn spawn(&self, label: &str, command: &mut Command) -> Process {
         // A tracker that a node hosts keeps its accounts there, and must not find those of an earlier test.
         if command.get_envs().all(|(variable, _)| variable != "XDG_STATE_HOME") {

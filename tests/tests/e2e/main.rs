@@ -11,6 +11,7 @@ mod age;
 mod closed_tracker;
 mod crash;
 mod demo;
+mod devices;
 mod ends;
 mod fault_option;
 mod figures;

@@ -158,7 +158,8 @@ fn nodes_find_each_other_on_the_local_network_or_report_that_they_cannot() {
     let world = TestWorld::new();
     // Other nodes on this machine that look for peers may be found too.
     let (ours, [ann, bob]) = (own("lobby"), ["ann", "bob"].map(own));
-    let nodes = [&ann, &bob].map(|name| alone(&world, name, &["--discover", "--join", &ours]));
+    let nodes = [&ann, &bob]
+        .map(|name| alone(&world, name, &["--discover", "--bind", "127.0.0.1:0", "--join", &ours]));
     for node in &nodes {
         match heard {
             Ok(()) => _ = node.sees(&ours, &[&ann, &bob]),

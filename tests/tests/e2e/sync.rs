@@ -74,6 +74,52 @@ fn a_member_who_first_meets_a_newcomer_gets_the_rest_from_the_author() {
 }
 
 #[test]
+fn with_a_tracker_decury_leaves_messages_for_absent_members_until_keep_off() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let start =
+        |name| world.decury(name, &["--name", name, "--tracker", &tracker.address, "--join", "lobby"]);
+    let mut ann = start("ann");
+    ann.sees("lobby", &["ann"]);
+    let mut bob = start("bob");
+    ann.sees("lobby", &["ann", "bob"]);
+    bob.types("good night");
+    ann.hears("lobby", "bob", "good night");
+    bob.notice("keep_on");
+    quit(bob);
+    ann.types("while you were away");
+    quit(ann);
+    let mut bob = start("bob");
+    bob.hears("lobby", "ann", "while you were away");
+    bob.types("!keep lobby off");
+    bob.notice("keep_off");
+    quit(bob);
+    let mut bob = start("bob");
+    bob.sees("lobby", &["bob"]);
+    bob.types("!q");
+    assert!(bob.ended().said.lines.iter().all(|event| event["kind"] != "keep_on"));
+}
+
+#[test]
+fn decury_keeps_a_photo_for_a_member_who_comes_after_its_author_has_quit() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    let _pi = world.decury("pi", &["--name", "pi", "--tracker", &tracker.address, "--join", "lobby"]);
+    bob.sees("lobby", &["ann", "bob", "pi"]);
+    quit(bob);
+    fs::write(world.data("photo.jpg"), vec![7; 200_000]).unwrap();
+    ann.types(&format!("!send lobby {}", world.data("photo.jpg").display()));
+    ann.event("the copy", |event| event["by"] == "pi" && event["state"] == "complete");
+    quit(ann);
+    let mut bob = start(&world, &tracker, "bob");
+    bob.event("the offer", |event| event["event"] == "file");
+    bob.types(&format!("!accept 1 {}", world.data("bob").display()));
+    assert_eq!(bob.downloads(1)["done"], 200_000);
+    assert!(!world.data("bob").join("file-cache").exists(), "`node` fetches nothing unasked");
+}
+
+#[test]
 fn a_restored_backup_gets_its_private_messages_and_withdrawals_back() {
     let world = TestWorld::new();
     let tracker = world.tracker();

@@ -181,6 +181,31 @@ fn merge_and_crash(builds: [Build; 4]) {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
+    let world = TestWorld::new();
+    let tracker = V0_2.tracker(&world, &[]);
+    let start = |build: Build, name| build.node(&world, name, &tracker, "causal");
+    let (mut ann, mut cid) = (start(V0_2, "ann"), start(V0_2, "cid"));
+    cid.sees("lobby", &["ann", "cid"]);
+    cid.types("good night");
+    ann.hears("lobby", "cid", "good night");
+    quit(cid);
+    ann.counts(1..=150);
+    ann.messages("lobby", 151);
+    let dee = start(V0_2, "dee");
+    dee.messages("lobby", 100);
+    quit(ann);
+    let cid = start(V0_2, "cid");
+    cid.messages("lobby", 100);
+    quit(cid);
+    quit(dee);
+
+    let (_ann, cid) = (start(Current, "ann"), start(Current, "cid"));
+    assert_eq!(cid.notice("synced")["count"], 50);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
     for (at, (one, other)) in
         [V0_1, V0_2, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))

@@ -45,9 +45,11 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 12] = [
+const SESSION: [(&str, &[&str]); 14] = [
     ("context", &[]),
     ("account", &["context"]),
+    ("carrier", &["context"]),
+    ("devices", &["context", "groups"]),
     ("files", &["context"]),
     ("groups", &["context"]),
     ("mail", &["context"]),

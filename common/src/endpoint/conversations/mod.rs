@@ -117,8 +117,9 @@ impl Conversations {
             return conversation.send(now, payload);
         }
         // A new conversation must not overtake unconfirmed messages of a former one with this user. The application
-        // takes those back first.
-        let former = |c: &&mut Conversation| c.is_speaker() && c.peer().name == to.name;
+        // takes those back first. This user's own other nodes are no successors of each other.
+        let is_own = to.name == self.me.name;
+        let former = |c: &&mut Conversation| c.is_speaker() && c.peer().name == to.name && !is_own;
         self.of.values_mut().filter(former).for_each(Conversation::close);
         let is_free = !self.has_untaken(to.name) && self.make_room(now, true);
         if !is_free || !mesh.has_room_for(to.incarnation) {

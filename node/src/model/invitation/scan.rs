@@ -70,10 +70,10 @@ impl<'a> Scanner<'a> {
         self.text[start..word.end].eq_ignore_ascii_case(scheme).then_some(start..word.end + colon.len())
     }
 
-    /// Whether a word is long, and begins as base32 of the byte 2 or 3 does, which is the version.
+    /// Whether a word is long, and begins as base32 of a byte from 2 to 4 does, which is the version.
     fn begins_code(&self, word: &Range<usize>) -> bool {
         let bytes = &self.text.as_bytes()[word.clone()];
-        bytes.len() >= UNPREFIXED_MIN && matches!(bytes, [b'A' | b'a', b'I'..=b'P' | b'i'..=b'p', ..])
+        bytes.len() >= UNPREFIXED_MIN && matches!(bytes, [b'A' | b'a', b'I'..=b'T' | b'i'..=b't', ..])
     }
 
     /// Joins the words from this position on until they are a code. Returns its end too.

@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use decury::base::id::UserName;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
@@ -136,11 +137,24 @@ impl Notice {
                 format!(
                     "fetching {} from {}: {count} of about {expected}",
                     earlier(chat, expected),
-                    names.of(source)
+                    source_of(source, names)
                 )
             }
             &Notice::Synced(SyncProgress { chat, source, count, .. }) => {
-                format!("fetched {count} {} from {}", earlier(chat, count), names.of(source))
+                format!("fetched {count} {} from {}", earlier(chat, count), source_of(source, names))
+            }
+            Notice::Device(device) => device.worded(names),
+            Notice::Carried { user, by } => format!(
+                "{} keeps what you wrote to {who}, sealed, and hands it over when {who} is back",
+                names.of(*by),
+                who = names.of(*user)
+            ),
+            Notice::OnlyHere { group } => format!(
+                "no other member has what you last wrote in #{group}; they get it when you and one of them are both running \
+                 again"
+            ),
+            Notice::FileOnlyHere { name } => {
+                format!("no one has fetched {name} yet; that only works while you are running")
             }
             Notice::MemberLeft { group, user } => format!("{} has left #{group} for good", names.of(*user)),
             Notice::ClockAhead { user, ahead } => format!(
@@ -225,4 +239,8 @@ mod tests {
         assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
         assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));
     }
+}
+
+fn source_of(source: Option<UserName>, names: &Names) -> String {
+    source.map_or("your other computer".to_owned(), |user| names.of(user))
 }

@@ -7,6 +7,7 @@ use decury::base::list::List;
 use decury::identity::{Author, AuthorProof, MessageHash, UserKey};
 use serde::{Deserialize, Serialize};
 
+use super::{decode_kind, encode_kind};
 use crate::model::roster::{ROSTER_ENTRIES, RosterEntry};
 use crate::model::times;
 
@@ -37,6 +38,36 @@ pub enum Scope {
     Group(GroupId, ViewId),
     /// The private messages between the two users.
     Private,
+    /// A group, between two computers of one user.
+    OwnGroup(GroupId),
+    /// Between those, the private messages with the user who has this login name and key.
+    OwnPrivate(UserName, UserKey),
+}
+
+impl Scope {
+    /// Whether both nodes belong to one user.
+    pub(crate) fn is_own(self) -> bool {
+        matches!(self, Scope::OwnGroup(_) | Scope::OwnPrivate(..))
+    }
+}
+
+/// What a node has more to give of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct News {
+    /// The lowest sort time.
+    pub(crate) from: u64,
+    /// Whether all of it has just been written, so that it should be fetched at once.
+    pub(crate) is_live: bool,
+}
+
+impl News {
+    pub(crate) fn since(from: u64) -> News {
+        News { from, is_live: false }
+    }
+
+    pub(crate) fn and(self, other: News) -> News {
+        News { from: self.from.min(other.from), is_live: self.is_live && other.is_live }
+    }
 }
 
 /// A private message of sync.
@@ -46,8 +77,8 @@ pub enum SyncNote {
     Ask(u32, Scope, Query),
     /// The next bytes of an encoded [`Answer`], and whether they are the last.
     Piece(u32, Bytes, bool),
-    /// The sender has more to give, from this sort time on.
-    Changed(Scope, u64),
+    /// The sender has more to give.
+    Changed(Scope, News),
     /// The sender's user leaves this group for good.
     Leaving(GroupId),
 }
@@ -74,6 +105,8 @@ impl Span {
 pub enum Query {
     /// The group's roster.
     Roster,
+    /// How far the user has read. Only the user's own nodes learn that.
+    Read,
     /// The hashes of a span's parts.
     Parts {
         /// The span.
@@ -124,6 +157,8 @@ pub enum Answer {
         /// Whether the source's user will not return after this run.
         is_guest: bool,
     },
+    /// The highest sort time that the user has read.
+    Read(u64),
     /// Adjacent parts.
     Parts {
         /// The parts.
@@ -190,6 +225,8 @@ pub struct Run {
     pub(crate) key: Option<UserKey>,
     /// The signature under the last one.
     pub(crate) proof: Option<AuthorProof>,
+    /// Whether the source has them all as proven. Only the user's own nodes believe that.
+    pub(crate) is_proven: bool,
     pub(crate) rows: List<RunRow, RUN_MAX>,
 }
 
@@ -213,7 +250,7 @@ impl RunRow {
 impl Run {
     #[cfg(feature = "io")]
     pub(crate) fn new(sender: MemberId, first: u64, name: UserName) -> Run {
-        Run { sender, first, name, key: None, proof: None, rows: List::new() }
+        Run { sender, first, name, key: None, proof: None, is_proven: true, rows: List::new() }
     }
 
     /// Returns an upper bound of the encoded size.
@@ -251,13 +288,12 @@ impl Run {
 impl SyncNote {
     /// Encodes the note as a private message.
     pub fn encode(&self) -> Bytes {
-        // Encoding into memory cannot fail.
-        postcard::to_extend(self, vec![SYNC]).unwrap_or_default().into()
+        encode_kind(SYNC, self)
     }
 
     /// Decodes a private message, if it is a valid note of sync.
     pub fn decode(payload: &[u8]) -> Option<SyncNote> {
-        postcard::from_bytes(payload.strip_prefix(&[SYNC])?).ok()
+        decode_kind(SYNC, payload)
     }
 }
 

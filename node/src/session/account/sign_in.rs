@@ -9,7 +9,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::tracker_token;
 use crate::model::account_notice::name_taken;
-use crate::model::{ErrorCode, Notice, SessionEvent};
+use crate::model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
 use crate::session::context::Core;
 use crate::session::context::Ending;
 
@@ -51,6 +51,9 @@ impl SignInStatus {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
             match refusal {
                 TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
+                TrackerRefusal::SignedInElsewhere if !core.devices.is_empty() => {
+                    core.notice(None, Notice::Device(DeviceNotice::SignedIn));
+                }
                 TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
                 refusal => {
                     if let Some((code, text)) = tracker_token::explain(refusal) {

@@ -2,6 +2,7 @@
 //!
 //! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
+mod choices;
 mod config;
 mod duplicates;
 mod figures;
@@ -9,6 +10,7 @@ mod journal;
 mod known_users;
 mod labels;
 mod letter_keys;
+mod own_nodes;
 mod part;
 mod people;
 mod phase;
@@ -48,6 +50,7 @@ use figures::RunStatistics;
 use journal::Journal;
 use known_users::KnownUsers;
 use letter_keys::LetterKeys;
+pub(crate) use own_nodes::OwnNode;
 pub(crate) use part::{Answer, Asker, Effect, Label, Part, Whereabouts};
 pub use phase::Ending;
 pub(crate) use phase::SessionPhase;
@@ -75,6 +78,8 @@ pub(crate) struct Core {
     pub(crate) people: people::People,
     pub(crate) rosters: roster::Rosters,
     pub(crate) sort_times: sort_times::SortTimes,
+    pub(crate) choices: choices::Choices,
+    pub(crate) devices: own_nodes::OwnNodes,
     /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
     pub(crate) host: Option<UserKey>,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
@@ -144,6 +149,8 @@ impl Core {
             is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
+            choices: choices::Choices::new(restored),
+            devices: own_nodes::OwnNodes::default(),
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
             people: people::People::new(std::mem::take(&mut restored.people)),
@@ -274,6 +281,8 @@ impl Core {
     pub(crate) fn append(&mut self, record: JournalRecord) {
         self.timeline.handle_record(&record);
         self.rosters.handle_record(&record);
+        self.date_choice(&record);
+        self.note_for_devices(&record);
         self.journal.append(record);
     }
 
@@ -420,7 +429,7 @@ impl Core {
         self.tracker.tracker().is_some()
     }
 
-    /// Returns an invitation from this node to a group that it is in.
+    /// Returns an invitation to a group that this node is in. It leads to the computer that has the user's place there.
     pub(crate) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
         let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
         if let (TrackerChoice::Shared, Some(tracker)) = (self.config.tracker_choice, &mut tracker)
@@ -428,7 +437,9 @@ impl Core {
         {
             tracker.set_ip(own.ip());
         }
-        Invitation::new(me, (group, order, self.secrets.key(group)), &self.config.addresses, tracker)
+        let (inviter, addresses) =
+            self.leader(group).map_or((me, &self.config.addresses), |own| (own.incarnation, &own.addresses));
+        Invitation::new(inviter, (group, order, self.secrets.key(group)), addresses, tracker)
             .with_tracker_token(self.tracker.needed_token())
             .with_tracker_key(self.tracker.pinned_key())
     }

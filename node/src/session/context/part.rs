@@ -9,9 +9,12 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 
 use super::Core;
+use crate::model::choice::{Choice, DatedChoice};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
+use crate::model::payload::parcel::ParcelContent;
+use crate::model::rows::MessageRange;
 use crate::model::{Chat, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -82,6 +85,24 @@ pub(crate) enum Effect {
     Expelled(GroupName),
     /// A user must get this private message.
     Tell(UserName, Bytes),
+    /// Members in reach may carry something, or wait for something that this node carries.
+    Carry,
+    /// A member has this message to a user on its disk.
+    Carried {
+        to: UserName,
+        id: MessageId,
+        by: UserName,
+    },
+    /// Members must take this to the user with this login name and key.
+    Dispatch(UserName, UserKey, Box<ParcelContent>),
+    /// The user's other computers must learn of a decision.
+    Chosen(Box<DatedChoice>),
+    /// This node must follow a decision that the user has made on another computer.
+    Adopt(Box<Choice>),
+    /// A member has messages that were written on another computer of the user.
+    DeliveredForDevice(GroupName, UserName, MessageRange),
+    /// Another computer of the user must get this node's place in a group's view.
+    StepAside(GroupName),
 }
 
 /// The result of a search for a user.

@@ -145,6 +145,7 @@ impl Core {
 
     /// Blocks a user, or no longer.
     pub(crate) fn block(&mut self, now: Instant, re: Option<u64>, user: UserName, is_on: bool) {
+        self.meet_absent(user);
         let user = self.known_users.current_name(user);
         let persons = self.people.persons.values().map(|person| (person.name, person.key));
         let mut others = persons.chain(self.endpoint.certificates().map(|its| (its.name, its.user)));
@@ -158,19 +159,26 @@ impl Core {
                 self.error(re, ErrorCode::BadCommand, format!("you are {user}, and can only block others"))
             }
             None => self.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
-            Some(key) => {
-                // What the user has written during the block must not come by sync.
-                if !is_on && self.is_blocked(user, Some(key)) {
-                    self.append(JournalRecord::Horizon {
-                        chat: Chat::User(user),
-                        sort_time: self.time_of_day(now),
-                    });
-                }
-                self.update_person(user, key, |person| person.is_blocked = is_on);
-                let notice = Notice::People(PeopleNotice::Blocked(user, is_on));
-                self.emit_when_stored(SessionEvent::Notice { re, notice });
-            }
+            Some(key) => self.set_blocked(now, re, user, key, is_on),
         }
+    }
+
+    /// Does the same for the user with this key.
+    pub(crate) fn set_blocked(
+        &mut self,
+        now: Instant,
+        re: Option<u64>,
+        user: UserName,
+        key: UserKey,
+        is_on: bool,
+    ) {
+        // What the user has written during the block must not come by sync.
+        if !is_on && self.is_blocked(user, Some(key)) {
+            self.append(JournalRecord::Horizon { chat: Chat::User(user), sort_time: self.time_of_day(now) });
+        }
+        self.update_person(user, key, |person| person.is_blocked = is_on);
+        let notice = Notice::People(PeopleNotice::Blocked(user, is_on));
+        self.emit_when_stored(SessionEvent::Notice { re, notice });
     }
 
     /// Takes in new cards and new users. Returns whether there were any.

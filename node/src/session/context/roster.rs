@@ -70,6 +70,21 @@ impl Rosters {
         }
     }
 
+    pub(super) fn id(&self, group: GroupName) -> Option<GroupId> {
+        self.0.get(&group).map(|known| known.id)
+    }
+
+    /// Returns the users who are in a group with the one who has this key.
+    pub(crate) fn companions(&self, key: UserKey) -> BTreeSet<UserKey> {
+        let shared = self.0.values().filter(|known| known.entries.contains_key(&key));
+        shared.flat_map(|known| known.entries.keys().copied()).filter(|other| *other != key).collect()
+    }
+
+    /// Whether the user with this key is in any roster.
+    pub(crate) fn lists(&self, key: UserKey) -> bool {
+        self.0.values().any(|known| known.entries.contains_key(&key))
+    }
+
     pub(crate) fn entries(&self, group: GroupName) -> impl Iterator<Item = (UserKey, RosterEntry)> {
         self.0.get(&group).into_iter().flat_map(|known| &known.entries).map(|(key, entry)| (*key, *entry))
     }
@@ -188,9 +203,9 @@ impl Core {
         theirs: &[(UserKey, RosterEntry)],
     ) -> Vec<(UserKey, u64)> {
         let (today, mut lowered) = (self.time_of_day(now), Vec::new());
-        let Some(limit) = self.rosters.get(group, member).and_then(|entry| entry.floor) else {
-            return lowered;
-        };
+        let floor =
+            if member == self.me { Some(0) } else { self.rosters.get(group, member).and_then(|it| it.floor) };
+        let Some(limit) = floor else { return lowered };
         for &(key, told) in theirs {
             let known = self.rosters.get(group, key);
             if key == self.me
@@ -224,11 +239,21 @@ impl Core {
         self.change_entry(group, key, |entry| entry.has_left = !is_expected);
     }
 
-    /// Ends the entries of all other users. One who is invited again is a newcomer.
-    pub(crate) fn limit_roster(&mut self, group: GroupName, entitled: &BTreeSet<UserKey>) {
-        let keys: Vec<UserKey> = self.rosters.entries(group).map(|(key, _)| key).collect();
-        for key in keys.into_iter().filter(|key| !entitled.contains(key)) {
+    /// Ends the entries of these users. One who is invited again is a newcomer.
+    pub(crate) fn strike_off(&mut self, group: GroupName, is_out: impl Fn(&UserKey) -> bool) {
+        let keys: Vec<UserKey> = self.rosters.entries(group).map(|(key, _)| key).filter(is_out).collect();
+        for key in keys {
             self.set_entry(group, key, None);
+        }
+    }
+
+    /// Makes a member known whom the user names, and has never met.
+    pub(crate) fn meet_absent(&mut self, user: UserName) {
+        let mut entries = self.rosters.0.values().flat_map(|known| &known.entries);
+        if self.known_users.key(user).is_none()
+            && let Some((&key, _)) = entries.find(|(_, entry)| entry.name == user && !entry.has_left)
+        {
+            self.note_key(user, key);
         }
     }
 
@@ -239,13 +264,27 @@ impl Core {
             .any(|(key, entry)| !entry.has_left && self.name_of(entry.name, key) == user)
     }
 
-    /// Returns the members who are not here, by name.
+    /// Returns the members who are with none of the user's computers, by name.
     pub(crate) fn away(&self, now: Instant, group: GroupName) -> Vec<AwayMember> {
+        self.absent(now, group, &self.company_elsewhere(group).collect())
+    }
+
+    /// Returns the members who are not in this node's view, by name.
+    pub(crate) fn outside_view(
+        &self,
+        now: Instant,
+        group: GroupName,
+    ) -> impl Iterator<Item = UserName> + use<> {
+        self.absent(now, group, &BTreeSet::new()).into_iter().map(|member| member.name)
+    }
+
+    fn absent(&self, now: Instant, group: GroupName, except: &BTreeSet<UserKey>) -> Vec<AwayMember> {
         let today = self.time_of_day(now);
         let oldest = if self.secrets.contains(group) { 0 } else { today.saturating_sub(EXPECTED_FOR) };
         let mut away = Vec::new();
         for (key, entry) in self.rosters.entries(group) {
-            if !entry.has_left && entry.seen >= oldest && !self.rosters.is_here(group, key) {
+            let is_here = self.rosters.is_here(group, key) || except.contains(&key);
+            if !entry.has_left && entry.seen >= oldest && !is_here {
                 away.push(AwayMember {
                     name: self.name_of(entry.name, key),
                     last_seen: entry.seen.min(today),

@@ -61,6 +61,14 @@ impl SortTimes {
         self.chats.get(&chat).is_some_and(|times| times.highest > 0)
     }
 
+    /// Returns the users with whom there are private messages.
+    pub(crate) fn correspondents(&self) -> impl Iterator<Item = UserName> {
+        self.chats.iter().filter_map(|(&chat, times)| match chat {
+            Chat::User(user) if times.highest > 0 => Some(user),
+            _ => None,
+        })
+    }
+
     pub(crate) fn begin_view(&mut self, group: GroupName) {
         let times = self.chats.entry(Chat::Group(group)).or_default();
         times.past = times.highest;

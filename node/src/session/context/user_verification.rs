@@ -88,6 +88,7 @@ impl Core {
         user: UserName,
         code: Option<&str>,
     ) -> Option<RenamedUser> {
+        self.meet_absent(user);
         let user = self.known_users.current_name(user);
         if user == self.config.name {
             let text = format!("you are {user}; !verify compares a code with another user");
@@ -111,6 +112,12 @@ impl Core {
             self.error(re, ErrorCode::KeyMismatch, text);
             return None;
         }
+        self.trust(re, user, key)
+    }
+
+    /// Gives a name without its mark to the user with this key, as verified.
+    #[must_use]
+    pub(crate) fn trust(&mut self, re: Option<u64>, user: UserName, key: UserKey) -> Option<RenamedUser> {
         let name = user.unmarked();
         self.know_user(KnownUser { user: name, key, is_verified: true });
         self.notice(re, Notice::Verified { user: name });

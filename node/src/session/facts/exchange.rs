@@ -78,6 +78,14 @@ impl Facts {
                     known.told.insert(node.incarnation, user);
                 }
             }
+            let own: Vec<_> = core.devices.nodes.values().map(|own| own.node.clone()).collect();
+            for node in own {
+                if !known.told.contains_key(&node.incarnation)
+                    && core.endpoint.send_private(now, &node, known.note(id).encode()).is_ok()
+                {
+                    known.told.insert(node.incarnation, node.name);
+                }
+            }
         }
     }
 
@@ -170,6 +178,10 @@ impl Facts {
             known.succeed(facts.earlier.iter().copied().filter(|earlier| earlier != id));
         }
         if known.stored != before {
+            // The members here have not heard what another computer of the user has done.
+            if *from == core.me {
+                known.told.clear();
+            }
             known.save(core, group);
             core.push(Effect::ShareFacts);
         }

@@ -4,6 +4,7 @@
 //! that to all users in reach who may have the new key. So an absent member gets the key from the first member it meets.
 
 mod exchange;
+mod left_out;
 mod removal;
 mod roster;
 mod title;
@@ -49,6 +50,8 @@ struct KnownGroup {
     shown_visitors: BTreeSet<Incarnation>,
     /// Whether the user knows that the charter lacks removals.
     has_overflowed: bool,
+    /// The users without the key about whom the user has been asked.
+    asked_about: BTreeSet<UserKey>,
 }
 
 /// Returns a user's node and key, if the node is in reach and reads notes.
@@ -67,6 +70,10 @@ impl KnownGroup {
         self.prune_details();
         self.publish(core, group);
         core.append(JournalRecord::Facts { group, facts: Box::new(self.stored.clone()) });
+        if !core.devices.is_empty() {
+            self.told.retain(|node, _| !core.devices.contains(*node));
+            core.push(Effect::ShareFacts);
+        }
     }
 }
 
@@ -97,10 +104,21 @@ impl Facts {
     }
 
     /// Takes the users who may not have a secret group's present key off its roster.
+    ///
+    /// Those whom a removal has only overlooked stay, with their floors, until an admin decides.
     pub(crate) fn limit_roster(&self, core: &mut Core, group: GroupName) {
-        if let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) {
-            core.limit_roster(group, &known.entitled());
-        }
+        let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) else { return };
+        let entitled = known.entitled();
+        let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
+        core.strike_off(group, |key| !entitled.contains(key) && (gone.is_empty() || gone.contains(key)));
+    }
+
+    /// Whether a key is one that the group's charter has led to, or may lead to.
+    pub(crate) fn is_of_charter(&self, group: GroupName, key: GroupKey) -> bool {
+        self.groups
+            .get(&group)
+            .and_then(|known| known.stored.facts.charter.as_ref())
+            .is_some_and(|it| it.fits(key))
     }
 
     /// Continues a group, with its title and history, under a key that does not follow from its charter.

@@ -11,6 +11,7 @@ use super::{Facts, KnownGroup, reader};
 use crate::model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use crate::model::group_facts::GroupFacts;
 use crate::model::payload::note::Note;
+use crate::model::payload::parcel::ParcelContent;
 use crate::model::payload::private_codec;
 use crate::model::visit::HostTag;
 use crate::model::{ErrorCode, Notice, PeopleNotice, SessionEvent};
@@ -50,10 +51,11 @@ impl Request {
 }
 
 impl KnownGroup {
-    /// Returns the visitors whose hosts the `new` charter removes.
-    fn leaving_visitors(&self, core: &Core, new: &Charter) -> Vec<UserName> {
+    /// Ends the entries of the visitors whose hosts the `new` charter removes, and returns their names.
+    fn dismiss_visitors(&self, core: &mut Core, group: GroupName, new: &Charter) -> Vec<UserName> {
         let gone = new.gone();
         let leaving = &(&self.with_visitors(gone.clone()) - &gone) & &self.entitled();
+        core.strike_off(group, |key| leaving.contains(key));
         let visitors = self.stored.facts.roster.iter().filter(|(key, _)| leaving.contains(key));
         visitors.map(|(&key, &name)| core.name_of(name, key)).collect()
     }
@@ -93,7 +95,8 @@ impl Facts {
                 format!("!secret {user} continues it as your secret group, and invites all other members");
             return Err((ErrorCode::NotSecret, format!("#{group} {why}, so no one can be removed; {offer}")));
         };
-        let mut users = request.users(facts).into_iter();
+        let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
+        let mut users = request.users(facts).into_iter().chain(left_out);
         let listed = users.find(|&(key, name)| core.name_of(name, key) == user).map(|(key, _)| key);
         // A user whom a full roster has dropped may still have the key.
         let may_have_key =
@@ -165,25 +168,27 @@ impl Facts {
             Ok(checked) => checked,
             Err((code, text)) => return core.error(re, code, text),
         };
-        let (known, gone) = (self.groups.entry(group).or_default(), charter.gone());
-        let out = known.with_visitors(gone.iter().copied().chain([key]).collect());
+        let known = self.groups.entry(group).or_default();
+        let out = known.with_visitors(known.outside().into_iter().chain([key]).collect());
         let mut stay = request.users(&known.stored.facts);
         stay.retain(|(other, _)| !out.contains(other));
         stay.truncate(ROSTER_MAX);
         let (name, left, secret) =
             (user.unmarked(), core.secrets.id(group, request.view.order), core.secrets.random());
-        let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), gone.into_iter().collect());
+        let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
         charter.decide(
             core.letters.user(),
             Decision::Removal(Removal { key, name, left, secret, stay: keys, gone }),
         );
-        let visitors = known.leaving_visitors(core, &charter);
+        let visitors = known.dismiss_visitors(core, group, &charter);
         known.stored.facts.roster = stay.iter().copied().collect();
         stay.retain(|(key, _)| *key != core.me);
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
         // A visitor has no mailbox, and its node follows by itself.
         let addressed: Vec<_> = stay.iter().copied().filter(|(key, _)| !known.is_visitor(*key)).collect();
         known.stored.unposted = addressed.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
+        // The user may have missed earlier keys.
+        let former = charter.removals().map(|(_, removal)| removal.left).collect();
         self.adopt(core, now, (re, group), charter);
         for visitor in visitors {
             report(core, re, PeopleNotice::Removed(group, visitor));
@@ -204,6 +209,9 @@ impl Facts {
             Some((node, _)) => _ = core.endpoint.send_private(now, &node, Note::Removed(left).encode()),
             None => outbox.post_note(core, now, (name, key), Some(group), &Note::Removed(left)),
         }
+        if is_absent(key) {
+            core.push(Effect::Dispatch(name, key, Box::new(ParcelContent::Removed(former))));
+        }
     }
 
     /// Continues a group without a known founder as this user's secret group, and invites the members except some.
@@ -220,8 +228,8 @@ impl Facts {
         }
         let is_renewal = charter.is_some();
         let mut invited = known.invited(core, view);
-        for away in core.away(now, group).into_iter().filter(|_| !is_renewal) {
-            invited.extend(Some(away.name).filter(|name| !invited.contains(name)));
+        for absent in core.outside_view(now, group).filter(|_| !is_renewal) {
+            invited.extend(Some(absent).filter(|name| !invited.contains(name)));
         }
         if let Some(user) = without.iter().find(|user| !core.seen().contains(user) && !invited.contains(user))
         {
@@ -257,6 +265,7 @@ impl Facts {
         for (&group, known) in &self.groups {
             let is_entitled = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
             if core.secrets.present_id(group) == Some(id)
+                && core.journal.returns_to(group)
                 && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
             {
                 report(core, None, PeopleNotice::Expelled(group, core.config.name));
@@ -293,8 +302,9 @@ impl Facts {
             return;
         }
         known.merge_visits(theirs, &charter.staying());
-        let visitors = known.leaving_visitors(core, &charter);
+        let mut visitors = Vec::new();
         if let Some(new) = charter.key().filter(|new| *new != key).zip(core.secrets.order(group)) {
+            visitors = known.dismiss_visitors(core, group, &charter);
             let (staying, id) = (charter.staying(), new.0.group(new.1));
             known.stored.facts.roster.retain(|key, _| staying.contains(key));
             known.enrol_theirs(core, now, group, theirs, |key| staying.contains(key));
@@ -342,8 +352,9 @@ impl Facts {
         let Some((key, order)) = moved else { return };
         core.change_key(now, group, key, order);
         core.push(Effect::Rekeyed(group));
-        let mut gone = before.gone();
-        for (_, removal) in charter.removals().filter(|(_, removal)| gone.insert(removal.key)) {
+        let mut unreported = charter.gone();
+        let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
+        for (_, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
             report(core, re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
         }
     }

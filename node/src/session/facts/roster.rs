@@ -21,8 +21,13 @@ fn seconds(core: &Core, now: Instant) -> u64 {
 impl KnownGroup {
     /// Returns the users who have the group's key or were promised it, unless they have been removed since.
     pub(super) fn entitled(&self) -> BTreeSet<UserKey> {
-        let gone = self.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
-        &self.listed() - &self.with_visitors(gone)
+        &self.listed() - &self.with_visitors(self.outside())
+    }
+
+    /// Returns the removed users, except those who have come back with a new invitation.
+    pub(super) fn outside(&self) -> BTreeSet<UserKey> {
+        let GroupFacts { charter, roster, .. } = &self.stored.facts;
+        charter.iter().flat_map(Charter::gone).filter(|key| !roster.contains_key(key)).collect()
     }
 
     fn listed(&self) -> BTreeSet<UserKey> {
@@ -64,6 +69,22 @@ impl KnownGroup {
                 .entry(core.me)
                 .or_insert_with(|| Visit::signed(core.letters.user(), HostTag::of(host)));
         }
+        for user in self.trim_roster(core, now) {
+            self.report_dropped(core, group, user);
+        }
+    }
+
+    /// Notes a user who is promised the key.
+    pub(super) fn enrol(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        name: UserName,
+        key: UserKey,
+    ) {
+        self.stored.facts.roster.insert(key, name);
+        self.stored.facts.details.seen.insert(key, seconds(core, now));
         for user in self.trim_roster(core, now) {
             self.report_dropped(core, group, user);
         }

@@ -27,6 +27,10 @@ pub(super) struct IncomingFile {
     tried: Vec<Incarnation>,
     /// Whether the author's node does not have the file any more, nor does another one in reach.
     is_hopeless: bool,
+    /// Whether all nodes in reach have been tried since the last piece.
+    lacks_source: bool,
+    /// Whether the disk copies it from the cache.
+    pub(super) is_copying: bool,
     /// When to look for a source, if there is none.
     seek_at: Instant,
     /// Whether it waits for its turn.
@@ -46,6 +50,8 @@ impl IncomingFile {
             source: None,
             tried: Vec::new(),
             is_hopeless: false,
+            lacks_source: false,
+            is_copying: false,
             seek_at: now,
             is_paused: false,
             is_finishing: false,
@@ -66,6 +72,13 @@ impl IncomingFile {
         file: &FileReport,
         is_its_turn: bool,
     ) -> Vec<FileTask> {
+        if self.download.is_complete() {
+            let is_new = !std::mem::replace(&mut self.is_finishing, true);
+            return Vec::from_iter(is_new.then_some(FileTask::Finish { number: file.number }));
+        }
+        if self.is_copying {
+            return Vec::new();
+        }
         self.is_paused = !is_its_turn && !self.is_stalled(now);
         if self.is_paused {
             self.download.pause(now);
@@ -85,6 +98,15 @@ impl IncomingFile {
         let number = file.number;
         let parts = std::iter::from_fn(|| self.download.poll_write());
         parts.map(|(at, bytes)| FileTask::Write { number, at, bytes }).collect()
+    }
+
+    pub(super) fn handle_piece(&mut self, now: Instant, number: u32, bytes: &[u8]) {
+        self.lacks_source = false;
+        self.download.handle_piece(now, number, bytes);
+    }
+
+    pub(super) fn lacks_source(&self) -> bool {
+        self.lacks_source
     }
 
     /// Handles that a node does not have the file.
@@ -119,6 +141,7 @@ impl IncomingFile {
         self.source = sources(core, file).into_iter().find(is_new);
         if self.source.is_none() {
             self.tried.clear();
+            self.lacks_source = true;
         }
     }
 
@@ -134,20 +157,26 @@ impl IncomingFile {
 
     pub(super) fn timeout(&self) -> Option<Instant> {
         match self.source {
+            _ if self.is_finishing || self.is_copying => None,
             None => Some(self.seek_at),
-            Some(_) => self.download.timeout().filter(|_| !self.is_paused && !self.is_finishing),
+            Some(_) => self.download.timeout().filter(|_| !self.is_paused),
         }
     }
 }
 
-/// Returns the nodes in reach that may have a file: that of its author first.
+/// Returns the nodes in reach that may have a file: those of its author first.
 fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
-    let view = match file.to {
-        Chat::Group(group) => core.endpoint.view(group),
-        Chat::User(_) => None,
-    };
-    let others = view.iter().flat_map(|view| view.names());
-    let others = others.filter(|name| ![file.from, core.config.name].contains(name));
-    let found = std::iter::once(file.from).chain(others).filter_map(|name| core.endpoint.find(name));
-    found.map(|node| NodeContact { incarnation: node.incarnation, addresses: node.addresses }).collect()
+    let mut nodes = Vec::from_iter(core.endpoint.find(file.from));
+    nodes.extend(core.known_users.key(file.from).into_iter().flat_map(|key| core.endpoint.nodes_of(key)));
+    if let Chat::Group(group) = file.to {
+        let view = core.endpoint.view(group);
+        let others = view.iter().flat_map(|view| view.names()).filter(|name| *name != core.config.name);
+        nodes.extend(others.filter_map(|name| core.endpoint.find(name)));
+        let elsewhere = core.company_elsewhere(group).chain([core.me]);
+        nodes.extend(elsewhere.flat_map(|key| core.endpoint.nodes_of(key)));
+    }
+    nodes
+        .into_iter()
+        .map(|node| NodeContact { incarnation: node.incarnation, addresses: node.addresses })
+        .collect()
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{Incarnation, UserName};
+use decury::endpoint::ViewMember;
 
 use super::FILES_MAX;
 use super::packet::OfferTag;
@@ -73,10 +74,13 @@ impl KnownFiles {
         self.iter().any(|file| is_it(file) && (is_old || is_open(file)))
     }
 
-    /// Whether the members of any group may get a file with this hash.
-    pub(super) fn is_offered_to_group(&self, hash: FileHash) -> bool {
-        let is_in_group = |file: &FileReport| matches!(file.to, Chat::Group(_)) && file.is_there();
-        self.iter().any(|file| file.offer.hash == hash && is_in_group(file))
+    /// Whether a node that does not get a file should hear that this one lacks it.
+    ///
+    /// A member may be outside of this node's view for a moment, and an unknown file may be on another computer of the user.
+    pub(super) fn is_lacking(&self, core: &Core, hash: FileHash, is_cached: bool) -> bool {
+        let mut files = self.iter().filter(|file| file.offer.hash == hash).peekable();
+        (files.peek().is_some() || core.devices.is_empty())
+            && !files.any(|file| file.to.group().is_some() && (file.is_there() || is_cached))
     }
 
     /// Returns a file with this hash that a node may get from this one, and whether it is the offer that the node means.
@@ -86,9 +90,13 @@ impl KnownFiles {
         hash: FileHash,
         tag: Option<OfferTag>,
         to: Incarnation,
+        is_cached: bool,
     ) -> Option<(&FileReport, bool)> {
+        let is_at_hand = |file: &FileReport| {
+            file.is_there() || (is_cached && file.to.group().is_some() && file.state != FileState::Cancelled)
+        };
         let files =
-            self.iter().filter(|file| file.offer.hash == hash && file.is_there() && may_get(core, file, to));
+            self.iter().filter(|file| file.offer.hash == hash && is_at_hand(file) && may_get(core, file, to));
         let files = files.map(|file| (file, tag.is_none_or(|tag| tag == OfferTag::of(file))));
         files.max_by_key(|&(file, is_meant)| (is_meant, file.number))
     }
@@ -98,8 +106,12 @@ impl KnownFiles {
 fn may_get(core: &Core, file: &FileReport, node: Incarnation) -> bool {
     match file.to {
         Chat::Group(group) => {
-            let view = core.endpoint.view(group);
-            view.is_some_and(|view| view.members.iter().any(|member| member.id.incarnation == node))
+            // A member's other computer is in no view with this node.
+            let key = core.endpoint.certificate(node).map(|its| its.user);
+            let is_it =
+                |member: &ViewMember| member.id.incarnation == node || (key.is_some() && member.key == key);
+            core.endpoint.view(group).is_some_and(|view| view.members.iter().any(is_it))
+                || core.company_elsewhere(group).any(|member| Some(member) == key)
         }
         Chat::User(user) => file.from == core.config.name && core.endpoint.name_of(node) == Some(user),
     }

@@ -7,6 +7,7 @@
 //! One file arrives at a time, the one with the least left to do. So several files neither slow each other down nor add up
 //! their queues on the way, and a small one does not wait for a large one.
 
+mod cache;
 mod download;
 mod incoming;
 mod known_files;
@@ -16,7 +17,7 @@ mod packet;
 mod speed;
 mod task;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
@@ -25,9 +26,12 @@ use decury::endpoint::{Message, ReceivedDatagram};
 use decury::machine::Wakeup;
 
 use crate::model::{
-    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Original, SessionEvent,
+    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Notice, Original,
+    SessionEvent,
 };
 use crate::session::context::{Core, Effect, Part};
+pub use cache::CacheContents;
+use cache::FileCache;
 use incoming::IncomingFile;
 use known_files::KnownFiles;
 use outgoing::OutgoingFiles;
@@ -49,6 +53,9 @@ pub(crate) struct Files {
     withdrawn: VecDeque<(Chat, MessageId)>,
     incoming: BTreeMap<u32, IncomingFile>,
     outgoing: OutgoingFiles,
+    /// The user's offers of this run that no one has fetched.
+    unfetched: BTreeSet<u32>,
+    cache: FileCache,
     tasks: VecDeque<FileTask>,
 }
 
@@ -65,6 +72,28 @@ impl Files {
         let running = former.iter().filter(|file| file.state == FileState::Running);
         let tasks = running.map(|file| begin(file, None)).collect();
         Files { known: KnownFiles::new(former), tasks, ..Files::default() }
+    }
+
+    pub(crate) fn set_cache(&mut self, core: &mut Core, now: Instant, contents: CacheContents) {
+        self.cache = FileCache::new(contents);
+        self.handle_peers(core, now);
+        self.plan_cache(core, now);
+    }
+
+    /// Lets the cache try again if a node has come into one of the user's groups.
+    pub(crate) fn handle_peers(&mut self, core: &mut Core, now: Instant) {
+        let views = core.endpoint.groups().into_iter().filter_map(|group| core.endpoint.view(group));
+        let members = views.flat_map(|view| view.members).map(|member| member.id.incarnation);
+        let nodes = members.chain(core.devices.nodes.keys().copied());
+        if self.cache.note_nodes(nodes.filter(|node| *node != core.endpoint.incarnation()).collect()) {
+            self.plan_cache(core, now);
+        }
+    }
+
+    /// Brings the cache in line with the known files.
+    pub(crate) fn plan_cache(&mut self, core: &Core, now: Instant) {
+        let may_fetch = self.turn(now).is_none() && !core.phase.is_over();
+        self.tasks.extend(self.cache.plan(core, &self.known, may_fetch));
     }
 
     /// Returns all known files, the oldest first.
@@ -105,7 +134,7 @@ impl Files {
     }
 
     /// Makes the files known that an event offers, and withdraws those that it refuses.
-    pub(crate) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
+    pub(crate) fn note_offer(&mut self, core: &mut Core, now: Instant, event: &SessionEvent) {
         let (message, from, to, text, is_old) = match event {
             SessionEvent::Message {
                 message: Message { id, from, group, caught_up, .. },
@@ -117,7 +146,9 @@ impl Files {
                 ((Chat::User(*from), *id), *from, Chat::User(*to), text, *again)
             }
             // Old offers must not push out recent ones.
-            SessionEvent::Backfill { chat, to, message, .. } if self.known.has_room() => {
+            SessionEvent::Backfill { chat, to, message, is_live, .. }
+                if *is_live || self.known.has_room() =>
+            {
                 ((*chat, message.id), message.from, to.map_or(*chat, Chat::User), &message.text, true)
             }
             _ => return self.note_answer(core, event),
@@ -126,6 +157,7 @@ impl Files {
             && !self.withdrawn.contains(&message)
         {
             self.handle_offer(core, from, to, offer, is_old);
+            self.plan_cache(core, now);
         }
     }
 
@@ -167,6 +199,7 @@ impl Files {
     pub(crate) fn accept(
         &mut self,
         core: &mut Core,
+        now: Instant,
         re: Option<u64>,
         number: Option<u32>,
         path: Option<PathBuf>,
@@ -187,14 +220,15 @@ impl Files {
                     std::mem::replace(&mut file.path, path).filter(|_| file.state == FileState::Failed);
                 file.done = 0;
                 self.tasks.push_back(begin(file, former));
-                return set_state(core, re, file, FileState::Running);
+                set_state(core, re, file, FileState::Running);
+                return self.plan_cache(core, now);
             }
         };
         core.error(re, ErrorCode::BadCommand, why);
     }
 
     /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
-    pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) {
+    pub(crate) fn cancel(&mut self, core: &mut Core, now: Instant, re: Option<u64>, number: u32) {
         let Some(file) = self.known.get_mut(number) else { return no_such_file(core, re, Some(number)) };
         if self.incoming.get(&number).is_some_and(|incoming| incoming.download.is_complete()) {
             let text = "this file is arriving at this moment".to_owned();
@@ -208,10 +242,11 @@ impl Files {
         set_state(core, re, file, FileState::Cancelled);
         let path = file.path.clone();
         self.release(number, path);
+        self.plan_cache(core, now);
     }
 
     /// Forgets a file whose offer is withdrawn. A copy that the user has saved stays on the disk.
-    pub(crate) fn withdraw(&mut self, core: &mut Core, offer: &Original, hash: FileHash) {
+    pub(crate) fn withdraw(&mut self, core: &mut Core, now: Instant, offer: &Original, hash: FileHash) {
         let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) {
             Chat::User(core.config.name)
         } else {
@@ -230,6 +265,7 @@ impl Files {
         }
         self.forget(core, &file);
         report_forgotten(core, file);
+        self.plan_cache(core, now);
     }
 
     /// Returns the next task for the disk.
@@ -240,6 +276,11 @@ impl Files {
     /// Handles an answer of the disk.
     pub(crate) fn handle_reply(&mut self, core: &mut Core, now: Instant, reply: FileReply) {
         match reply {
+            reply if cache::is_of_cache(reply.number()) => {
+                self.tasks.extend(self.cache.handle_reply(core, now, &reply));
+                self.pump(core, now);
+                self.plan_cache(core, now);
+            }
             FileReply::Described { number, path, found } => self.handle_described(core, number, path, found),
             FileReply::Read { number, to, request, bytes } => match bytes {
                 Some(bytes) => self.outgoing.handle_read(core, now, to, &request, &bytes),
@@ -250,7 +291,12 @@ impl Files {
                 if file.state == FileState::Running {
                     file.path = Some(path);
                     core.append(JournalRecord::File(Box::new(file.clone())));
-                    self.incoming.insert(number, IncomingFile::new(now, file, done));
+                    let mut incoming = IncomingFile::new(now, file, done);
+                    if let Some((from, _)) = self.cache.get(file.offer.hash) {
+                        incoming.is_copying = true;
+                        self.tasks.push_back(FileTask::Copy { number, from });
+                    }
+                    self.incoming.insert(number, incoming);
                     self.pump(core, now);
                 } else {
                     // The user has cancelled it meanwhile.
@@ -259,7 +305,13 @@ impl Files {
             }
             FileReply::Written { number, done } => {
                 if let Some(incoming) = self.incoming.get_mut(&number) {
-                    incoming.download.handle_written(done);
+                    match self.known.get(number).filter(|_| incoming.is_copying) {
+                        // A copy that is cut short continues from the network.
+                        Some(file) if done < file.offer.bytes => {
+                            *incoming = IncomingFile::new(now, file, done)
+                        }
+                        _ => incoming.download.handle_written(done),
+                    }
                     self.pump(core, now);
                 }
             }
@@ -274,8 +326,13 @@ impl Files {
                     self.release(number, Some(path));
                 }
                 self.pump(core, now);
+                self.plan_cache(core, now);
             }
             FileReply::Failed { number, why } => {
+                // The copy in the cache may be the cause.
+                if let Some(file) = self.known.get(number) {
+                    self.tasks.extend(self.cache.evict(file.offer.hash));
+                }
                 self.fail(core, number, why);
                 self.pump(core, now);
             }
@@ -306,6 +363,8 @@ impl Files {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
                 self.add(core, re, FileReport { path: Some(path), modified_us: Some(modified_us), ..file });
+                self.unfetched.retain(|number| self.known.get(*number).is_some());
+                self.unfetched.insert(number);
                 self.unsent.extend(re.map(|line| (line, number)));
                 core.push(Effect::Offer { re, chat, offer });
             }
@@ -337,6 +396,8 @@ impl Files {
             } else {
                 core.append(JournalRecord::File(Box::new(file.clone())));
             }
+        } else {
+            self.tasks.extend(self.cache.evict(request.hash()));
         }
         // The same content may be at another place.
         self.handle_request(core, now, to, request, None);
@@ -352,7 +413,7 @@ impl Files {
             FilePacket::Want(request) => self.handle_request(core, now, from, request, tag),
             FilePacket::Piece { file, number: piece, bytes } => {
                 for (incoming, _) in self.incoming_of(file) {
-                    incoming.download.handle_piece(now, piece, bytes);
+                    incoming.handle_piece(now, piece, bytes);
                 }
                 self.pump(core, now);
             }
@@ -363,9 +424,10 @@ impl Files {
                 self.pump(core, now);
             }
             FilePacket::Complete { hash } => {
-                if let Some((file, true)) = self.known.served(core, FileHash(hash), tag, from)
+                if let Some((file, true)) = self.known.served(core, FileHash(hash), tag, from, false)
                     && let Some(by) = self.outgoing.finish(core, file.number, from)
                 {
+                    self.unfetched.remove(&file.number);
                     let done = file.offer.bytes;
                     let file = FileReport { state: FileState::Complete, by: Some(by), done, ..file.clone() };
                     core.emit(SessionEvent::File { re: None, file: Box::new(file) });
@@ -378,7 +440,7 @@ impl Files {
     fn incoming_of(&mut self, hash: u64) -> impl Iterator<Item = (&mut IncomingFile, &FileReport)> {
         let known = &self.known;
         let all = self.incoming.iter_mut().filter_map(|(&number, it)| Some((it, known.get(number)?)));
-        all.filter(move |(_, file)| file.offer.hash.short() == hash)
+        all.chain(self.cache.incoming()).filter(move |(_, file)| file.offer.hash.short() == hash)
     }
 
     fn handle_request(
@@ -389,19 +451,25 @@ impl Files {
         request: PieceRequest,
         tag: Option<OfferTag>,
     ) {
-        let Some((file, is_meant)) = self.known.served(core, request.hash(), tag, from) else {
-            // A member may be outside of this node's view for a moment. It then gets no answer, and asks again.
-            if !self.known.is_offered_to_group(request.hash()) {
+        let cached = self.cache.get(request.hash());
+        let Some((file, is_meant)) = self.known.served(core, request.hash(), tag, from, cached.is_some())
+        else {
+            // Without an answer, the node asks again.
+            if self.known.is_lacking(core, request.hash(), cached.is_some()) {
                 outgoing::refuse(core, now, from, &request);
             }
             return;
         };
         let (at, _) = request.range(file.offer.bytes);
         let done = at.min(file.offer.bytes);
-        if is_meant && let Some(progress) = self.outgoing.note_progress(core, now, file, from, done) {
+        if is_meant
+            && file.is_there()
+            && let Some(progress) = self.outgoing.note_progress(core, now, file, from, done)
+        {
             core.emit(SessionEvent::File { re: None, file: Box::new(progress) });
         }
-        if let (Some(path), Some(modified_us)) = (file.path.clone(), file.modified_us)
+        if let Some((path, modified_us)) =
+            file.path.clone().zip(file.modified_us).filter(|_| file.is_there()).or(cached)
             && self.outgoing.begin_read()
         {
             let (number, bytes) = (file.number, file.offer.bytes);
@@ -423,6 +491,12 @@ impl Files {
         for number in self.incoming.keys().copied().collect::<Vec<_>>() {
             self.pump_file(core, now, number, turn == Some(number));
         }
+        if self.cache.is_fetching() {
+            self.tasks.extend(self.cache.pump(core, now, turn.is_none()));
+            if !self.cache.is_fetching() {
+                self.plan_cache(core, now);
+            }
+        }
     }
 
     fn pump_file(&mut self, core: &mut Core, now: Instant, number: u32, is_its_turn: bool) {
@@ -430,19 +504,15 @@ impl Files {
         else {
             return;
         };
-        if incoming.download.is_complete() {
-            if !std::mem::replace(&mut incoming.is_finishing, true) {
-                self.tasks.push_back(FileTask::Finish { number });
-            }
-            return;
-        }
         self.tasks.extend(incoming.pump(core, now, file, is_its_turn));
         if incoming.is_hopeless() {
             let why = format!("{} does not offer it any more", file.from);
             return self.fail(core, number, why);
         }
-        if let Some(speed) = incoming.poll_speed(now) {
-            (file.done, file.bytes_per_s) = (incoming.download.done(), Some(speed));
+        let speed = incoming.poll_speed(now).filter(|_| !incoming.is_finishing && !incoming.lacks_source());
+        if speed.is_some() || file.lacks_source != incoming.lacks_source() {
+            (file.done, file.bytes_per_s) = (incoming.download.done(), speed);
+            file.lacks_source = incoming.lacks_source();
             core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
     }
@@ -450,7 +520,8 @@ impl Files {
 
 impl Part for Files {
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let at = self.incoming.values().filter_map(IncomingFile::timeout).min()?;
+        let at =
+            self.incoming.values().filter_map(IncomingFile::timeout).chain(self.cache.timeout()).min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 
@@ -465,9 +536,14 @@ impl Part for Files {
         self.unread.is_empty()
     }
 
-    /// Abandons the files that are not offered yet, because the session ends.
+    /// Abandons the files that are not offered yet, and names those that no one has fetched.
     fn give_up(&mut self, core: &mut Core, _: Instant) {
         std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
+        for number in std::mem::take(&mut self.unfetched) {
+            if let Some(file) = self.known.get(number).filter(|file| file.is_there()) {
+                core.notice(None, Notice::FileOnlyHere { name: file.offer.name.clone() });
+            }
+        }
     }
 }
 
@@ -483,6 +559,7 @@ fn discard(file: &FileReport) -> FileTask {
 
 fn set_state(core: &mut Core, re: Option<u64>, file: &mut FileReport, state: FileState) {
     (file.state, file.bytes_per_s) = (state, None);
+    file.lacks_source = false;
     if state != FileState::Failed {
         file.why = None;
     }
@@ -496,6 +573,7 @@ fn report_forgotten(core: &mut Core, file: FileReport) {
         bytes_per_s: None,
         modified_us: None,
         why: None,
+        lacks_source: false,
         is_forgotten: true,
         ..file
     };

@@ -8,7 +8,7 @@ use decury::base::id::Incarnation;
 use super::packet::PieceRequest;
 use crate::model::FileOffer;
 
-/// A task. Each has the file's number.
+/// A task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileTask {
     /// Read the size and the hash of a file that the user wants to offer. [`FileReply::Described`] answers it.
@@ -52,6 +52,18 @@ pub enum FileTask {
         at: u64,
         /// The content.
         bytes: Bytes,
+    },
+    /// Write as much of a file as a copy in the cache has. [`FileReply::Written`] answers it.
+    Copy {
+        /// The file's number.
+        number: u32,
+        /// The copy.
+        from: PathBuf,
+    },
+    /// Delete a copy in the cache.
+    Delete {
+        /// The copy.
+        path: PathBuf,
     },
     /// Check the hash of a complete file, and give it its name. [`FileReply::Finished`] answers it.
     Finish {
@@ -140,4 +152,17 @@ pub enum FileReply {
         /// The reason, for the user.
         why: String,
     },
+}
+
+impl FileReply {
+    pub(super) fn number(&self) -> u32 {
+        match *self {
+            FileReply::Described { number, .. }
+            | FileReply::Read { number, .. }
+            | FileReply::Begun { number, .. }
+            | FileReply::Written { number, .. }
+            | FileReply::Finished { number, .. }
+            | FileReply::Failed { number, .. } => number,
+        }
+    }
 }

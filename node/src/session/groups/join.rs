@@ -57,6 +57,12 @@ impl Groups {
     pub(crate) fn join(&mut self, core: &mut Core, now: Instant, group: GroupName, intent: JoinIntent) {
         let intent = JoinIntent { order: core.secrets.order(group).or(intent.order), ..intent };
         self.states.insert(group, GroupState::Asking(intent));
+        if self.aside_until.contains_key(&group) {
+            return;
+        }
+        if intent.order.is_some_and(|order| core.devices.are_in(core.secrets.id(group, order))) {
+            return self.enter_alone(core, now, group, intent);
+        }
         if !core.config.trackers.is_empty() {
             core.ask_to_join(now, group, intent.order);
         }
@@ -239,10 +245,12 @@ impl Groups {
     }
 
     /// Joins the group through its known members.
-    fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) {
+    pub(super) fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
+        let earlier = core.secrets.earlier(group).to_vec();
         let joined = match core.secrets.key(group) {
-            Some(key) => core.endpoint.join_successor(now, join, key, core.secrets.earlier(group).to_vec()),
+            Some(key) if intent.is_alone => core.endpoint.found_successor(now, join, key, earlier),
+            Some(key) => core.endpoint.join_successor(now, join, key, earlier),
             None => core.endpoint.join_through(now, join),
         };
         let Err(error) = joined else {
@@ -296,10 +304,17 @@ impl Groups {
         group: GroupName,
         reason: Refusal,
     ) {
-        let Some(&GroupState::Joining { intent, .. }) = self.get(group) else {
+        let Some(&GroupState::Joining { intent, id, order, .. }) = self.get(group) else {
             return;
         };
         let failure = match reason {
+            Refusal::Full | Refusal::NameTaken if core.devices.are_in(id) => {
+                return self.join(core, now, group, JoinIntent { order: Some(order), ..intent });
+            }
+            // The user's other computer may be out of this one's reach. This one merges in once that is gone.
+            Refusal::NameTaken if intent.re.is_none() && core.journal.returns_to(group) => {
+                return self.enter_alone(core, now, group, JoinIntent { order: Some(order), ..intent });
+            }
             Refusal::Full => full(group),
             Refusal::NameTaken => {
                 let user = core.config.name;

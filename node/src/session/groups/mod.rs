@@ -1,5 +1,6 @@
 //! The groups that this node is in, joining or leaving, and the current one, which typed text goes to.
 
+mod aside;
 mod commands;
 mod invitations;
 mod join;
@@ -9,7 +10,7 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::member::NamedNode;
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
@@ -53,6 +54,8 @@ pub(crate) struct Groups {
     is_last_private: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
+    /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
+    aside_until: BTreeMap<GroupName, Instant>,
     /// The members that are here, as far as the system lines say.
     present: BTreeMap<GroupName, BTreeSet<UserName>>,
     /// Groups whose name conflict the user knows of.
@@ -124,6 +127,18 @@ impl Groups {
         joined.map(|(group, _)| *group)
     }
 
+    /// Returns the id of a group that this node is in.
+    pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
+        match self.get(group) {
+            Some(&GroupState::Member { id, .. }) => Some(id),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn with_id(&self, id: GroupId) -> Option<GroupName> {
+        self.joined().find(|group| self.id(*group) == Some(id))
+    }
+
     /// Returns the groups that a screen lists.
     pub(crate) fn memberships(&self) -> impl Iterator<Item = (GroupName, Membership)> {
         self.states.iter().filter(|(group, _)| !self.is_leaving(**group)).map(|(&group, state)| match state {
@@ -147,10 +162,10 @@ impl Groups {
         matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
     }
 
-    /// Whether this node is leaving one of its secret groups in order to continue it under a new key.
+    /// Whether this node is leaving one of its groups in order to continue it under a new key, or alone.
     pub(crate) fn is_following(&self, core: &Core, group: GroupName) -> bool {
         matches!(self.get(group), Some(GroupState::Leaving(Leave::Retry(_))))
-            && core.secrets.contains(group)
+            && (core.secrets.contains(group) || self.aside_until.contains_key(&group))
             && core.journal.returns_to(group)
     }
 
@@ -509,7 +524,7 @@ impl Groups {
 impl Part for Groups {
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
         let joins = self.states.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
-        let found = self.founded_at.values().min().copied();
+        let found = self.founded_at.values().chain(self.aside_until.values()).min().copied();
         let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
         Wakeup::earliest(joins, found)
     }
@@ -518,6 +533,7 @@ impl Part for Groups {
         let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= now);
         select(&self.states, is_due).for_each(|group| self.handle_join_timeout(core, now, group));
         select(&self.founded_at, |at| *at <= now).for_each(|group| self.found(core, now, group));
+        select(&self.aside_until, |at| *at <= now).for_each(|group| self.end_aside(core, now, group));
     }
 
     fn is_idle(&self, _: &Core) -> bool {

@@ -14,11 +14,13 @@ pub(crate) struct JoinIntent {
     pub(crate) order: Option<Order>,
     /// Whether peers have said that they are in the group, and none of them was.
     pub(crate) is_misled: bool,
+    /// Whether to ask no one, because another node has the user's place.
+    pub(super) is_alone: bool,
 }
 
 impl JoinIntent {
     pub(crate) fn new(re: Option<u64>, order: Option<Order>) -> JoinIntent {
-        JoinIntent { re, order, is_misled: false }
+        JoinIntent { re, order, is_misled: false, is_alone: false }
     }
 
     /// Returns the order that the group had when this node was in it, if the node returns by itself.

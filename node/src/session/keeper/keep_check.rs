@@ -29,6 +29,8 @@ pub(crate) enum NoStorage {
 pub(crate) struct KeepChecks {
     /// The address of the tracker in this process.
     pub(crate) own_tracker: Option<SocketAddr>,
+    /// Whether the user subscribes to all groups without `!keep`.
+    pub(crate) is_default: bool,
     /// The group of each question about a member.
     asked: BTreeMap<u32, GroupName>,
     /// The best answer for each group so far, and the time of the latest one.
@@ -36,6 +38,17 @@ pub(crate) struct KeepChecks {
 }
 
 impl KeepChecks {
+    /// Returns why the user has no mailbox that outlasts this node, if so.
+    pub(crate) fn obstacle(&self, core: &Core) -> Option<NoStorage> {
+        match core.tracker.tracker() {
+            _ if core.config.is_guest => Some(NoStorage::Guest),
+            _ if core.tracker.lacks_account() => Some(NoStorage::NoAccount),
+            _ if core.config.trackers.is_empty() => Some(NoStorage::NoTracker),
+            None => Some(NoStorage::NotSignedIn),
+            tracker => (tracker == self.own_tracker).then_some(NoStorage::OwnTracker),
+        }
+    }
+
     /// Returns whether messages can be stored, or `None` while the tracker is being asked.
     pub(crate) fn poll(
         &mut self,
@@ -50,13 +63,7 @@ impl KeepChecks {
         if let Some((verdict, _)) = self.verdicts.remove(&group).filter(|(_, at)| *at == now) {
             return Some(verdict);
         }
-        let obstacle = match core.tracker.tracker() {
-            _ if core.config.is_guest => Some(NoStorage::Guest),
-            _ if core.tracker.lacks_account() => Some(NoStorage::NoAccount),
-            _ if core.config.trackers.is_empty() => Some(NoStorage::NoTracker),
-            None => Some(NoStorage::NotSignedIn),
-            tracker => (tracker == self.own_tracker).then_some(NoStorage::OwnTracker),
-        };
+        let obstacle = self.obstacle(core);
         let members = core.endpoint.members(group).into_iter().map(|member| member.name);
         let others: Vec<_> = members.filter(|user| *user != core.config.name).collect();
         if obstacle.is_some() || others.is_empty() {

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
@@ -151,6 +151,15 @@ impl Keeper {
         {
             kept.push(core, group, KeptMessage::of(message, label, now));
         }
+    }
+
+    /// Begins or ends this user's subscription without a message in the group. The members learn of a new one from a report.
+    pub(crate) fn set_own(&mut self, core: &mut Core, now: Instant, group: GroupName, id: Option<GroupId>) {
+        let subscription = id.map(|id| core.letters.subscription(id));
+        self.note_subscription(core, now, group, core.config.name, subscription);
+        let kept = self.groups.entry(group).or_default();
+        kept.report(core, now, group, core.config.name, &[]);
+        kept.report_at = Some(now + REPORT_AFTER);
     }
 
     /// Ends the subscription of the member who has been away longest, if a new one of this user would not fit.

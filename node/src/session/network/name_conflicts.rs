@@ -17,10 +17,19 @@ const REPORT_AFTER: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NameConflicts(BTreeMap<(GroupName, UserName), Option<Instant>>);
 
+/// Whether all nodes with a name belong to one user, and stay in step with each other.
+fn has_several_computers(core: &Core, user: UserName) -> bool {
+    let is_me = user == core.config.name;
+    let Some(key) = is_me.then_some(core.me).or_else(|| core.known_users.key(user)) else { return false };
+    core.endpoint.certificates().all(|its| its.name != user || its.user == key)
+        && core.capable_nodes(key).len() + usize::from(is_me) > 1
+}
+
 impl NameConflicts {
     /// Updates the list of users with the name of a member.
     pub(crate) fn update(&mut self, core: &Core, now: Instant) {
-        let found = core.endpoint.name_conflicts();
+        let mut found = core.endpoint.name_conflicts();
+        found.retain(|&(_, user)| !has_several_computers(core, user));
         self.0.retain(|conflict, _| found.contains(conflict));
         let report_at = now + core.config.suspect_after + REPORT_AFTER;
         for conflict in found {

@@ -4,6 +4,7 @@
 //! receiver drops what it has already. Both ways begin with the oldest message, and each letter names the message
 //! before it. So none overtakes another, even if the tracker loses a letter.
 
+use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
@@ -36,6 +37,21 @@ impl PrivateMessages {
             core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
         }
         self.queues.pause(now, to);
+        core.push(Effect::Carry);
+    }
+
+    /// Returns the messages that members could carry, by receiver.
+    pub(crate) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
+        self.queues.stranded()
+    }
+
+    /// Handles that a member has a message on its disk.
+    pub(crate) fn handle_carried(&mut self, core: &mut Core, to: UserName, id: MessageId, by: UserName) {
+        let Some(is_news) = self.queues.note_carried(to, id) else { return };
+        core.record_fate(to, id, Receipt::Stored);
+        if is_news && self.queues.is_last(to, id) {
+            core.notice(None, Notice::Carried { user: to, by });
+        }
     }
 
     /// Gives the tracker the messages to a user who is away, one after the other.
@@ -105,9 +121,10 @@ impl PrivateMessages {
             }
         }
         self.queues.pause(now, to);
+        core.push(Effect::Carry);
     }
 
-    /// Handles a receipt from the mailbox: the receiver's node has the message on its disk.
+    /// Handles a receipt from the mailbox or a carrier: the receiver's node has the message on its disk.
     pub(crate) fn handle_receipt(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(message) = self.queues.settle(by, id) {
             core.record_fate(by, id, Receipt::Delivered);

@@ -303,7 +303,8 @@ impl PrivateMessages {
     /// The other's node has a message for good. The message stays in the store until the receipt is shown.
     fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(PrivateMessage { id, text, status, .. }) = self.queues.confirm(by, id) {
-            let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Stored);
+            let is_late =
+                matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
             let late = is_late.then(|| private_codec::text(id, text));
             core.record_fate(by, id, Receipt::Delivered);
             core.emit(SessionEvent::Receipt { id, by, late });

@@ -51,6 +51,8 @@ pub(crate) enum KnownStatus {
     Sent,
     /// The message is unconfirmed so far.
     Unconfirmed,
+    /// A member carries the message.
+    Carried,
     /// The message waits in the receiver's mailbox at the tracker.
     Stored,
 }
@@ -175,6 +177,18 @@ impl PrivateQueues {
         self.queues.iter().map(|(to, queue)| (*to, queue.messages.len())).collect()
     }
 
+    /// Returns the sent messages to each absent user, unless a mailbox has them all.
+    pub(super) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
+        let mut stranded = Vec::new();
+        for (&to, queue) in &self.queues {
+            if queue.is_away() && queue.messages.iter().any(|message| message.status != KnownStatus::Stored) {
+                let sent = queue.messages.iter().filter(|message| message.status != KnownStatus::Nothing);
+                stranded.push((to, sent.map(|message| (message.id, &message.text)).collect()));
+            }
+        }
+        stranded
+    }
+
     pub(super) fn unsent(&self) -> impl Iterator<Item = &PrivateMessage> {
         self.queues
             .values()
@@ -281,6 +295,21 @@ impl PrivateQueues {
         let message = self.find(to, id)?;
         message.status = KnownStatus::Stored;
         Some(message.text.clone())
+    }
+
+    /// Records that a member carries a message. Returns whether that is news, unless the message is settled.
+    pub(super) fn note_carried(&mut self, to: UserName, id: MessageId) -> Option<bool> {
+        let message = self.find(to, id)?;
+        let is_news = matches!(message.status, KnownStatus::Sent | KnownStatus::Unconfirmed);
+        if is_news {
+            message.status = KnownStatus::Carried;
+        }
+        Some(is_news)
+    }
+
+    /// Whether no later message waits for this user.
+    pub(super) fn is_last(&self, to: UserName, id: MessageId) -> bool {
+        self.queues.get(&to).and_then(|queue| queue.messages.back()).is_some_and(|last| last.id == id)
     }
 
     /// Records that a message stays here for now. Returns its input line if the author does not know that yet.

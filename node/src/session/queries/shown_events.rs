@@ -101,7 +101,7 @@ fn backfill_again(
         Chat::User(_) => (private_codec::text(id, payload), Some(core.config.name), None),
     };
     let message = Box::new(HistoryEntry { id, from, at: 0, caught_up: true, clock, proven, text });
-    SessionEvent::Backfill { chat, to, order, message, again: true }
+    SessionEvent::Backfill { chat, to, order, message, is_live: false, again: true }
 }
 
 impl Part for ShownEvents {

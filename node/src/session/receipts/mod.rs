@@ -4,7 +4,7 @@
 
 pub(crate) mod holdings;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -12,9 +12,9 @@ use decury::base::time::Instant;
 use decury::endpoint::{Message, ViewInfo};
 use decury::machine::Wakeup;
 
-use crate::model::Chat;
 use crate::model::payload::group_codec;
 use crate::model::rows::{MessageRange, Placement, Receipt};
+use crate::model::{Chat, Notice};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 
@@ -27,6 +27,8 @@ const LOOKED_AT: usize = 64;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Receipts {
     views: BTreeMap<GroupName, CurrentView>,
+    /// The groups in which the user has written since another member was last here.
+    unshared: BTreeSet<GroupName>,
     /// The time of the next look, and the pause before it.
     next: Option<(Instant, Duration)>,
 }
@@ -56,6 +58,9 @@ impl Receipts {
             ended.look(core, keeper, group);
         }
         if let Some(view) = view {
+            if view.members.len() > 1 {
+                self.unshared.remove(&group);
+            }
             self.views
                 .insert(group, CurrentView { members: view.names().collect(), ..CurrentView::default() });
         }
@@ -75,13 +80,15 @@ impl Receipts {
         };
         if id.sender.incarnation == core.endpoint.incarnation() {
             if view.written.is_none() {
-                let away = core.away(now, group).into_iter().map(|member| member.name);
                 let receivers = keeper
                     .spread(group, id)
                     .map(|(absent, _)| absent)
                     .chain([&view.members, core.timeline.absent(group)].concat())
-                    .chain(away);
+                    .chain(core.outside_view(now, group));
                 view.confirmed = receivers.filter(|user| *user != from).map(|user| (user, 0)).collect();
+            }
+            if view.members.len() == 1 {
+                self.unshared.insert(group);
             }
             view.written.get_or_insert(MessageRange::of(id)).last = id.count;
             self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
@@ -90,6 +97,21 @@ impl Receipts {
         let is_drawn = group_codec::is_line(payload) && group_codec::subscription(payload).is_none();
         let is_first_of_view = is_drawn && !std::mem::replace(&mut view.has_message, true);
         Placement { is_first_of_view, is_doubtful: message.uniform == Some(false) }
+    }
+
+    /// Says in which groups the user's last message is on this computer alone, although other members are expected.
+    pub(crate) fn warn_of_unshared(&mut self, core: &mut Core, now: Instant) {
+        for group in std::mem::take(&mut self.unshared) {
+            let is_stored = |view: &CurrentView| {
+                view.written
+                    .is_some_and(|written| view.confirmed.values().any(|&count| count >= written.last))
+            };
+            let is_shared = self.views.get(&group).is_some_and(is_stored)
+                || core.company_elsewhere(group).next().is_some();
+            if !is_shared && !core.away(now, group).is_empty() {
+                core.notice(None, Notice::OnlyHere { group });
+            }
+        }
     }
 
     /// Records what has changed.

@@ -61,6 +61,7 @@ impl Session {
 
     fn execute(&mut self, now: Instant, request: InputLine) {
         self.core.timeline.handle_command();
+        self.core.choices.today = self.core.time_of_day(now);
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
             self.postpone(re, request.command);
@@ -113,8 +114,8 @@ impl Session {
                 files.retain(|file| !core.is_blocked(file.from, None));
                 core.emit(SessionEvent::Files { re, files });
             }
-            Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
-            Command::CancelFile { number } => self.files.cancel(core, re, number),
+            Command::AcceptFile { number, path } => self.files.accept(core, now, re, number, path),
+            Command::CancelFile { number } => self.files.cancel(core, now, re, number),
             Command::Find { words } => self.search(re, words),
             Command::Keep { group, is_on } => self.act_on(now, re, Some(group), GroupAction::Keep { is_on }),
             Command::Leave { group } => self.act_on(now, re, group, GroupAction::Leave),
@@ -130,6 +131,7 @@ impl Session {
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
             Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
+            Command::Device(command) => self.pairing.execute(core, now, re, command),
             Command::Figures => core.emit(SessionEvent::Figures { re, figures: core.figures(now) }),
             Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
@@ -172,6 +174,7 @@ impl Session {
 
     /// Writes a private message. It is sent, queued or refused.
     pub(crate) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
+        self.core.meet_absent(to);
         let to = self.core.known_users.current_name(to);
         if let Some(text) = self.private.write(&mut self.core, now, re, to, text) {
             self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
@@ -317,9 +320,13 @@ impl Session {
     /// Verifies a user, and passes a new name on.
     fn verify(&mut self, now: Instant, re: Option<u64>, user: UserName, code: Option<&str>) {
         if let Some(renamed) = self.core.verify(re, user, code) {
-            self.private.rename(renamed.from, renamed.to);
-            self.groups.show_renamed(&mut self.core, renamed.to);
-            self.inbox.rewind(&mut self.core, now);
+            self.rename(now, renamed.from, renamed.to);
         }
+    }
+
+    pub(super) fn rename(&mut self, now: Instant, from: UserName, to: UserName) {
+        self.private.rename(from, to);
+        self.groups.show_renamed(&mut self.core, to);
+        self.inbox.rewind(&mut self.core, now);
     }
 }

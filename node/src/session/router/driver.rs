@@ -74,6 +74,7 @@ impl Session {
                 core.journal.note_stored(records);
                 core.accept_stored(now);
                 self.inbox.handle_stored(core, now);
+                self.carrier.handle_stored(core, now);
             }
             StoreReply::Waiting(records) => core.journal.release(records),
             StoreReply::History(answer) => {
@@ -102,7 +103,7 @@ impl Session {
                 }
                 self.sync.handle_backfilled(core, &self.groups, now, chat, messages);
             }
-            StoreReply::Reviewed(review) => self.handle_review(*review),
+            StoreReply::Reviewed(review) => self.handle_review(now, *review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),
             StoreReply::Working { lost } => core.notice(None, Notice::StoreBack { lost }),

@@ -13,6 +13,7 @@ use crate::session::context::Effect;
 impl Session {
     /// Does everything that follows from an input. Each public method that takes input ends with this.
     pub(crate) fn settle(&mut self, now: Instant) {
+        self.core.choices.today = self.core.time_of_day(now);
         loop {
             self.core.endpoint.set_outside_relay_down(now, !self.core.tracker.can_relay());
             if let Some(effect) = self.core.poll_effect() {
@@ -37,17 +38,25 @@ impl Session {
         let Session { core, outbox, .. } = self;
         match effect {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(now, line)),
-            Effect::JoinFailed(group) => self.waiting.refuse(core, group),
+            Effect::JoinFailed(group) => {
+                core.choices.forget_expected(group);
+                self.waiting.refuse(core, group);
+            }
             Effect::GroupOver(group) => {
                 self.receipts.handle_view(core, &self.keeper, group, None);
                 self.holdings.note_change(now, group);
                 core.enrol_view(now, group, None);
+                self.devices.look(core, &self.groups, now);
                 self.sync.look(core, &self.groups, now);
                 self.reachability.leave(group);
                 self.nearby.update(core, now);
                 if !core.journal.returns_to(group) {
                     self.keeper.forget(group);
                     self.facts.forget(group);
+                    self.files.plan_cache(core, now);
+                    if let Some(choice) = core.choices.expected_of(group) {
+                        self.adopt(now, choice);
+                    }
                 }
             }
             Effect::Locate(user) => self.reachability.locate(core, now, user),
@@ -77,10 +86,23 @@ impl Session {
             }
             Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
             Effect::ShareFacts => {
+                self.devices.look(core, &self.groups, now);
                 self.facts.show_changes(core, &self.groups);
                 self.facts.share(core, &self.groups, now);
+                self.facts.ask_about_left_out(core);
                 self.sync.look(core, &self.groups, now);
+                self.files.handle_peers(core, now);
+                core.push(Effect::Carry);
             }
+            Effect::Carry => self.carrier.look(core, now, &self.private.stranded()),
+            Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
+            Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, now, user, key, &content),
+            Effect::Chosen(dated) => self.devices.share_choice(core, &self.groups, now, *dated),
+            Effect::Adopt(choice) => self.adopt(now, *choice),
+            Effect::DeliveredForDevice(group, user, range) => {
+                self.devices.share_receipt(core, &self.groups, now, (group, user, range));
+            }
+            Effect::StepAside(group) => self.groups.step_aside(core, now, group),
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
             Effect::Rekeyed(group) => {
                 self.facts.limit_roster(core, group);

@@ -1,11 +1,14 @@
 //! Passes the events of the endpoint to the parts of the session that handle them.
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::address::Addresses;
+use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, Event, Message, StoredMessage, ViewInfo};
+use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, ViewInfo};
 
+use crate::model::payload::device::DeviceNote;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
+use crate::model::payload::parcel::CarrierNote;
 use crate::model::payload::sync::SyncNote;
 use crate::model::payload::{self, group_codec};
 use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
@@ -99,22 +102,48 @@ impl Session {
 
     /// Handles an event of a private conversation, which carries messages and notes.
     fn handle_private(&mut self, now: Instant, event: Event) {
-        if let Event::Private { from, id, payload, .. } = &event
-            && let Some(note) = Note::decode(payload)
-            && let Some(key) = self.core.endpoint.certificate(id.sender.incarnation).map(|its| its.user)
-        {
-            self.handle_note(now, *from, key, note);
-        }
-        if let Event::Private { from, id, payload, .. } = &event
-            && let Some(note) = SyncNote::decode(payload)
-        {
-            self.sync.handle_note(&mut self.core, &self.groups, now, (*from, id.sender.incarnation), note);
-        }
-        if let Event::Unconfirmed { to, .. } = event {
-            self.sync.handle_unconfirmed(now, to);
-            self.facts.handle_unconfirmed(&mut self.core, to);
+        let core = &mut self.core;
+        match event {
+            Event::Private { from, id, ref payload, .. } => {
+                self.handle_notes(now, from, id.sender.incarnation, payload)
+            }
+            Event::Confirmed { id, .. } => self.carrier.handle_confirmed(core, id),
+            Event::Unconfirmed { to, .. } => {
+                self.sync.handle_unconfirmed(now, to);
+                self.facts.handle_unconfirmed(core, to);
+                self.carrier.handle_unconfirmed(core, to);
+                if to == core.config.name {
+                    self.devices.handle_unconfirmed(core);
+                }
+            }
+            _ => {}
         }
         self.private.handle_event(&mut self.core, now, event);
+    }
+
+    /// Handles a private message if it is meant for this node, and not for its user.
+    fn handle_notes(&mut self, now: Instant, from: UserName, incarnation: Incarnation, payload: &[u8]) {
+        let core = &mut self.core;
+        let Some(key) = core.endpoint.certificate(incarnation).map(|its| its.user) else { return };
+        // The node has just sent something, so its address is known.
+        let node = Correspondent { name: from, incarnation, addresses: Addresses::new() };
+        if let Some(note) = Note::decode(payload) {
+            self.handle_note(now, from, key, note);
+        } else if let Some(note) = SyncNote::decode(payload) {
+            self.sync.handle_note(core, &self.groups, now, (from, incarnation), note);
+        } else if let Some(note) = CarrierNote::decode(payload) {
+            self.carrier.handle_note(core, now, node, key, note);
+        } else if let Some(note) = DeviceNote::decode(payload) {
+            match note {
+                DeviceNote::Pair(secret, number) => {
+                    self.pairing.handle_request(core, now, node, secret, number)
+                }
+                note if key == core.me && from == core.config.name && core.host.is_none() => {
+                    self.devices.handle_note(core, &self.groups, now, incarnation, note);
+                }
+                _ => {}
+            }
+        }
     }
 
     fn deliver(&mut self, now: Instant, message: Message) {
@@ -166,6 +195,7 @@ impl Session {
                 self.inbox.rewind(core, now);
             }
             core.push(Effect::RetryLines);
+            self.subscribe_by_default(now);
         }
     }
 
@@ -180,5 +210,18 @@ impl Session {
         self.groups.note_members(&mut self.core, group, view);
         self.private.look_again(&mut self.core, now, |to, _| view.names().any(|name| name == to));
         self.keeper.handle_view(&mut self.core, now, group, view, left);
+    }
+
+    /// Subscribes to the groups that this node is in, if the user wants that without `!keep`.
+    pub(super) fn subscribe_by_default(&mut self, now: Instant) {
+        let core = &mut self.core;
+        if !self.keep_checks.is_default || self.keep_checks.obstacle(core).is_some() {
+            return;
+        }
+        for group in self.groups.joined() {
+            if !self.keeper.is_subscribed(core, group) && !core.choices.refuses_mail(group) {
+                self.keeper.set_own(core, now, group, self.groups.id(group));
+            }
+        }
     }
 }

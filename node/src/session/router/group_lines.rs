@@ -6,6 +6,7 @@ use decury::order::Order;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::SessionEvent;
+use crate::model::choice::Choice;
 use crate::model::payload::group_codec;
 use crate::session::Session;
 use crate::session::groups::{GroupState, JoinIntent};
@@ -96,6 +97,7 @@ impl Session {
                     None => self.waiting.defer(core, waiting(action)),
                     Some(Err(obstacle)) => obstacle.report(core, re, group),
                     Some(Ok(())) => {
+                        core.choose(Choice::Keep(group, is_on));
                         let wish = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
                         self.act_on(
                             now,

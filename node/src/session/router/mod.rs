@@ -4,6 +4,7 @@
 //! `driver`. No handler calls another one's follow-up work: `effects` does that, in one loop.
 
 mod commands;
+mod devices;
 mod driver;
 mod effects;
 mod events;

@@ -28,7 +28,25 @@ impl Session {
             PeopleCommand::Block(user, is_on) => self.core.block(now, re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
             PeopleCommand::Manage(group, what) => self.act_on(now, re, group, GroupAction::Manage(what)),
-            PeopleCommand::Door(request) => self.core.emit(SessionEvent::Door { re, request }),
+            PeopleCommand::Door(request) => self.answer_door(now, re, request),
+        }
+    }
+
+    /// Decides about a member whom a removal has left out. All other requests are about browsers.
+    fn answer_door(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
+        let core = &mut self.core;
+        if let DoorRequest::Admit(typed) = &request
+            && let Some(member) = self.facts.find_left_out(core, typed)
+        {
+            self.facts.let_in(core, now, re, member);
+            self.facts.post(core, &mut self.outbox, now);
+        } else if let DoorRequest::Deny(typed) = &request
+            && let Some((group, name, key)) = self.facts.find_left_out(core, typed)
+        {
+            let removal = Management::Remove(core.name_of(name, key));
+            self.act_on(now, re, Some(group), GroupAction::Manage(removal));
+        } else {
+            core.emit(SessionEvent::Door { re, request });
         }
     }
 
@@ -90,7 +108,11 @@ impl Session {
     }
 
     /// Reports what the store has made of an amendment, and erases the other copies of what it has erased.
-    pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, file, .. }: Review) {
+    pub(super) fn handle_review(
+        &mut self,
+        now: Instant,
+        Review { original, quote, changes, erased, file, .. }: Review,
+    ) {
         let (core, chat, id) = (&mut self.core, original.chat, original.id);
         if let Chat::Group(group) = chat {
             for (id, content) in &erased {
@@ -98,7 +120,7 @@ impl Session {
                 self.keeper.replace(group, *id, content);
             }
         }
-        file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
+        file.into_iter().for_each(|hash| self.files.withdraw(core, now, &original, hash));
         for (from, change) in changes {
             if !core.is_blocked(from, None) && !core.is_blocked(original.from, None) {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });

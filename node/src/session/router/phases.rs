@@ -59,6 +59,7 @@ impl Session {
         // Private messages are about to be accepted or refused.
         self.waiting.save(&mut self.core, &self.groups, Vec::new());
         self.receipts.look(&mut self.core, &self.keeper);
+        self.receipts.warn_of_unshared(&mut self.core, now);
         self.core.phase = SessionPhase::Leaving { end };
         self.for_each_part(|part, core| part.give_up(core, now));
     }

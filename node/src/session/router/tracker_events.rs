@@ -72,6 +72,7 @@ impl Session {
         self.sleep.handle_timeout(&mut self.core, now);
         self.groups.handle_signed_in(&mut self.core, now);
         self.facts.post(&mut self.core, &mut self.outbox, now);
+        self.subscribe_by_default(now);
     }
 
     fn handle_answer(&mut self, now: Instant, answer: Answer) {

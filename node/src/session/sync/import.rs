@@ -10,6 +10,7 @@ use decury::identity::UserKey;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
 use crate::model::payload::{self, group_codec, private_codec};
+use crate::model::rows::Receipt;
 use crate::model::sync::Backfill;
 use crate::model::times::{self, Times};
 use crate::model::{Amendment, Change, Chat, JournalRecord};
@@ -19,7 +20,8 @@ use crate::session::context::Core;
 #[derive(Clone, Debug)]
 pub(super) struct Page(Backfill);
 
-/// Returns who has written a run, and whether that is proven. The source's word counts for its own messages.
+/// Returns who has written a run, and whether that is proven. The source's word counts for its own messages, and that of the
+/// user's other computer for all.
 fn author(
     core: &Core,
     chat: Chat,
@@ -27,6 +29,15 @@ fn author(
     (source, key): (UserName, UserKey),
     run: &Run,
 ) -> Option<(UserName, bool)> {
+    if scope.is_own() {
+        let name = run.name.unmarked();
+        let from = match (chat, run.author()) {
+            (_, Some(key)) => core.name_of(name, key),
+            (Chat::User(user), None) => user,
+            (Chat::Group(_), None) => name,
+        };
+        return Some((from, run.is_proven));
+    }
     let is_sources = run.author() == Some(key) && run.name == source.unmarked();
     let (Chat::Group(group), Scope::Group(id, _)) = (chat, scope) else {
         return Some(if is_sources { (source, true) } else { (core.config.name, false) });
@@ -107,15 +118,23 @@ impl Page {
     }
 
     /// Passes the page to the store, and returns the lowest sort time in it. A group must have no unread event.
-    pub(super) fn store(mut self, core: &mut Core) -> Option<u64> {
+    pub(super) fn store(mut self, core: &mut Core, scope: Scope) -> Option<u64> {
         let chat = self.0.chat;
-        let known = chat.group().map(|group| (group, self.claim(core, group)));
+        let known = chat.group().map(|group| (group, self.claim(core, group, scope)));
         let added = self.0.messages.iter().filter_map(|(_, times)| times.sort_time);
         let times = added.chain(self.0.moved.iter().map(|moved| moved.sort_time));
         let (lowest, highest) = times.clone().min().zip(times.max())?;
         core.sort_times.note_past(chat, highest);
         self.0.hidden = core.people.blocked();
+        let own =
+            self.0.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
+        let returned: Vec<MessageId> = own.map(|(message, _)| message.id).collect();
         core.append(JournalRecord::Backfill(Box::new(self.0)));
+        if let Chat::User(user) = chat {
+            for id in returned {
+                core.record_fate(user, id, Receipt::Delivered);
+            }
+        }
         if let Some((group, last)) = known.filter(|(_, last)| !last.is_empty()) {
             core.endpoint.learn_history(group, &last);
             core.append(JournalRecord::Known { group, last });
@@ -126,10 +145,13 @@ impl Page {
     /// Returns each sender's last message that the group does not know. It must not deliver these later.
     ///
     /// That also ends catching up on the sender's earlier ones. So amendments, of which a second copy is harmless, do not count.
-    fn claim(&mut self, core: &Core, group: GroupName) -> Vec<MessageId> {
+    fn claim(&mut self, core: &Core, group: GroupName, scope: Scope) -> Vec<MessageId> {
         let is_known = |id| core.endpoint.has_delivered(group, id);
         // Otherwise the source could take the place of a present member's next message.
-        self.0.messages.retain(|(it, _)| it.proven || core.endpoint.is_past(group, it.id));
+        // Another computer of the user is in another view, and cannot leave out those of this one.
+        self.0
+            .messages
+            .retain(|(it, _)| (it.proven && !scope.is_own()) || core.endpoint.is_past(group, it.id));
         let mut last = BTreeMap::new();
         let is_line = |message: &StoredMessage| group_codec::is_line(&message.payload);
         for (message, _) in self.0.messages.iter().filter(|(it, _)| is_line(it) && !is_known(it.id)) {

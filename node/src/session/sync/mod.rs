@@ -4,33 +4,28 @@
 //! stored: after an interruption, the next one finds what is still missing.
 
 mod import;
+mod peers;
 mod pull;
 mod source;
 mod tally;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName};
+use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::Correspondent;
-use decury::identity::UserKey;
 use decury::machine::Wakeup;
-use decury::wire::SYNC;
 
-use crate::model::journal_record::HistoryEntry;
-use crate::model::payload::sync::{Answer, Scope, SyncNote};
+use crate::model::journal_record::{HistoryEntry, KNOWN_USERS_MAX};
+use crate::model::payload::sync::{Answer, News, Scope, SyncNote};
 use crate::model::sync::Difference;
 use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
-use crate::session::context::{Core, Part, SessionPhase};
-use crate::session::groups::{GroupState, Groups};
+use crate::session::context::{Core, Effect, Part, SessionPhase};
+use crate::session::groups::Groups;
+use peers::{Due, PAUSE, Peer, PeerId, chat_of, schedule, scope_of};
 use pull::{Pull, Turn};
 use source::Source;
-use tally::Tally;
 
-/// The time from meeting a node to the first query, in which views settle. Each failure doubles it, up to a limit.
-const PAUSE: Duration = Duration::from_millis(250);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// The longest pause after which a pull still leaves unknown messages to catching up.
 const DEFERRED_UP_TO: Duration = Duration::from_secs(4);
 /// The time without a new message after which doubtful sort times are compared.
@@ -38,141 +33,28 @@ const QUIET_FOR: Duration = Duration::from_secs(3);
 /// The time after which a pull gives way to others that are due.
 const TURN: Duration = Duration::from_secs(30);
 
-/// A conversation at another node.
-type PeerId = (Chat, Incarnation);
+/// The time in which the user's latest messages gather for another computer.
+const GATHER_FOR: Duration = Duration::from_millis(20);
 
 /// The exchange with other stores.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StoreSync {
     peers: BTreeMap<PeerId, Peer>,
+    /// The private conversations that only another computer of the user has so far.
+    announced: BTreeSet<UserName>,
     pull: Option<Pull>,
     /// The number of the last query.
     asked: u32,
     /// The conversations whose sort times are compared once they are quiet.
-    unsure: BTreeMap<Chat, Due>,
+    unsure: BTreeMap<Chat, (Instant, u64)>,
     source: Source,
-}
-
-#[derive(Clone, Debug)]
-struct Peer {
-    node: Correspondent,
-    key: UserKey,
-    /// Its stay, if the conversation is a group.
-    member: Option<MemberId>,
-    pull: Option<Due>,
-    /// The news that this node has more to give.
-    news: Option<Due>,
-    pause: Duration,
-    /// When its last pull began.
-    pulled_at: Option<Instant>,
-    tally: Tally,
-}
-
-/// Work that concerns the messages from a sort time on.
-#[derive(Clone, Copy, Debug)]
-struct Due {
-    /// `None` once the time has come.
-    at: Option<Instant>,
-    from: u64,
-}
-
-/// Adds work to that which is due already.
-fn schedule(due: &mut Option<Due>, at: Instant, from: u64) {
-    let due = due.get_or_insert(Due { at: Some(at), from });
-    due.from = due.from.min(from);
-}
-
-/// A node of the library has the capability too, but no card. Its program would get the notes as messages.
-fn is_capable(core: &Core, node: Incarnation) -> bool {
-    core.endpoint.card(node).is_some()
-        && core.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
-}
-
-fn id_of(groups: &Groups, group: GroupName) -> Option<GroupId> {
-    match groups.get(group) {
-        Some(&GroupState::Member { id, .. }) => Some(id),
-        _ => None,
-    }
-}
-
-fn group_with(groups: &Groups, id: GroupId) -> Option<GroupName> {
-    groups.joined().find(|group| id_of(groups, *group) == Some(id))
-}
-
-/// Returns how other nodes name a conversation, unless this node is between two views or two keys.
-fn scope_of(core: &Core, groups: &Groups, chat: Chat) -> Option<Scope> {
-    let Chat::Group(group) = chat else { return Some(Scope::Private) };
-    let view = groups.view(core, group)?.id;
-    (core.rosters.settled_view(group) == Some(view)).then_some(Scope::Group(id_of(groups, group)?, view))
-}
-
-/// Returns the conversation that a user means.
-fn chat_of(groups: &Groups, user: UserName, scope: Scope) -> Option<Chat> {
-    match scope {
-        Scope::Group(id, _) => group_with(groups, id).map(Chat::Group),
-        Scope::Private => Some(Chat::User(user)),
-    }
-}
-
-impl Peer {
-    fn new(now: Instant, node: Correspondent, key: UserKey, member: Option<MemberId>) -> Peer {
-        let pull = Some(Due { at: Some(now + PAUSE), from: 0 });
-        Peer { node, key, member, pull, news: None, pause: PAUSE, pulled_at: None, tally: Tally::default() }
-    }
-
-    /// Returns when to try again after a failure.
-    fn back_off(&mut self, now: Instant) -> Instant {
-        let pause = self.pause;
-        self.pause = PAUSE_MAX.min(2 * pause);
-        now + pause
-    }
-}
-
-/// Returns the nodes that share a conversation with this one, and can sync it.
-fn peers_in_reach(core: &Core, groups: &Groups, now: Instant) -> BTreeMap<PeerId, Peer> {
-    let mut peers = BTreeMap::new();
-    for group in groups.joined() {
-        for member in groups.view(core, group).into_iter().flat_map(|view| view.members) {
-            if let Some(key) = member.key.filter(|key| *key != core.me)
-                && let Some(node) = core.endpoint.correspondent(group, member.id)
-                && is_capable(core, node.incarnation)
-            {
-                peers.insert(
-                    (Chat::Group(group), node.incarnation),
-                    Peer::new(now, node, key, Some(member.id)),
-                );
-            }
-        }
-    }
-    for user in core.endpoint.users_in_reach() {
-        if let Some(node) = core.endpoint.find(user)
-            && let Some(key) = correspondent_key(core, user, node.incarnation)
-            && is_capable(core, node.incarnation)
-        {
-            let id = (Chat::User(user), node.incarnation);
-            let mut peer = Peer::new(now, node, key, None);
-            // With a mere acquaintance, the side that has messages begins.
-            let is_member = groups.joined().any(|group| core.rosters.get(group, key).is_some());
-            peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
-            peers.insert(id, peer);
-        }
-    }
-    peers
-}
-
-/// Returns the key of a known user with whom private messages are synced. A visitor's conversations are not.
-fn correspondent_key(core: &Core, user: UserName, node: Incarnation) -> Option<UserKey> {
-    let key = core.endpoint.certificate(node)?.user;
-    let has_visitor = core.host.is_some() || core.host_tag(node).is_some();
-    let is_known = core.known_users.key(user) == Some(key) && key != core.me;
-    (is_known && !has_visitor && !core.is_blocked(user, Some(key))).then_some(key)
 }
 
 impl StoreSync {
     /// Notes which nodes have come into reach, or gone.
     pub(crate) fn look(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
         let mut former = std::mem::take(&mut self.peers);
-        for (id, mut peer) in peers_in_reach(core, groups, now) {
+        for (id, mut peer) in peers::in_reach(core, groups, now, &self.announced) {
             match former.remove(&id) {
                 Some(known) if known.member == peer.member => peer = Peer { node: peer.node, ..known },
                 known => {
@@ -194,7 +76,7 @@ impl StoreSync {
     /// Compares a conversation with all its peers again, from a sort time on.
     pub(crate) fn pull_again(&mut self, now: Instant, chat: Chat, from: u64) {
         for (_, peer) in self.peers.iter_mut().filter(|(id, _)| id.0 == chat) {
-            schedule(&mut peer.pull, now + PAUSE, from);
+            schedule(&mut peer.pull, now + PAUSE, News::since(from));
         }
     }
 
@@ -206,8 +88,10 @@ impl StoreSync {
         now: Instant,
         group: GroupName,
     ) {
-        let Some(id) = id_of(groups, group) else { return };
-        for (_, peer) in self.peers.iter().filter(|(its, _)| its.0 == Chat::Group(group)) {
+        let Some(id) = groups.id(group) else { return };
+        for (_, peer) in
+            self.peers.iter().filter(|(its, peer)| its.0 == Chat::Group(group) && peer.member.is_some())
+        {
             _ = core.endpoint.send_private(now, &peer.node, SyncNote::Leaving(id).encode());
         }
     }
@@ -226,31 +110,31 @@ impl StoreSync {
         }
         match note {
             SyncNote::Ask(number, scope, query) => {
-                let Some(asker) = core.endpoint.find(user).filter(|found| found.incarnation == node) else {
-                    return;
-                };
-                if scope == Scope::Private
-                    && let Some(peer) = self.peers.get_mut(&(Chat::User(user), node))
-                    && peer.pulled_at.is_none()
-                {
-                    schedule(&mut peer.pull, now + PAUSE, 0);
+                let peer = self.peer_in(core, groups, now, (user, node), scope);
+                let known = peer.map(|peer| {
+                    if peer.pulled_at.is_none() {
+                        schedule(&mut peer.pull, now + PAUSE, News::since(0));
+                    }
+                    peer.node.clone()
+                });
+                let own = || core.devices.nodes.get(&node).map(|own| own.node.clone());
+                let found = || core.endpoint.find(user).filter(|found| found.incarnation == node);
+                if let Some(asker) = known.or_else(own).or_else(found) {
+                    self.source.handle_query(core, groups, now, asker, (number, scope, query));
                 }
-                self.source.handle_query(core, groups, now, asker, (number, scope, query));
             }
             SyncNote::Piece(number, bytes, is_last) => {
                 if let Some(pull) = self.pull.as_mut().filter(|pull| pull.peer().1 == node) {
                     pull.handle_piece(core, now, number, &bytes, is_last);
                 }
             }
-            SyncNote::Changed(scope, from) => {
-                if let Some(peer) =
-                    chat_of(groups, user, scope).and_then(|chat| self.peers.get_mut(&(chat, node)))
-                {
-                    schedule(&mut peer.pull, now + PAUSE, from);
+            SyncNote::Changed(scope, news) => {
+                if let Some(peer) = self.peer_in(core, groups, now, (user, node), scope) {
+                    schedule(&mut peer.pull, if news.is_live { now } else { now + PAUSE }, news);
                 }
             }
             SyncNote::Leaving(id) => {
-                if let Some(group) = group_with(groups, id)
+                if let Some(group) = groups.with_id(id)
                     && let Some(key) = core.endpoint.certificate(node).map(|its| its.user)
                     && core.is_expected(group, user)
                 {
@@ -261,11 +145,35 @@ impl StoreSync {
         }
     }
 
+    /// Returns the peer that has sent a note. Another computer of the user may name a conversation that is new here.
+    fn peer_in(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        (user, node): (UserName, Incarnation),
+        scope: Scope,
+    ) -> Option<&mut Peer> {
+        if scope.is_own() != core.devices.contains(node) {
+            return None;
+        }
+        let id = (chat_of(core, groups, user, scope)?, node);
+        if let (Scope::OwnPrivate(name, key), Chat::User(user)) = (scope, id.0)
+            && !self.peers.contains_key(&id)
+            && self.announced.len() < KNOWN_USERS_MAX
+        {
+            core.note_key(name.unmarked(), key);
+            self.announced.insert(user);
+            self.look(core, groups, now);
+        }
+        self.peers.get_mut(&id)
+    }
+
     /// Notes that what was sent to this user may not have arrived.
     pub(crate) fn handle_unconfirmed(&mut self, now: Instant, user: UserName) {
         for (&id, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.node.name == user) {
             let at = peer.back_off(now);
-            schedule(&mut peer.news, at, 0);
+            schedule(&mut peer.news, at, News::since(0));
             if let Some(pull) = self.pull.as_mut().filter(|pull| pull.peer() == id) {
                 pull.fail();
             }
@@ -303,11 +211,20 @@ impl StoreSync {
         messages: Vec<HistoryEntry>,
     ) {
         let (order, count) = (chat.group().map(|group| groups.order(core, group)), messages.len());
+        let pull = self.pull.as_ref().filter(|pull| pull.peer().0 == chat);
+        let is_live = pull.is_some_and(|pull| pull.news().is_live);
         for message in messages {
             let to = (chat == Chat::User(message.from)).then_some(core.config.name);
-            core.emit(SessionEvent::Backfill { chat, to, order, message: Box::new(message), again: false });
+            core.emit(SessionEvent::Backfill {
+                chat,
+                to,
+                order,
+                message: Box::new(message),
+                is_live,
+                again: false,
+            });
         }
-        if let Some(pull) = self.pull.as_ref().filter(|pull| pull.peer().0 == chat)
+        if let Some(pull) = pull.filter(|_| !is_live)
             && let Some(peer) = self.peers.get_mut(&pull.peer())
         {
             peer.tally.add(core, now, (chat, peer.node.name), count, pull.expected());
@@ -321,24 +238,28 @@ impl StoreSync {
         }
         core.settle_rosters(now);
         while let Some((chat, from)) = core.sort_times.poll_unsure() {
-            let from = self.unsure.get(&chat).map_or(from, |due| due.from.min(from));
-            self.unsure.insert(chat, Due { at: Some(now + QUIET_FOR), from });
+            let from = self.unsure.get(&chat).map_or(from, |(_, known)| from.min(*known));
+            self.unsure.insert(chat, (now + QUIET_FOR, from));
         }
+        self.gather_for_devices(core, groups, now);
         self.send_news(core, groups, now);
         let Some(pull) = &mut self.pull else { return self.begin_pull(core, groups, now) };
-        let (id, from) = (pull.peer(), pull.from());
+        let (id, news) = (pull.peer(), pull.news());
         let is_awaited = || self.peers.values().any(|peer| peer.pull.is_some_and(|due| due.at.is_none()));
         let must_yield =
             self.peers.get(&id).and_then(|peer| peer.pulled_at).is_some_and(|at| now.since(at) > TURN)
                 && is_awaited();
         let turn = pull.advance(core, groups, now, &mut self.asked, must_yield);
         let lowered = pull.take_lowered();
+        if !lowered.is_empty() {
+            core.push(Effect::ShareFacts);
+        }
         for (peer_id, peer) in self.peers.iter_mut().filter(|(its, _)| its.0 == id.0) {
             for &(_, floor) in lowered.iter().filter(|(key, _)| *key == peer.key) {
-                schedule(&mut peer.news, now, floor);
+                schedule(&mut peer.news, now, News::since(floor));
             }
             if let Some(from) = pull.changed_from().filter(|_| turn.is_last() && *peer_id != id) {
-                schedule(&mut peer.news, now, from);
+                schedule(&mut peer.news, now, News { from, is_live: news.is_live });
             }
         }
         if !turn.is_last() {
@@ -350,15 +271,15 @@ impl StoreSync {
             Turn::Finished => {
                 peer.pause = PAUSE;
                 peer.tally.end(core, id.0, peer.node.name);
-                if let (Chat::Group(group), _) = id {
+                if let Some(group) = id.0.group().filter(|_| !news.is_live) {
                     core.append(JournalRecord::Synced { group });
                 }
             }
             Turn::Failed => {
                 let at = peer.back_off(now);
-                schedule(&mut peer.pull, at, from);
+                schedule(&mut peer.pull, at, news);
             }
-            _ => schedule(&mut peer.pull, now + PAUSE, from),
+            _ => schedule(&mut peer.pull, now + PAUSE, news),
         }
         true
     }
@@ -366,31 +287,47 @@ impl StoreSync {
     /// Begins the pull that has waited longest.
     fn begin_pull(&mut self, core: &Core, groups: &Groups, now: Instant) -> bool {
         let due = self.peers.iter_mut().filter(|(_, peer)| peer.pull.is_some_and(|due| due.at.is_none()));
-        let possible = due.filter_map(|(&(chat, _), peer)| Some((chat, scope_of(core, groups, chat)?, peer)));
+        let possible =
+            due.filter_map(|(&(chat, _), peer)| Some((chat, scope_of(core, groups, chat, peer.key)?, peer)));
         let Some((chat, scope, peer)) = possible.min_by_key(|(.., peer)| peer.pulled_at) else {
             return false;
         };
-        let from = peer.pull.take().map_or(0, |due| due.from);
+        let news = peer.pull.take().map_or(News::since(0), |due| due.news);
         peer.pulled_at = Some(now);
         peer.tally.begin(now);
-        self.pull =
-            Some(Pull::new(chat, scope, peer.node.clone(), peer.key, from, peer.pause <= DEFERRED_UP_TO));
+        // Catching up brings nothing that comes through another computer.
+        let defers_unknown = peer.pause <= DEFERRED_UP_TO && !scope.is_own() && !news.is_live;
+        self.pull = Some(Pull::new(chat, scope, peer.node.clone(), peer.key, news, defers_unknown));
         true
+    }
+
+    /// Schedules the news for the user's other computers.
+    fn gather_for_devices(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+        while let Some((chat, news)) = core.devices.news.pop_first() {
+            if chat.group().is_none()
+                && !self.peers.iter().any(|(id, peer)| id.0 == chat && peer.key == core.me)
+            {
+                self.look(core, groups, now);
+            }
+            for (_, peer) in self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key == core.me) {
+                schedule(&mut peer.news, now + GATHER_FOR, news);
+            }
+        }
     }
 
     fn send_news(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
         for (&(chat, _), peer) in &mut self.peers {
-            if let Some(Due { at: None, from }) = peer.news
-                && let Some(scope) = scope_of(core, groups, chat)
+            if let Some(Due { at: None, news }) = peer.news
+                && let Some(scope) = scope_of(core, groups, chat, peer.key)
             {
                 peer.news = None;
                 if core
                     .endpoint
-                    .send_private(now, &peer.node, SyncNote::Changed(scope, from).encode())
+                    .send_private(now, &peer.node, SyncNote::Changed(scope, news).encode())
                     .is_err()
                 {
                     let at = peer.back_off(now);
-                    schedule(&mut peer.news, at, from);
+                    schedule(&mut peer.news, at, news);
                 }
             }
         }
@@ -399,22 +336,22 @@ impl StoreSync {
 
 impl Part for StoreSync {
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let due = self
-            .peers
-            .values()
-            .flat_map(|peer| [&peer.pull, &peer.news])
-            .flatten()
-            .chain(self.unsure.values());
-        let at = due.filter_map(|due| due.at).chain(self.pull.as_ref().and_then(Pull::deadline)).min()?;
+        let due = self.peers.values().flat_map(|peer| [&peer.pull, &peer.news]).flatten();
+        let quiet = self.unsure.values().map(|(at, _)| *at);
+        let at = due
+            .filter_map(|due| due.at)
+            .chain(quiet)
+            .chain(self.pull.as_ref().and_then(Pull::deadline))
+            .min()?;
         Some(Wakeup { at, reason: "session: sync" })
     }
 
     fn handle_timeout(&mut self, _: &mut Core, now: Instant) {
-        for (chat, due) in std::mem::take(&mut self.unsure) {
-            if due.at.is_some_and(|at| now < at) {
-                self.unsure.insert(chat, due);
+        for (chat, (at, from)) in std::mem::take(&mut self.unsure) {
+            if now < at {
+                self.unsure.insert(chat, (at, from));
             } else {
-                self.pull_again(now, chat, due.from);
+                self.pull_again(now, chat, from);
             }
         }
         for due in self.peers.values_mut().flat_map(|peer| [&mut peer.pull, &mut peer.news]).flatten() {

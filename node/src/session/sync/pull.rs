@@ -9,12 +9,12 @@ use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 
 use super::import::Page;
-use super::{PeerId, scope_of};
+use super::peers::{PeerId, scope_of};
 use crate::model::payload::sync::{
-    ANSWER_BYTES, ASKED_MAX, Answer, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
+    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
 };
 use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
-use crate::model::{Chat, StoreTask};
+use crate::model::{Chat, JournalRecord, StoreTask};
 use crate::session::context::Core;
 use crate::session::groups::Groups;
 
@@ -53,6 +53,7 @@ impl Turn {
 /// Something that is still to find out.
 #[derive(Clone, Copy, Debug)]
 enum Step {
+    Read,
     Roster,
     Parts(Span, u32),
     List(Span),
@@ -91,7 +92,7 @@ pub(super) struct Pull {
     scope: Scope,
     source: Correspondent,
     key: UserKey,
-    from: u64,
+    news: News,
     stage: Stage,
     /// The next one last.
     steps: Vec<Step>,
@@ -122,21 +123,29 @@ impl Pull {
         scope: Scope,
         source: Correspondent,
         key: UserKey,
-        from: u64,
+        news: News,
         defers_unknown: bool,
     ) -> Pull {
-        let parts = Step::Parts(Span { from, to: u64::MAX }, PART_SIZE_MAX);
+        let (span, is_whole_group) =
+            (Span { from: news.from, to: u64::MAX }, chat.group().is_some() && news.from == 0);
+        let steps = [
+            is_whole_group.then_some(Step::Proofs),
+            (!span.is_empty()).then_some(if news.is_live {
+                Step::List(span)
+            } else {
+                Step::Parts(span, PART_SIZE_MAX)
+            }),
+            is_whole_group.then_some(Step::Roster),
+            scope.is_own().then_some(Step::Read),
+        ];
         Pull {
             chat,
             scope,
             source,
             key,
-            from,
+            news,
             stage: Stage::Ready,
-            steps: match chat {
-                Chat::Group(_) if from == 0 => vec![Step::Proofs, parts, Step::Roster],
-                _ => vec![parts],
-            },
+            steps: steps.into_iter().flatten().collect(),
             wanted: Vec::new(),
             wish: Wish::Copies,
             page: None,
@@ -154,8 +163,8 @@ impl Pull {
         (self.chat, self.source.incarnation)
     }
 
-    pub(super) fn from(&self) -> u64 {
-        self.from
+    pub(super) fn news(&self) -> News {
+        self.news
     }
 
     pub(super) fn expected(&self) -> u32 {
@@ -190,7 +199,7 @@ impl Pull {
         must_yield: bool,
     ) -> Turn {
         let is_stored = core.journal.is_stored(self.recorded);
-        let is_current = scope_of(core, groups, self.chat) == Some(self.scope);
+        let is_current = scope_of(core, groups, self.chat, self.key) == Some(self.scope);
         match self.stage {
             Stage::Failed if is_stored => return Turn::Failed,
             _ if is_stored && !is_current => return Turn::Interrupted,
@@ -201,7 +210,7 @@ impl Pull {
             let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
             let Some(mut page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
             self.has_deferred |= self.defers_unknown && page.drop_unknown(core);
-            self.changed_from = self.changed_from.into_iter().chain(page.store(core)).min();
+            self.changed_from = self.changed_from.into_iter().chain(page.store(core, self.scope)).min();
             self.recorded = core.journal.records();
             return Turn::Worked;
         }
@@ -222,6 +231,7 @@ impl Pull {
 
     fn ask(&mut self, core: &mut Core, now: Instant, number: u32) {
         let query = match self.steps.pop_if(|_| self.wanted.is_empty()) {
+            Some(Step::Read) => Query::Read,
             Some(Step::Roster) => Query::Roster,
             Some(Step::Parts(span, size)) => Query::Parts { span, size },
             Some(Step::List(span)) => Query::List { span, limit: self.bytes / LISTED_BYTES },
@@ -293,6 +303,10 @@ impl Pull {
     ) -> Option<()> {
         match (query, answer) {
             (_, Answer::Nothing) => self.wanted.clear(),
+            (Query::Read, Answer::Read(0)) => {}
+            (Query::Read, Answer::Read(sort_time)) => {
+                core.append(JournalRecord::ReadElsewhere { chat: self.chat, sort_time });
+            }
             (Query::Roster, Answer::Roster { entries, is_guest }) => {
                 let group = self.chat.group()?;
                 core.expect_back(group, self.key, !is_guest);

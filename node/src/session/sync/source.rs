@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use decury::base::id::Incarnation;
+use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 
-use super::{chat_of, correspondent_key, scope_of};
+use super::peers::{chat_of, correspondent_key, scope_of};
 use crate::model::payload::sync::{
     Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
 };
@@ -37,12 +37,14 @@ struct Asker {
 impl Asker {
     /// Returns the conversation and the node's floor in it, or the answer for a node that gets nothing now.
     fn access(&self, core: &Core, groups: &Groups) -> Result<(Chat, u64), Answer> {
-        let chat = chat_of(groups, self.node.name, self.scope).ok_or(Answer::Later)?;
+        let chat = chat_of(core, groups, self.node.name, self.scope).ok_or(Answer::Later)?;
+        let key = core.endpoint.certificate(self.node.incarnation).ok_or(Answer::Later)?.user;
         // A text whose withdrawal is not saved would still be in the file.
-        if scope_of(core, groups, chat) != Some(self.scope) || core.journal.is_in_trouble() {
+        if scope_of(core, groups, chat, key) != Some(self.scope) || core.journal.is_in_trouble() {
             return Err(Answer::Later);
         }
         let floor = match chat {
+            _ if key == core.me => core.devices.contains(self.node.incarnation).then_some(0),
             Chat::User(user) => correspondent_key(core, user, self.node.incarnation).map(|_| 0),
             Chat::Group(group) => {
                 let mut members = groups.view(core, group).into_iter().flat_map(|view| view.members);
@@ -68,6 +70,7 @@ impl Asker {
                     number,
                     chat,
                     floor,
+                    is_own: self.scope.is_own(),
                     query,
                 })));
             }
@@ -94,7 +97,7 @@ fn bounded(mut query: Query) -> Query {
     match &mut query {
         Query::Parts { size, .. } => *size = PART_SIZE_MAX.min(*size),
         Query::Messages { bytes, .. } => *bytes = PAGE_BYTES.min(*bytes),
-        Query::Roster | Query::List { .. } => {}
+        Query::Roster | Query::Read | Query::List { .. } => {}
     }
     query
 }
@@ -142,7 +145,9 @@ impl Source {
                 if let Answer::Messages { runs, .. } = &mut answer {
                     *runs = std::mem::take(runs)
                         .into_iter()
-                        .filter_map(|run| past_part(core, chat, run))
+                        .filter_map(|run| {
+                            past_part(core, chat.group().filter(|_| !asker.scope.is_own()), run)
+                        })
                         .collect();
                 }
                 asker.unsent = answer.encode();
@@ -161,10 +166,10 @@ impl Source {
     }
 }
 
-/// Returns a run as it travels, without the messages of the current view. Multicast brings those.
-fn past_part(core: &Core, chat: Chat, mut run: Run) -> Option<Run> {
+/// Returns a run as it travels, without the messages of a view that the asker shares. Multicast brings those.
+fn past_part(core: &Core, shared: Option<GroupName>, mut run: Run) -> Option<Run> {
     let past =
-        run.ids().take_while(|id| chat.group().is_none_or(|group| core.endpoint.is_past(group, *id))).count();
+        run.ids().take_while(|id| shared.is_none_or(|group| core.endpoint.is_past(group, *id))).count();
     if past < run.rows.len() {
         run.rows = run.rows.into_iter().take(past).collect();
         run.proof = None;

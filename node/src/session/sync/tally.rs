@@ -21,6 +21,10 @@ pub(super) struct Tally {
     report_at: Option<Instant>,
 }
 
+fn other(core: &Core, user: UserName) -> Option<UserName> {
+    (user != core.config.name).then_some(user)
+}
+
 impl Tally {
     pub(super) fn begin(&mut self, now: Instant) {
         self.before = self.count;
@@ -41,6 +45,7 @@ impl Tally {
         self.count = self.count.saturating_add(count as u32);
         if self.report_at.is_some_and(|at| at <= now) {
             self.report_at = Some(now + REPORT_EVERY);
+            let source = other(core, source);
             let expected = self.before.saturating_add(expected).max(self.count);
             core.notice(None, Notice::Syncing(SyncProgress { chat, source, count: self.count, expected }));
         }
@@ -49,6 +54,7 @@ impl Tally {
     pub(super) fn end(&mut self, core: &mut Core, chat: Chat, source: UserName) {
         let count = std::mem::take(self).count;
         if count > 0 {
+            let source = other(core, source);
             core.notice(None, Notice::Synced(SyncProgress { chat, source, count, expected: count }));
         }
     }

@@ -1,5 +1,6 @@
 mod account;
 mod closed_tracker;
+mod devices;
 mod failed_questions;
 mod faults;
 mod figures;
@@ -22,6 +23,8 @@ mod secret;
 mod shown;
 mod shutdown;
 mod sleep;
+mod stories;
+mod sync_limits;
 mod timeline;
 mod tracker_trouble;
 mod world;

@@ -15,7 +15,7 @@ pub(super) const BOB: usize = 1;
 pub(super) const CID: usize = 2;
 
 /// Does what the runtime does with a new session. A visitor's has a `host`.
-fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
+pub(super) fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
     if let Some(key) = host.map(|host| world.nodes[host].session.core.me) {
         world.nodes[node].session.confine(key);
     }
@@ -69,21 +69,21 @@ pub(super) fn ask(world: &mut SessionWorld, node: usize, command: PeopleCommand)
     world.wait(node, |event| answered(event) == Some(line))
 }
 
-fn manage(world: &mut SessionWorld, node: usize, what: Management) -> SessionEvent {
+pub(super) fn manage(world: &mut SessionWorld, node: usize, what: Management) -> SessionEvent {
     ask(world, node, PeopleCommand::Manage(None, what))
 }
 
-fn remove(world: &mut SessionWorld, node: usize, user: &str) {
+pub(super) fn remove(world: &mut SessionWorld, node: usize, user: &str) {
     let answer = manage(world, node, Management::Remove(user.parse().unwrap()));
     assert!(is_notice(&answer, "removed"), "{answer:?}");
 }
 
-fn key(world: &SessionWorld, node: usize) -> GroupKey {
+pub(super) fn key(world: &SessionWorld, node: usize) -> GroupKey {
     world.nodes[node].restored().groups[0].key.unwrap()
 }
 
 /// Returns the users of a node's notices of this kind.
-fn noticed(world: &SessionWorld, node: usize, kind: &str) -> Vec<String> {
+pub(super) fn noticed(world: &SessionWorld, node: usize, kind: &str) -> Vec<String> {
     let user = |event: &SessionEvent| match event {
         SessionEvent::Notice { notice, .. } if notice.kind() == kind => Some(notice.user()?.to_string()),
         _ => None,

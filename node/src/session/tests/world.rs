@@ -195,6 +195,13 @@ impl SessionWorld {
         self.add_with(name, input_can_wait, faults, store)
     }
 
+    /// Adds a node with nothing but the name and the key of another one's user.
+    pub(super) fn add_computer(&mut self, first: usize) -> usize {
+        let (name, user) = (self.nodes[first].name.clone(), self.nodes[first].restored().user);
+        let (store, _) = Database::in_memory(name.parse().unwrap(), u64::MAX, &user).unwrap();
+        self.add_with(&name, true, &[], store)
+    }
+
     fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], mut store: Database) -> usize {
         let node = self.nodes.len();
         let mut config = self.config(node, name, input_can_wait, faults);

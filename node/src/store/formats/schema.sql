@@ -9,7 +9,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- that are stored. Members of the group may get the messages from `since` on. Earlier ones belong to another group of the
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
--- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores.
+-- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
+-- `read_time` are read on another computer.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -24,6 +25,7 @@ CREATE TABLE talks (
     facts BLOB,
     read TEXT,
     horizon INTEGER NOT NULL DEFAULT 0,
+    read_time INTEGER NOT NULL DEFAULT 0,
     UNIQUE (kind, name)
 );
 
@@ -212,3 +214,9 @@ CREATE TABLE gaps (
     last INTEGER NOT NULL,
     PRIMARY KEY (line, incarnation, joined)
 ) WITHOUT ROWID;
+
+-- The user's latest decision about each subject (`Choice`, in postcard), for the user's other computers.
+CREATE TABLE choices (subject TEXT PRIMARY KEY, at INTEGER NOT NULL, choice BLOB NOT NULL) WITHOUT ROWID;
+
+-- The sealed letters that this node carries (`Parcel`, in postcard), and since when.
+CREATE TABLE parcels (number INTEGER PRIMARY KEY, id BLOB NOT NULL UNIQUE, at INTEGER NOT NULL, parcel BLOB NOT NULL);

@@ -1,5 +1,6 @@
 -- The order of reading, and what sync needs.
 ALTER TABLE talks ADD COLUMN horizon INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE talks ADD COLUMN read_time INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE messages ADD COLUMN sort_time INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE lines ADD COLUMN sort_time INTEGER NOT NULL DEFAULT 0;
 
@@ -39,6 +40,10 @@ CREATE TABLE gaps (
     last INTEGER NOT NULL,
     PRIMARY KEY (line, incarnation, joined)
 ) WITHOUT ROWID;
+
+CREATE TABLE choices (subject TEXT PRIMARY KEY, at INTEGER NOT NULL, choice BLOB NOT NULL) WITHOUT ROWID;
+
+CREATE TABLE parcels (number INTEGER PRIMARY KEY, id BLOB NOT NULL UNIQUE, at INTEGER NOT NULL, parcel BLOB NOT NULL);
 
 -- A member may get the messages from its first signed one on. A signature begins with its author's key.
 INSERT INTO roster

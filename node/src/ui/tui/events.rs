@@ -6,7 +6,7 @@ use super::overlay::{Kind, Menu, Overlay};
 use super::requests::Asked;
 use super::{App, Output, menus};
 use crate::model::mentions::rings;
-use crate::model::{Change, Chat, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
+use crate::model::{Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
 use crate::timeline::{lines, standing};
 use crate::ui::status_lines::entrance;
 
@@ -115,6 +115,17 @@ impl App {
             }
             (SessionEvent::Invite { group, text, .. }, _) => {
                 self.show_code(self.words.invitation(*group, text), text)
+            }
+            (SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Code(code)), .. }, _) => {
+                let words = "Within ten minutes, start your other computer with this line. Then close this, and confirm here.";
+                self.overlay = Some(Overlay::Code {
+                    words: words.to_owned(),
+                    text: format!("decury '{code}'"),
+                    shows_text: true,
+                });
+            }
+            (SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Asking(_)), .. }, _) => {
+                self.overlay.take_if(|overlay| matches!(overlay, Overlay::Code { .. }));
             }
             (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
                 self.show_code(entrance(*group, url), url)

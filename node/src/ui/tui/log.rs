@@ -19,7 +19,7 @@ use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
 use crate::model::rows::{Key, Quote};
 use crate::model::{Chat, FileState, size};
 use crate::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
-use crate::ui::file_lines::progress;
+use crate::ui::file_lines::{progress, waiting_for};
 use crate::ui::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.
@@ -259,7 +259,8 @@ impl<'a> Log<'a> {
             (FileState::Running, by) => {
                 let done = (transfer.done as f64 / file.bytes.max(1) as f64 * BAR as f64) as usize;
                 let bar = "█".repeat(done.min(BAR)) + &"░".repeat(BAR.saturating_sub(done));
-                let words = progress(transfer.done, file.bytes, transfer.bytes_per_s);
+                let moving = || progress(transfer.done, file.bytes, transfer.bytes_per_s);
+                let words = transfer.waits_for.as_deref().map_or_else(moving, waiting_for);
                 format!("\n{}{bar} {words}", by.map_or(String::new(), |by| by + " "))
             }
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),

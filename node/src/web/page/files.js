@@ -184,7 +184,8 @@ async function read(copy, type) {
  * Says how far a file has come, as in `45 %, 12.3 MB/s, 3 s left`.
  * @type {(file: File, transfer: Transfer) => string}
  */
-function progress({ bytes }, { done, bytes_per_s: speed }) {
+function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
+  if (author) return `Waiting for ${author}, since no one in reach has it`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);

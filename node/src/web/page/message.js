@@ -22,7 +22,7 @@ import { direction, isolated } from './words.js';
 const MARKS = {
   pending: { glyph: 'waiting', words: 'Sending' },
   sent: { glyph: 'sent', words: 'Sent' },
-  stored: { glyph: 'sent', words: 'In their mailbox' },
+  stored: { glyph: 'sent', words: 'Kept for them' },
   delivered: { glyph: 'delivered', words: 'Delivered' },
   failed: { glyph: 'failed', words: 'Not confirmed' },
   unknown: { glyph: 'sent', words: 'Sent' },

@@ -18,6 +18,7 @@ mod options;
 mod process;
 mod programs;
 mod state_transfer;
+mod sync;
 mod talk;
 mod tracker_load;
 mod waiting_letters;
@@ -50,6 +51,9 @@ fn main() -> ExitCode {
         }
         Some(Measure::File(options)) => {
             Programs::find().and_then(|programs| file_transfer::measure(&programs, options)).map(|()| 0)
+        }
+        &Some(Measure::Sync { messages }) => {
+            Programs::find().and_then(|programs| sync::measure(&programs, messages)).map(|()| 0)
         }
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),

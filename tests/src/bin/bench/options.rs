@@ -75,6 +75,12 @@ pub(crate) enum Measure {
     File(FileBench),
     /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
     Flood,
+    /// The bytes with which two stores compare themselves, and the speed of sync beside that of live delivery
+    Sync {
+        /// Number of stored messages; each run of their author has written twenty
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1_000..))]
+        messages: u64,
+    },
     /// How a member gets a large state from replicas that go on writing
     Transfer {
         /// Size of the state

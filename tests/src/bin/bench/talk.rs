@@ -37,13 +37,13 @@ impl TalkingNode {
         data: &BenchDir,
     ) -> Result<TalkingNode, String> {
         let (process, input, output) =
-            process::start(programs, tracker, name, data.path(), &["--join", "lobby"])?;
+            process::start(programs, tracker, name, data.path(), &["--join", "lobby", "--history", "4G"])?;
         let (teller, events) = channel();
         let listen = move |output: ChildStdout| {
+            let mut is_wanted = true;
             for line in BufReader::new(output).lines().map_while(Result::ok) {
-                let Ok(event) = serde_json::from_str(&line) else { continue };
-                if teller.send((Instant::now(), event)).is_err() {
-                    return;
+                if is_wanted && let Ok(event) = serde_json::from_str(&line) {
+                    is_wanted = teller.send((Instant::now(), event)).is_ok();
                 }
             }
         };
@@ -53,6 +53,11 @@ impl TalkingNode {
 
     pub(crate) fn types(&mut self, line: &str) -> Result<(), String> {
         writeln!(self.input, "{line}").map_err(|error| format!("a node takes no input: {error}"))
+    }
+
+    /// Reads its further output without parsing or keeping it.
+    pub(crate) fn ignore_events(&mut self) {
+        self.events = channel().1;
     }
 
     pub(crate) fn wait(&self, is_it: impl Fn(&Value) -> bool) -> Result<Value, String> {
@@ -110,7 +115,7 @@ impl MessageLatencies {
         self.print("meanwhile");
     }
 
-    fn print(mut self, name: &str) {
+    pub(crate) fn print(mut self, name: &str) {
         self.0.sort_unstable();
         let at =
             |part: f64| self.0.get((self.0.len() as f64 * part) as usize).or(self.0.last()).unwrap_or(&0);

@@ -1,13 +1,13 @@
 //! What must hold once all members have been together for a while.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, UserName};
 use decury_node::model::journal_record::HistoryEntry;
 use decury_node::model::{Chat, Restored};
 
 use super::diary::{Diary, marker, serial};
-use super::{Setup, Verdict, name};
+use super::{Setup, Verdict};
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
 
@@ -15,16 +15,49 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
     if holds { Ok(()) } else { Err((promise, what())) }
 }
 
-/// Checks that exactly these users are in one view.
-pub(super) fn one_view(diary: &Diary, members: &[HostId]) -> Verdict {
-    let first = diary.users[members[0].0].view.as_ref().filter(|(_, users)| users.iter().eq(members));
-    let is_one = first.is_some() && members.iter().all(|host| diary.users[host.0].view.as_ref() == first);
+/// Checks that exactly the users of these hosts are in one view, each with one computer.
+pub(super) fn one_view(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
+    let people: BTreeSet<HostId> = members.iter().map(|host| setup.owner(*host)).collect();
+    let views = || members.iter().filter_map(|host| diary.users[host.0].view.as_ref());
+    let is_one = views()
+        .any(|view| view.1 == people && views().filter(|other| *other == view).count() == people.len());
     require(is_one, "one view", || format!("{members:?} do not meet"))
+}
+
+/// Checks that a second computer has found its user's group.
+pub(super) fn is_in_group(diary: &Diary, host: HostId) -> Verdict {
+    let is_in = diary.users[host.0].disk.as_ref().is_some_and(|disk| !disk.restored().groups.is_empty());
+    require(is_in, "second computer", || format!("{host} is not in the group"))
+}
+
+/// Whether the disk with which one host starts next has another's user as a member.
+pub(super) fn lists(setup: &Setup, diary: &Diary, one: HostId, other: HostId) -> bool {
+    let user = &diary.users[one.0];
+    let roster = user
+        .restored
+        .as_ref()
+        .or(user.disk.as_ref())
+        .and_then(|disk| disk.restored().rosters.remove(&setup.group));
+    roster
+        .is_some_and(|roster| roster.values().any(|entry| entry.name == setup.name(other) && !entry.has_left))
+}
+
+pub(super) fn is_carried(diary: &Diary, writer: HostId) -> Verdict {
+    require(diary.users[writer.0].is_carried, "carrying", || {
+        format!("no member takes the message of {writer}")
+    })
+}
+
+pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64) -> Verdict {
+    require(diary.users[reader.0].texts.contains(&serial), "carrying", || {
+        format!("{reader} lacks {}", marker(serial))
+    })
 }
 
 /// A member's store.
 struct Store<'a> {
     host: HostId,
+    name: UserName,
     joined: u32,
     disk: &'a NodeDisk,
     restored: Restored,
@@ -39,6 +72,9 @@ fn times(disk: &NodeDisk, chat: Chat) -> BTreeMap<MessageId, u64> {
 impl Store<'_> {
     /// Returns the floor that this store applies to another user.
     fn floor_of(&self, setup: &Setup, other: &Store<'_>) -> u64 {
+        if self.name == other.name {
+            return 0;
+        }
         let entry =
             self.restored.rosters.get(&setup.group).and_then(|roster| roster.get(&other.restored.user.key()));
         entry.and_then(|entry| entry.floor).unwrap_or(u64::MAX)
@@ -52,14 +88,21 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
         let user = &diary.users[host.0];
         let Some((disk, joined)) = user.disk.as_ref().zip(user.joined) else { continue };
         let times = times(disk, Chat::Group(setup.group));
-        stores.push(Store { host, joined, disk, restored: disk.restored(), times });
+        stores.push(Store { host, name: setup.name(host), joined, disk, restored: disk.restored(), times });
     }
     for one in &stores {
         for other in stores.iter().filter(|other| other.host != one.host) {
             same_group(setup, diary, one, other)?;
-            same_private(one, other)?;
+            // The other user's name differs on both sides, except between one user's computers.
+            let chats = match one.name == other.name {
+                true => setup.hosts().map(|host| [Chat::User(setup.name(host)); 2]).collect(),
+                false => vec![[Chat::User(other.name), Chat::User(one.name)]],
+            };
+            for [here, there] in chats {
+                same_private((one, here), (other, there))?;
+                withdrawals(one, other, here, there)?;
+            }
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
-            withdrawals(one, other, Chat::User(name(other.host)), Chat::User(name(one.host)))?;
         }
         causality(setup, diary, &stores, one)?;
     }
@@ -86,9 +129,8 @@ fn same_group(setup: &Setup, diary: &Diary, one: &Store<'_>, other: &Store<'_>) 
     Ok(())
 }
 
-fn same_private(one: &Store<'_>, other: &Store<'_>) -> Verdict {
-    let [own, theirs] =
-        [(one, other), (other, one)].map(|(of, with)| times(of.disk, Chat::User(name(with.host))));
+fn same_private((one, here): (&Store<'_>, Chat), (other, there): (&Store<'_>, Chat)) -> Verdict {
+    let (own, theirs) = (times(one.disk, here), times(other.disk, there));
     let differing = own.iter().find(|(id, time)| theirs.get(id) != Some(time));
     require(differing.is_none(), "same private conversation", || {
         format!("{} has {differing:?}, unlike {}", one.host, other.host)
@@ -97,7 +139,7 @@ fn same_private(one: &Store<'_>, other: &Store<'_>) -> Verdict {
 
 /// Checks that a text which its author has withdrawn is on no other disk.
 fn withdrawals(author: &Store<'_>, other: &Store<'_>, chat: Chat, there: Chat) -> Verdict {
-    let is_withdrawn = |line: &HistoryEntry| line.from == name(author.host) && line.text.is_withdrawn();
+    let is_withdrawn = |line: &HistoryEntry| line.from == author.name && line.text.is_withdrawn();
     let withdrawn: Vec<MessageId> =
         author.disk.messages(chat).into_iter().filter(is_withdrawn).map(|line| line.id).collect();
     let shown = other

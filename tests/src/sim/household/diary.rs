@@ -7,7 +7,7 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, ViewId};
 use decury_node::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
 
-use super::{Setup, Verdict, name};
+use super::{Setup, Verdict};
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::people::Reached;
@@ -50,8 +50,12 @@ pub(super) struct User {
     withdrawn: BTreeSet<(Chat, MessageId)>,
     pub(super) removed: BTreeSet<HostId>,
     placed: Option<MessageId>,
+    /// Whether a member has taken a private message of this run.
+    pub(super) is_carried: bool,
     /// The latest messages that this run has delivered in a view.
     read: Vec<MessageId>,
+    /// The messages that have ever come by catching up, which floors do not limit.
+    caught_up: BTreeSet<MessageId>,
     /// The messages that have come since the last restored backup.
     got: BTreeSet<MessageId>,
 }
@@ -91,6 +95,7 @@ impl Diary {
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
+        user.is_carried = false;
         user.shown.clear();
         user.withdrawn.clear();
         user.removed.clear();
@@ -98,7 +103,7 @@ impl Diary {
     }
 
     pub(super) fn note_event(&mut self, setup: &Setup, host: HostId, event: &SessionEvent) -> Verdict {
-        let host_of = |user| setup.users().find(|other| name(*other) == user);
+        let host_of = |user| setup.hosts().find(|other| setup.name(*other) == user);
         let user = &mut self.users[host.0];
         match event {
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
@@ -108,6 +113,7 @@ impl Diary {
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
                 user.removed.extend(host_of(*removed));
             }
+            SessionEvent::Notice { notice: Notice::Carried { .. }, .. } => user.is_carried = true,
             SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => self.count("reported gaps"),
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
@@ -117,6 +123,7 @@ impl Diary {
                 self.causes.extend(user.read.iter().rev().take(4).map(|cause| (*cause, id)));
             }
             SessionEvent::Message { message, text, again: false, .. } => {
+                user.caught_up.extend(message.caught_up.then_some(message.id));
                 if !message.caught_up {
                     user.read.push(message.id);
                     let all_had = self.all_had.entry(message.id).or_insert_with(|| user.got.clone());
@@ -125,27 +132,36 @@ impl Diary {
                 if message.position.is_some() && message.uniform != Some(false) {
                     self.causes.extend(user.placed.replace(message.id).map(|before| (before, message.id)));
                 }
-                return self.note_shown(host, (Chat::Group(message.group), message.id), text);
+                return self.note_shown(setup, host, (Chat::Group(message.group), message.id), text);
             }
             SessionEvent::Private { from, id, text, again: false, .. } => {
                 user.texts.extend(serial(text));
                 user.shown.insert((Chat::User(*from), *id));
             }
-            SessionEvent::Backfill { chat, message, again: false, .. } => {
+            SessionEvent::Backfill { chat, message, again: false, is_live, .. } => {
                 self.check_floor(setup, host, message.id)?;
+                if *is_live {
+                    self.count("messages through a second computer");
+                }
                 self.count(if chat.group().is_some() {
                     "messages by sync"
                 } else {
                     "private messages by sync"
                 });
-                return self.note_shown(host, (*chat, message.id), &message.text);
+                return self.note_shown(setup, host, (*chat, message.id), &message.text);
             }
             _ => {}
         }
         Ok(())
     }
 
-    fn note_shown(&mut self, host: HostId, message @ (_, id): (Chat, MessageId), text: &Text) -> Verdict {
+    fn note_shown(
+        &mut self,
+        setup: &Setup,
+        host: HostId,
+        message @ (_, id): (Chat, MessageId),
+        text: &Text,
+    ) -> Verdict {
         let user = &mut self.users[host.0];
         user.texts.extend(serial(text));
         user.got.insert(id);
@@ -155,7 +171,7 @@ impl Diary {
         if user.withdrawn.contains(&message) && !text.is_withdrawn() {
             return Err(("withdrawal", format!("{host} shows {id} after its withdrawal")));
         }
-        if self.written.get(&id).is_some_and(|written| written.hidden_from.contains(&host)) {
+        if self.written.get(&id).is_some_and(|written| written.hidden_from.contains(&setup.owner(host))) {
             return Err(("removal", format!("{host} has got {id}, which was written after its removal")));
         }
         Ok(())
@@ -164,7 +180,9 @@ impl Diary {
     /// Checks that sync brings nothing from before the evening on which a user has joined. Floors rest on clocks.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
         let joined = self.users[host.0].joined.unwrap_or(self.evening);
+        let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);
         match self.written.get(&id) {
+            _ if setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains(&id)) => Ok(()),
             Some(written) if written.evening < joined && !setup.has_wrong_clock() => Err((
                 "floors",
                 format!(

@@ -38,7 +38,8 @@ pub(super) struct MemberHost {
     rng: Rng,
     epoch: Duration,
     session: Session,
-    /// A restored backup takes back what marks of delivery have shown, so such runs have no screens.
+    /// A restored backup takes back what marks of delivery have shown, so such runs have no screens. Nor have those with
+    /// a second computer, because the ledger knows one disk for each user.
     screens: Option<Screens>,
     disk: NodeDisk,
     /// The tasks that are not committed yet, and when they will be.
@@ -50,12 +51,16 @@ pub(super) struct MemberHost {
 }
 
 impl MemberHost {
-    pub(super) fn new(boot: &Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>) -> MemberHost {
+    pub(super) fn new(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>) -> MemberHost {
         let host = boot.host;
+        if setup.twin() == Some(host) {
+            boot = boot.for_user_of(setup.owner(host), setup.name(host));
+        }
         let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
-        let peers: Vec<_> = setup.users().filter(|&peer| peer != host).map(HostId::address).collect();
-        let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
-        let screens = (!setup.has_backups).then(|| Screens::new(&config, diary.borrow().ledger.clone()));
+        let peers: Vec<_> = setup.hosts().filter(|&peer| peer != host).map(HostId::address).collect();
+        let config = session::config(&boot, &[], &peers, SUSPECT_AFTER);
+        let screens = (!setup.has_backups && setup.twin_of.is_none())
+            .then(|| Screens::new(&config, diary.borrow().ledger.clone()));
         let mut session = Session::new(config, disk.restart(), boot.now);
         if setup.outdated == Some(host) {
             session.limit_capabilities(WITHOUT_SYNC);

@@ -71,23 +71,35 @@ struct Setup {
     clocks: Vec<i64>,
     /// The user whose program does not sync.
     outdated: Option<HostId>,
+    /// The user who gets a second computer, which is the last host.
+    twin_of: Option<HostId>,
     has_backups: bool,
     /// The size of a text. Large ones make answers come in pieces.
     size: usize,
 }
 
 impl Setup {
-    fn users(&self) -> impl Iterator<Item = HostId> + use<> {
+    fn hosts(&self) -> impl Iterator<Item = HostId> + use<> {
         (0..self.clocks.len()).map(HostId)
+    }
+
+    fn twin(&self) -> Option<HostId> {
+        self.twin_of.and(self.hosts().last())
+    }
+
+    /// Returns the first computer of a host's user.
+    fn owner(&self, host: HostId) -> HostId {
+        self.twin_of.filter(|_| self.twin() == Some(host)).unwrap_or(host)
+    }
+
+    /// Returns the name of a host's user.
+    fn name(&self, host: HostId) -> UserName {
+        self.owner(host).to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
     }
 
     fn has_wrong_clock(&self) -> bool {
         self.clocks.iter().any(|ahead| ahead.unsigned_abs() > 3_600)
     }
-}
-
-fn name(host: HostId) -> UserName {
-    host.to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
 }
 
 struct HouseholdRun<'a> {
@@ -102,8 +114,9 @@ struct HouseholdRun<'a> {
 impl HouseholdRun<'_> {
     fn new(seed: u64, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         let mut rng = Rng::from_seed(!seed);
-        let users = 4 + rng.below(3) as usize;
-        let mut clocks: Vec<i64> = (0..users).map(|_| rng.below(240) as i64 - 120).collect();
+        let twin_of = rng.chance(1, 2).then(|| HostId(rng.below(2) as usize));
+        let hosts = 4 + rng.below(3) as usize + usize::from(twin_of.is_some());
+        let mut clocks: Vec<i64> = (0..hosts).map(|_| rng.below(240) as i64 - 120).collect();
         if rng.chance(1, 5) {
             clocks[1] = [400, -400][rng.below(2) as usize] * DAY.as_secs() as i64;
         }
@@ -113,14 +126,15 @@ impl HouseholdRun<'_> {
             store: 3 + rng.below(12) as usize,
             clocks,
             outdated: rng.chance(1, 4).then_some(HostId(2)),
+            twin_of,
             has_backups: rng.chance(1, 2),
             size: if rng.chance(1, 8) { 9_000 } else { 0 },
         });
         world.is_sealed = true;
-        diary.borrow_mut().users.resize_with(users, Default::default);
-        for _ in setup.users() {
+        diary.borrow_mut().users.resize_with(hosts, Default::default);
+        for _ in setup.hosts() {
             let (setup, diary) = (setup.clone(), diary.clone());
-            let starter = move |boot| Box::new(MemberHost::new(&boot, setup.clone(), diary.clone())) as _;
+            let starter = move |boot| Box::new(MemberHost::new(boot, setup.clone(), diary.clone())) as _;
             world.add_host(Habits::default(), Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(rng.below(4) as u32, 100))));
@@ -132,19 +146,27 @@ impl HouseholdRun<'_> {
         self.type_line(FOUNDER, format!("!j {} {} --secret", self.setup.group, self.setup.order));
         self.invite(&[HostId(1), HostId(2)])?;
         for _ in 0..8 + self.rng.below(10) {
-            let stranger = self.setup.users().find(|host| self.diary.borrow().users[host.0].joined.is_none());
-            match (self.rng.below(12), stranger) {
+            let is_new = |host: &HostId| self.diary.borrow().users[host.0].joined.is_none();
+            let stranger = self.setup.hosts().filter(|host| self.setup.twin() != Some(*host)).find(is_new);
+            let twin = self
+                .setup
+                .twin()
+                .filter(is_new)
+                .filter(|twin| self.members().contains(&self.setup.owner(*twin)));
+            match (self.rng.below(14), stranger) {
                 (0 | 1, Some(newcomer)) => self.invite(&[newcomer])?,
-                (2, _) if self.members().len() > 3 => self.remove()?,
+                (2, _) if self.people().len() > 3 => self.remove()?,
+                (5, _) => self.errand()?,
+                (6..10, _) if twin.is_some() => self.add_computer()?,
                 (3 | 4, _) if self.setup.has_backups => self.back_up_or_restore(),
                 _ => self.evening(),
             }
         }
         let members = self.members();
-        for host in self.setup.users().filter(|host| self.diary.borrow().users[host.0].joined.is_some()) {
+        for host in self.setup.hosts().filter(|host| self.diary.borrow().users[host.0].joined.is_some()) {
             self.world.start(host);
         }
-        self.wait(|run| checks::one_view(&run.diary.borrow(), &members))?;
+        self.wait(|run| checks::one_view(&run.setup, &run.diary.borrow(), &members))?;
         // Time for what must not come.
         self.world.run_for(Duration::from_secs(5));
         self.wait(|run| checks::all(&run.setup, &run.diary.borrow(), &members))?;
@@ -155,11 +177,16 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
-    /// Returns the users who have joined and are not removed.
+    /// Returns the first computers of the members.
+    fn people(&self) -> Vec<HostId> {
+        self.members().into_iter().filter(|host| self.setup.twin() != Some(*host)).collect()
+    }
+
+    /// Returns the hosts that have joined and are not removed.
     fn members(&self) -> Vec<HostId> {
         let diary = self.diary.borrow();
         self.setup
-            .users()
+            .hosts()
             .filter(|host| diary.users[host.0].joined.is_some() && !diary.users[host.0].is_removed)
             .collect()
     }
@@ -187,7 +214,7 @@ impl HouseholdRun<'_> {
 
     /// Ends all programs, and lets some days pass.
     fn night(&mut self) {
-        let hosts: Vec<HostId> = self.setup.users().collect();
+        let hosts: Vec<HostId> = self.setup.hosts().collect();
         for &host in &hosts {
             if self.rng.chance(1, 3) { self.world.kill(host) } else { self.world.quit(host) }
         }
@@ -198,14 +225,14 @@ impl HouseholdRun<'_> {
 
     fn invite(&mut self, newcomers: &[HostId]) -> Verdict {
         self.world.start(FOUNDER);
-        self.wait(|run| checks::one_view(&run.diary.borrow(), &[FOUNDER]))?;
+        self.wait(|run| checks::one_view(&run.setup, &run.diary.borrow(), &[FOUNDER]))?;
         for &host in newcomers {
             let invitation = self.diary.borrow().users[FOUNDER.0].invitation.clone();
             self.world.start(host);
             self.type_line(host, format!("!j {invitation}"));
         }
         let present = [&[FOUNDER], newcomers].concat();
-        self.wait(|run| checks::one_view(&run.diary.borrow(), &present))?;
+        self.wait(|run| checks::one_view(&run.setup, &run.diary.borrow(), &present))?;
         self.world.run_for(Duration::from_secs(5));
         let mut diary = self.diary.borrow_mut();
         let evening = diary.evening;
@@ -218,15 +245,58 @@ impl HouseholdRun<'_> {
     }
 
     fn remove(&mut self) -> Verdict {
-        let user = self.pick(&self.members()[1..]);
+        let user = self.pick(&self.people()[1..]);
         self.world.start(FOUNDER);
         self.type_line(FOUNDER, format!("!remove {user}"));
         self.wait(|run| match run.diary.borrow().users[FOUNDER.0].removed.contains(&user) {
             true => Ok(()),
             false => Err(("removal", format!("the founder cannot remove {user}"))),
         })?;
-        self.diary.borrow_mut().users[user.0].is_removed = true;
+        for host in self.setup.hosts().filter(|host| self.setup.owner(*host) == user) {
+            self.diary.borrow_mut().users[host.0].is_removed = true;
+        }
         self.diary.borrow_mut().count("removals");
+        self.night();
+        Ok(())
+    }
+
+    /// Starts an empty computer with a member's key, beside the first one.
+    fn add_computer(&mut self) -> Verdict {
+        let Some((twin, owner)) = self.setup.twin().zip(self.setup.twin_of) else { return Ok(()) };
+        let joined = self.diary.borrow().users[owner.0].joined;
+        self.diary.borrow_mut().users[twin.0].joined = joined;
+        self.world.start(owner);
+        self.world.start(twin);
+        self.wait(|run| checks::is_in_group(&run.diary.borrow(), twin))?;
+        self.diary.borrow_mut().count("second computers");
+        self.night();
+        Ok(())
+    }
+
+    /// Lets one member carry a private message between two who do not meet.
+    fn errand(&mut self) -> Verdict {
+        let mut people = self.people();
+        people.retain(|host| Some(*host) != self.setup.outdated);
+        let [writer, carrier, reader] = [(); 3].map(|()| self.pick(&people));
+        let knows = |one, other| checks::lists(&self.setup, &self.diary.borrow(), one, other);
+        if !(knows(writer, carrier)
+            && knows(writer, reader)
+            && knows(carrier, writer)
+            && knows(reader, carrier))
+        {
+            return Ok(());
+        }
+        self.serial += 1;
+        let serial = self.serial;
+        self.world.start(writer);
+        self.world.start(carrier);
+        self.type_line(writer, format!("!p {reader} {}", marker(serial)));
+        self.wait(|run| checks::is_carried(&run.diary.borrow(), writer))?;
+        self.night();
+        self.world.start(carrier);
+        self.world.start(reader);
+        self.wait(|run| checks::has_text(&run.diary.borrow(), reader, serial))?;
+        self.diary.borrow_mut().count("errands");
         self.night();
         Ok(())
     }
@@ -237,7 +307,7 @@ impl HouseholdRun<'_> {
     }
 
     fn evening(&mut self) {
-        let mut present: Vec<HostId> = self.setup.users().collect();
+        let mut present: Vec<HostId> = self.setup.hosts().collect();
         present.retain(|host| self.diary.borrow().users[host.0].joined.is_some() && self.rng.chance(2, 5));
         if present.is_empty() {
             return;
@@ -268,8 +338,11 @@ impl HouseholdRun<'_> {
         self.serial += 1;
         let text = marker(self.serial) + &".".repeat(self.setup.size);
         let other = self.pick(&self.members());
-        let chat =
-            if self.rng.chance(1, 4) { Chat::User(name(other)) } else { Chat::Group(self.setup.group) };
+        let chat = if self.rng.chance(1, 4) {
+            Chat::User(self.setup.name(other))
+        } else {
+            Chat::Group(self.setup.group)
+        };
         let lines = self.diary.borrow().users[host.0]
             .disk
             .iter()
@@ -278,9 +351,13 @@ impl HouseholdRun<'_> {
         let target = lines.get(self.rng.below(lines.len().max(1) as u64) as usize);
         match (self.rng.below(8), target, chat) {
             (0, Some(target), _) => format!("!react {} +1", target.id),
-            (1, Some(target), _) if target.from == name(host) => format!("!edit {} {text}", target.id),
-            (2 | 3, Some(target), _) if target.from == name(host) => format!("!unsend {}", target.id),
-            (_, _, Chat::User(user)) if other != host => format!("!p {user} {text}"),
+            (1, Some(target), _) if target.from == self.setup.name(host) => {
+                format!("!edit {} {text}", target.id)
+            }
+            (2 | 3, Some(target), _) if target.from == self.setup.name(host) => {
+                format!("!unsend {}", target.id)
+            }
+            (_, _, Chat::User(user)) if user != self.setup.name(host) => format!("!p {user} {text}"),
             _ => text,
         }
     }

@@ -1,0 +1,76 @@
+//! The private messages between two computers of one user (`docs/devices.md`).
+
+use std::fmt;
+
+use bytes::Bytes;
+use decury::base::id::{GroupId, UserName};
+use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
+use decury::base::list::List;
+use decury::identity::UserKey;
+use serde::{Deserialize, Serialize};
+
+use super::{decode_kind, encode_kind};
+use crate::model::PairingSecret;
+use crate::model::choice::DatedChoice;
+use crate::model::rows::MessageRange;
+
+/// The kind of a private message between a user's computers.
+const DEVICE: u8 = 6;
+/// The number of choices in one note.
+pub(crate) const CHOICES_MAX: usize = 128;
+const TRACKERS_MAX: usize = 8;
+
+/// A note. Only the first three come from or go to a node that lacks the user's key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DeviceNote {
+    /// A new computer has the secret of a code, and shows this number to its user.
+    Pair(PairingSecret, u32),
+    /// The user has typed that number.
+    Welcome(Box<Welcome>),
+    /// The code is used, too old or withdrawn.
+    Refused,
+    /// Where the sender is.
+    Status(Status),
+    /// What the user has decided.
+    Choices(List<DatedChoice, CHOICES_MAX>),
+    /// This member of a group has these messages, which were written on the receiver.
+    Delivered(GroupId, UserName, MessageRange),
+}
+
+/// What a new computer needs for its first start.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Welcome {
+    /// The user's secret key.
+    pub secret: [u8; 32],
+    /// The trackers that other computers can reach.
+    pub trackers: List<String, TRACKERS_MAX>,
+    /// Their token.
+    pub token: Option<[u8; 16]>,
+}
+
+impl fmt::Debug for Welcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Welcome")
+    }
+}
+
+/// The groups that a node is in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Status {
+    /// Its time of day at its start. The node that has started first takes the user's place in views.
+    pub(crate) started: u64,
+    /// Each group with the other users in its view.
+    pub(crate) groups: List<(GroupId, List<UserKey, MEMBERS_MAX>), GROUPS_MAX>,
+}
+
+impl DeviceNote {
+    /// Encodes the note as a private message.
+    pub fn encode(&self) -> Bytes {
+        encode_kind(DEVICE, self)
+    }
+
+    /// Decodes a private message, if it is a valid note between computers.
+    pub fn decode(payload: &[u8]) -> Option<DeviceNote> {
+        decode_kind(DEVICE, payload)
+    }
+}

@@ -1,0 +1,96 @@
+//! Parcels: sealed letters that members carry for each other (`docs/sync.md`).
+
+use bytes::Bytes;
+use decury::base::id::{GroupId, MessageId, UserName};
+use decury::base::limits::MESSAGE_MAX;
+use decury::base::list::List;
+use decury::identity::UserKey;
+use decury::noise::LETTER_OVERHEAD;
+use serde::{Deserialize, Serialize};
+
+use super::{decode_kind, encode_kind};
+
+/// The kind of a private message about parcels, and of what a seal hides.
+const PARCEL: u8 = 5;
+/// The number of ids by which a removed user may know a group.
+const FORMER_IDS: usize = 32;
+
+/// The end of a parcel's seal, which depends on all of its bytes.
+pub type ParcelId = [u8; 16];
+
+/// A letter that only its receiver can open.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Parcel {
+    pub(crate) from: UserKey,
+    /// The sender's login name, to which the seal is bound.
+    pub(crate) name: UserName,
+    pub(crate) to: UserKey,
+    pub(crate) sealed: Bytes,
+}
+
+/// What the seal of a [`Parcel`] hides.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ParcelContent {
+    /// A private message.
+    Message {
+        /// The unconfirmed message before it.
+        after: Option<MessageId>,
+        /// Its id.
+        id: MessageId,
+        /// Its text.
+        text: Bytes,
+    },
+    /// The sender has stored this private message.
+    Receipt(MessageId),
+    /// The sender has removed the receiver from the group that had these ids.
+    Removed(List<GroupId, FORMER_IDS>),
+}
+
+/// A private message about a parcel.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CarrierNote {
+    /// Asks the receiver to carry a parcel of the sender.
+    Hold(Parcel),
+    /// Says whether the parcel is on the carrier's disk.
+    Held(ParcelId, bool),
+    /// Hands over a parcel for the receiver.
+    Deliver(Parcel),
+}
+
+impl Parcel {
+    pub(crate) fn id(&self) -> ParcelId {
+        self.sealed.last_chunk().copied().unwrap_or_default()
+    }
+}
+
+impl ParcelContent {
+    /// Encodes the content.
+    pub fn encode(&self) -> Bytes {
+        encode_kind(PARCEL, self)
+    }
+
+    /// Decodes what a seal has hidden.
+    pub fn decode(bytes: &[u8]) -> Option<ParcelContent> {
+        decode_kind(PARCEL, bytes).filter(|content| match content {
+            ParcelContent::Message { text, .. } => (1..=MESSAGE_MAX).contains(&text.len()),
+            ParcelContent::Receipt(_) | ParcelContent::Removed(_) => true,
+        })
+    }
+}
+
+impl CarrierNote {
+    /// Encodes the note as a private message.
+    pub fn encode(&self) -> Bytes {
+        encode_kind(PARCEL, self)
+    }
+
+    /// Decodes a private message, if it is a valid note about a parcel.
+    pub fn decode(payload: &[u8]) -> Option<CarrierNote> {
+        decode_kind(PARCEL, payload).filter(|note| match note {
+            CarrierNote::Hold(parcel) | CarrierNote::Deliver(parcel) => {
+                parcel.sealed.len() > LETTER_OVERHEAD && !parcel.name.is_marked()
+            }
+            CarrierNote::Held(..) => true,
+        })
+    }
+}

@@ -1,0 +1,72 @@
+//! The start with a code of `!device`: gets the user's key from the other computer.
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use decury::identity::UserSecret;
+use decury::io::{Driver, dialable, random_bytes};
+use decury_tracker::protocol::token::TrackerToken;
+
+use super::error::RunError;
+use crate::cli::NodeArgs;
+use crate::identity;
+use crate::model::DeviceCode;
+use crate::model::payload::device::Welcome;
+use crate::model::{HostName, Program, TRACKER_PORT};
+use crate::session::{KeyRequest, KeyRequestStep};
+use crate::status::print_status;
+
+/// Stores the user's key in a locked data directory, and adds to the options what leads to the other computer.
+pub(super) fn adopt(
+    args: &mut NodeArgs,
+    code: &DeviceCode,
+    directory: Option<&Path>,
+) -> Result<(), RunError> {
+    let directory = directory.ok_or(identity::IdentityError::Memory)?;
+    let Welcome { secret, trackers, token } = ask(args, code)?;
+    let secret = UserSecret::from_bytes(&secret);
+    if let Some(kept) = identity::replace(directory, code.name, &secret, &secret)? {
+        print_status(&format!(
+            "the key that {} had on this computer is now in {}",
+            code.name,
+            kept.display()
+        ));
+    }
+    args.peer.extend(code.addresses.iter().copied().map(HostName::from));
+    if args.tracker.is_empty() && args.host.is_none() && !args.no_tracker {
+        args.tracker = trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
+        args.tracker_token = args.tracker_token.or(token.map(TrackerToken::from_bytes));
+        args.no_tracker = args.tracker.is_empty() && args.program == Program::Node;
+    }
+    Ok(())
+}
+
+fn ask(args: &NodeArgs, code: &DeviceCode) -> Result<Welcome, RunError> {
+    let mut driver = Driver::new()?;
+    let any_port = SocketAddr::new(args.bind.ip(), 0);
+    let bound = driver.bind_udp(any_port).map_err(|error| RunError::Bind(any_port, error))?;
+    let mut request = KeyRequest::new(code.clone(), dialable(bound, &[]), random_bytes()?, driver.now());
+    print_status(&format!("asking the other computer of {} for the key", code.name));
+    let result = loop {
+        driver.receive(request.endpoint());
+        match request.poll(driver.now()) {
+            Some(KeyRequestStep::Confirm(number)) => {
+                print_status(&format!(
+                    "on that computer, type: !device {:03} {:03}",
+                    number / 1_000,
+                    number % 1_000
+                ));
+            }
+            Some(KeyRequestStep::Granted(welcome)) => break Ok(*welcome),
+            Some(KeyRequestStep::Failed(failure)) => break Err(failure.into()),
+            None => {
+                driver.transmit(request.endpoint());
+                driver.wait(request.poll_timeout())?;
+            }
+        }
+    };
+    driver.transmit(request.endpoint());
+    request.endpoint().close_conversations();
+    driver.transmit(request.endpoint());
+    result
+}

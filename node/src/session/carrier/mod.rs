@@ -1,0 +1,261 @@
+//! Carries sealed letters and receipts between members who are never here together (`docs/sync.md`).
+//!
+//! A sender gives its parcels to each member in reach, and keeps its messages until their receipts come. So a carrier may
+//! lose a parcel, or deliver one twice.
+
+mod bag;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use decury::base::id::{Incarnation, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::Correspondent;
+use decury::identity::UserKey;
+
+use crate::model::payload::note::Note;
+use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
+use crate::session::context::{Core, Effect, Part};
+use bag::{Bag, SENDER_PARCELS};
+
+/// The number of answers that wait for the disk. The sender asks again at the next meeting.
+const ANSWERS_MAX: usize = 4 * SENDER_PARCELS;
+
+/// The unconfirmed private messages to a user who is away, the oldest first.
+pub(crate) type Waiting<'a> = (UserName, Vec<(MessageId, &'a Bytes)>);
+
+/// This node's part in carrying parcels.
+#[derive(Clone, Debug)]
+pub(crate) struct Carrier {
+    bag: Bag,
+    contacts: BTreeMap<Incarnation, Contact>,
+    /// Notes to send once so many records are durable.
+    answers: VecDeque<(u64, Correspondent, CarrierNote)>,
+}
+
+/// What a node in reach has been sent.
+#[derive(Clone, Debug)]
+struct Contact {
+    user: UserName,
+    /// The parcels for its user, by the ids of the notes that have them.
+    delivering: BTreeMap<MessageId, ParcelId>,
+    /// The parcels of this node's user that it is asked to carry.
+    entrusted: BTreeSet<ParcelId>,
+    /// The last such message to each user, and those about which it has not answered.
+    last: BTreeMap<UserName, MessageId>,
+    unanswered: BTreeMap<ParcelId, (UserName, MessageId)>,
+}
+
+/// Returns one node of a user that takes parcels. A visitor's key is its host's too, so it gets none.
+fn node_of(core: &Core, key: UserKey) -> Option<Correspondent> {
+    let any = core.endpoint.nodes_of(key).pop()?;
+    let node = core.endpoint.find(any.name)?;
+    (core.is_capable(node.incarnation) && core.host_tag(node.incarnation).is_none()).then_some(node)
+}
+
+fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Option<Parcel> {
+    let sealed = core.letters.seal(core.config.name, user, to, &content.encode())?.into();
+    Some(Parcel { from: core.me, name: core.config.name, to, sealed })
+}
+
+fn contact<'a>(contacts: &'a mut BTreeMap<Incarnation, Contact>, node: &Correspondent) -> &'a mut Contact {
+    contacts.entry(node.incarnation).or_insert_with(|| Contact {
+        user: node.name,
+        delivering: BTreeMap::new(),
+        entrusted: BTreeSet::new(),
+        last: BTreeMap::new(),
+        unanswered: BTreeMap::new(),
+    })
+}
+
+impl Carrier {
+    pub(crate) fn new(parcels: Vec<(u64, Parcel)>) -> Carrier {
+        Carrier { bag: Bag::new(parcels), contacts: BTreeMap::new(), answers: VecDeque::new() }
+    }
+
+    /// Keeps something for a user who is away, and asks the members to carry it too.
+    pub(crate) fn dispatch(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        user: UserName,
+        key: UserKey,
+        content: &ParcelContent,
+    ) {
+        if let Some(parcel) = seal(core, user, key, content) {
+            self.bag.take(core, now, parcel);
+            core.push(Effect::Carry);
+        }
+    }
+
+    /// Sends all that the nodes in reach should get, as far as the endpoint has room.
+    pub(crate) fn look(&mut self, core: &mut Core, now: Instant, waiting: &[Waiting<'_>]) {
+        self.contacts.retain(|node, _| core.is_capable(*node));
+        if core.host.is_some() || core.phase.is_over() {
+            return;
+        }
+        self.bag.expire(core, now);
+        for key in self.bag.receivers() {
+            if let Some(node) = node_of(core, key) {
+                self.deliver(core, now, &node, key);
+            }
+        }
+        if self.bag.from(core.me).next().is_some() {
+            let members: BTreeSet<UserKey> = core.endpoint.certificates().map(|its| its.user).collect();
+            for key in members {
+                if let Some(node) = node_of(core, key).filter(|_| core.rosters.lists(key)) {
+                    self.entrust_own(core, now, &node, key);
+                }
+            }
+        }
+        for (user, messages) in waiting {
+            let Some(to) = core.known_users.key(*user) else { continue };
+            for key in core.rosters.companions(to) {
+                if let Some(node) = node_of(core, key) {
+                    self.entrust_messages(core, now, &node, (*user, to), messages);
+                }
+            }
+        }
+    }
+
+    fn deliver(&mut self, core: &mut Core, now: Instant, node: &Correspondent, key: UserKey) {
+        let contact = contact(&mut self.contacts, node);
+        let under_way: BTreeSet<ParcelId> = contact.delivering.values().copied().collect();
+        for parcel in self.bag.to(key).filter(|parcel| !under_way.contains(&parcel.id())) {
+            let note = CarrierNote::Deliver(parcel.clone());
+            let Ok(id) = core.endpoint.send_private(now, node, note.encode()) else { return };
+            contact.delivering.insert(id, parcel.id());
+        }
+    }
+
+    fn entrust_own(&mut self, core: &mut Core, now: Instant, node: &Correspondent, key: UserKey) {
+        let contact = contact(&mut self.contacts, node);
+        for parcel in self.bag.from(core.me).filter(|parcel| parcel.to != key) {
+            if !contact.entrusted.contains(&parcel.id())
+                && core.endpoint.send_private(now, node, CarrierNote::Hold(parcel.clone()).encode()).is_ok()
+            {
+                contact.entrusted.insert(parcel.id());
+            }
+        }
+    }
+
+    fn entrust_messages(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        node: &Correspondent,
+        (user, to): (UserName, UserKey),
+        messages: &[(MessageId, &Bytes)],
+    ) {
+        let contact = contact(&mut self.contacts, node);
+        let done = messages.iter().position(|(id, _)| contact.last.get(&user) == Some(id));
+        let mut after = done.map(|done| messages[done].0);
+        for &(id, text) in messages.iter().take(SENDER_PARCELS).skip(done.map_or(0, |done| done + 1)) {
+            let content = ParcelContent::Message { after, id, text: text.clone() };
+            let Some(parcel) = seal(core, user, to, &content) else { return };
+            let parcel_id = parcel.id();
+            // No later message may overtake one that is too long for a parcel.
+            if core.endpoint.send_private(now, node, CarrierNote::Hold(parcel).encode()).is_err() {
+                return;
+            }
+            contact.last.insert(user, id);
+            if contact.unanswered.len() < ANSWERS_MAX {
+                contact.unanswered.insert(parcel_id, (user, id));
+            }
+            after = Some(id);
+        }
+    }
+
+    /// Handles a note from a node of the user with this key.
+    pub(crate) fn handle_note(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        node: Correspondent,
+        key: UserKey,
+        note: CarrierNote,
+    ) {
+        let is_member = core.rosters.lists(key) && core.host.is_none();
+        let answer = match note {
+            CarrierNote::Hold(parcel) => {
+                let (id, can_keep) = (parcel.id(), !core.config.is_guest && !core.journal.is_in_trouble());
+                let is_welcome = is_member && parcel.from == key && !core.is_blocked(node.name, Some(key));
+                core.push(Effect::Carry);
+                CarrierNote::Held(id, is_welcome && can_keep && self.bag.take(core, now, parcel))
+            }
+            CarrierNote::Held(parcel, is_held) => {
+                let asked =
+                    self.contacts.get_mut(&node.incarnation).and_then(|it| it.unanswered.remove(&parcel));
+                if let Some((to, id)) = asked.filter(|_| is_held) {
+                    core.push(Effect::Carried { to, id, by: node.name });
+                }
+                return;
+            }
+            CarrierNote::Deliver(parcel) => match open(core, &parcel, is_member) {
+                Some(receipt) => CarrierNote::Hold(receipt),
+                None => return,
+            },
+        };
+        if self.answers.len() < ANSWERS_MAX {
+            self.answers.push_back((core.journal.records(), node, answer));
+        }
+        self.handle_stored(core, now);
+    }
+
+    /// Sends the answers whose records are durable.
+    pub(crate) fn handle_stored(&mut self, core: &mut Core, now: Instant) {
+        while self.answers.front().is_some_and(|(records, ..)| core.journal.is_stored(*records))
+            && let Some((_, node, note)) = self.answers.pop_front()
+        {
+            _ = core.endpoint.send_private(now, &node, note.encode());
+        }
+    }
+
+    /// Drops a parcel once its receiver has accepted the note with this id.
+    pub(crate) fn handle_confirmed(&mut self, core: &mut Core, id: MessageId) {
+        if let Some(parcel) = self.contacts.values_mut().find_map(|contact| contact.delivering.remove(&id)) {
+            self.bag.drop_parcel(core, parcel);
+        }
+    }
+
+    /// Notes that what was sent to this user may not have arrived.
+    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, user: UserName) {
+        self.contacts.retain(|_, contact| contact.user != user);
+        core.push(Effect::Carry);
+    }
+}
+
+/// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
+fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Option<Parcel> {
+    let (from, key) = (core.name_of(parcel.name, parcel.from), parcel.from);
+    let opened = core.letters.open(from, key, core.config.name, &parcel.sealed)?;
+    match ParcelContent::decode(&opened)? {
+        ParcelContent::Message { after, id, text } => {
+            // Without a receipt, the sender tries again.
+            let is_early = after.is_some_and(|after| !core.journal.has_private(from, after));
+            if is_early || !is_from_member || key == core.me {
+                return None;
+            }
+            core.note_key(parcel.name, key);
+            if core.journal.note_letter(from, id) && !core.is_blocked(from, Some(key)) {
+                core.note_seen(from);
+                core.record_private(from, id, text, true);
+            }
+            return seal(core, from, key, &ParcelContent::Receipt(id));
+        }
+        ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),
+        ParcelContent::Removed(ids) => {
+            for &id in ids.iter() {
+                core.push(Effect::Note(from, key, Box::new(Note::Removed(id))));
+            }
+        }
+    }
+    None
+}
+
+impl Part for Carrier {
+    /// Whether all carriers have answered, so that the user learns of it before the end.
+    fn is_idle(&self, _: &Core) -> bool {
+        self.contacts.values().all(|contact| contact.unanswered.is_empty())
+    }
+}

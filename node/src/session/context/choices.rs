@@ -1,0 +1,156 @@
+//! Dates the user's decisions as they are recorded, and finds out which of another computer's are later.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::GroupName;
+use decury::identity::UserKey;
+
+use super::{Core, Effect};
+use crate::model::choice::{Choice, DatedChoice};
+use crate::model::journal_record::KnownUser;
+use crate::model::{JournalRecord, Person, Restored};
+
+/// The decisions by subject.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Choices {
+    /// Those that hold here.
+    made: BTreeMap<String, DatedChoice>,
+    /// Later ones from another computer, which this node has yet to follow.
+    expected: BTreeMap<String, DatedChoice>,
+    /// The time of day at the last input.
+    pub(crate) today: u64,
+}
+
+fn of_person(me: UserKey, person: &Person) -> Choice {
+    if person.key == me {
+        Choice::Nick(person.display_name.clone())
+    } else {
+        Choice::Block(person.name, person.key, person.is_blocked)
+    }
+}
+
+fn of_known(known: &KnownUser) -> Option<Choice> {
+    known.is_verified.then_some(Choice::Verified(known.user, known.key))
+}
+
+impl Choices {
+    /// Dates what holds. If a crash has come between a decision and its effect, the decision stays the later one.
+    pub(super) fn new(restored: &Restored) -> Choices {
+        let mut made: BTreeMap<String, DatedChoice> =
+            restored.choices.iter().map(|dated| (dated.choice.subject(), dated.clone())).collect();
+        let mut holding = Vec::new();
+        for dated in &restored.choices {
+            if let Choice::Group(group, _) = dated.choice
+                && restored.groups.iter().all(|place| place.group != group)
+            {
+                holding.push(Choice::Group(group, None));
+            }
+        }
+        holding.extend(restored.groups.iter().map(|it| Choice::Group(it.group, Some((it.order, it.key)))));
+        holding.extend(restored.people.iter().map(|person| of_person(restored.user.key(), person)));
+        holding.extend(restored.known_users.iter().filter_map(of_known));
+        for choice in holding {
+            let at = match made.get(&choice.subject()) {
+                Some(dated) if dated.choice != choice => dated.at.saturating_sub(1),
+                None if !choice.is_default() => 0,
+                _ => continue,
+            };
+            made.insert(choice.subject(), DatedChoice { at, choice });
+        }
+        Choices { made, ..Choices::default() }
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &DatedChoice> {
+        self.made.values()
+    }
+
+    fn holds(&self, choice: &Choice) -> bool {
+        self.made.get(&choice.subject()).map_or(choice.is_default(), |dated| dated.choice == *choice)
+    }
+
+    /// Whether the user has typed `!keep off` for a group.
+    pub(crate) fn refuses_mail(&self, group: GroupName) -> bool {
+        self.holds(&Choice::Keep(group, false))
+    }
+
+    /// Returns another computer's decision about a group, while this node has yet to follow it.
+    pub(crate) fn expected_of(&self, group: GroupName) -> Option<Choice> {
+        self.expected.get(&Choice::Group(group, None).subject()).map(|dated| dated.choice.clone())
+    }
+
+    /// Gives up following such a decision.
+    pub(crate) fn forget_expected(&mut self, group: GroupName) {
+        self.expected.remove(&Choice::Group(group, None).subject());
+    }
+}
+
+impl Core {
+    /// Dates the decision in a record, if it has one. Call this before the record goes to the journal.
+    pub(super) fn date_choice(&mut self, record: &JournalRecord) {
+        match *record {
+            JournalRecord::Joined { group, order, key } if !self.journal.returns_to(group) => {
+                self.choose(Choice::Group(group, Some((order, key))));
+            }
+            JournalRecord::Left { group } => self.choose(Choice::Group(group, None)),
+            // A new key must not undo a departure on another computer.
+            JournalRecord::Rekeyed { group, key } => {
+                if let Some(&DatedChoice { at, choice: Choice::Group(_, Some((order, _))) }) =
+                    self.choices.made.get(&Choice::Group(group, None).subject())
+                {
+                    let choice = Choice::Group(group, Some((order, Some(key))));
+                    self.record_choice(DatedChoice { at: at.saturating_add(1), choice });
+                }
+            }
+            JournalRecord::Person(ref person) => self.choose(of_person(self.me, person)),
+            JournalRecord::UserKeyKnown(ref known) => {
+                if let Some(choice) = of_known(known) {
+                    self.choose(choice);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes what holds from now on.
+    pub(crate) fn choose(&mut self, choice: Choice) {
+        if self.choices.holds(&choice) {
+            return;
+        }
+        let subject = choice.subject();
+        let before = self.choices.made.get(&subject).map_or(0, |dated| dated.at);
+        let at = match self.choices.expected.remove(&subject) {
+            Some(expected) if expected.choice == choice => expected.at,
+            // This node only leaves a group in order to join another one of its name.
+            Some(expected) if matches!(choice, Choice::Group(_, None)) => {
+                self.choices.expected.insert(subject, expected);
+                before
+            }
+            _ => self.choices.today.max(before.saturating_add(1)),
+        };
+        self.record_choice(DatedChoice { at, choice });
+    }
+
+    fn record_choice(&mut self, dated: DatedChoice) {
+        self.choices.made.insert(dated.choice.subject(), dated.clone());
+        self.journal.append(JournalRecord::Chosen(Box::new(dated.clone())));
+        if !self.devices.is_empty() {
+            self.push(Effect::Chosen(Box::new(dated)));
+        }
+    }
+
+    /// Takes a decision from another computer. [`Effect::Adopt`] follows if it changes something here.
+    pub(crate) fn merge_choice(&mut self, dated: DatedChoice) {
+        let subject = dated.choice.subject();
+        let known = [&self.choices.made, &self.choices.expected].map(|all| all.get(&subject).map(|it| it.at));
+        if known.into_iter().flatten().any(|at| at >= dated.at) {
+            return;
+        }
+        if self.choices.holds(&dated.choice) {
+            self.choices.expected.remove(&subject);
+            self.record_choice(dated);
+        } else {
+            self.push(Effect::Adopt(Box::new(dated.choice.clone())));
+            self.choices.expected.insert(subject, dated);
+        }
+    }
+}

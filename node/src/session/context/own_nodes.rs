@@ -1,0 +1,107 @@
+//! The user's other computers in reach, and the groups that they are in (`docs/devices.md`).
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupId, GroupName, Incarnation};
+use decury::endpoint::Correspondent;
+use decury::identity::UserKey;
+use decury::wire::SYNC;
+
+use super::{Core, Effect};
+use crate::model::payload::device::Status;
+use crate::model::payload::private_codec;
+use crate::model::payload::sync::News;
+use crate::model::rows::Receipt;
+use crate::model::{Chat, JournalRecord};
+
+/// The other nodes of this user.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OwnNodes {
+    pub(crate) nodes: BTreeMap<Incarnation, OwnNode>,
+    /// The time of day at this node's start, as it has told them.
+    pub(crate) started: u64,
+    /// What they have not been told of.
+    pub(crate) news: BTreeMap<Chat, News>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct OwnNode {
+    pub(crate) node: Correspondent,
+    pub(crate) status: Option<Status>,
+}
+
+impl OwnNode {
+    /// Returns the other users in its view of a group, if it is in that group.
+    pub(crate) fn company(&self, id: GroupId) -> Option<&[UserKey]> {
+        self.status.as_ref()?.groups.iter().find(|(its, _)| *its == id).map(|(_, users)| &users[..])
+    }
+}
+
+impl OwnNodes {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
+    pub(crate) fn contains(&self, node: Incarnation) -> bool {
+        self.nodes.contains_key(&node)
+    }
+
+    /// Whether any of them is in this group.
+    pub(crate) fn are_in(&self, id: GroupId) -> bool {
+        self.nodes.values().any(|own| own.company(id).is_some())
+    }
+}
+
+impl Core {
+    /// Whether a node syncs. One of the library has the capability too, but no card; its program would get notes as messages.
+    pub(crate) fn is_capable(&self, node: Incarnation) -> bool {
+        self.endpoint.card(node).is_some()
+            && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
+    }
+
+    /// Returns the nodes in reach that have this key and sync.
+    pub(crate) fn capable_nodes(&self, key: UserKey) -> Vec<Correspondent> {
+        let mut nodes = self.endpoint.nodes_of(key);
+        nodes.retain(|node| self.is_capable(node.incarnation));
+        nodes
+    }
+
+    /// Returns the users who are in a group with another computer of this user.
+    pub(crate) fn company_elsewhere(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
+        let id = self.rosters.id(group);
+        self.devices.nodes.values().filter_map(move |own| own.company(id?)).flatten().copied()
+    }
+
+    /// Returns the computer that has started first among those in a group, unless it is this one.
+    pub(crate) fn leader(&self, group: GroupName) -> Option<&Correspondent> {
+        let id = self.rosters.id(group)?;
+        let members = self.devices.nodes.values().filter(|own| own.company(id).is_some());
+        let ranked =
+            members.filter_map(|own| Some(((own.status.as_ref()?.started, own.node.incarnation), own)));
+        let (rank, first) = ranked.min_by_key(|(rank, _)| *rank)?;
+        (rank < (self.devices.started, self.endpoint.incarnation())).then_some(&first.node)
+    }
+
+    /// Notes what the user's other computers must learn of a record.
+    pub(super) fn note_for_devices(&mut self, record: &JournalRecord) {
+        let (chat, from, is_live) = match *record {
+            _ if self.devices.is_empty() => return,
+            JournalRecord::Delivered { group, times, caught_up, .. } => {
+                (Chat::Group(group), times.sort_time, !caught_up)
+            }
+            JournalRecord::PrivateSent { to: user, id, .. }
+            | JournalRecord::PrivateReceived { from: user, id, .. } => {
+                (Chat::User(user), private_codec::written_at(id), true)
+            }
+            JournalRecord::Read { chat, .. } => (chat, Some(u64::MAX), true),
+            JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered }
+                if self.devices.contains(range.sender.incarnation) =>
+            {
+                return self.push(Effect::DeliveredForDevice(group, user, range));
+            }
+            _ => return,
+        };
+        let news = News { from: from.unwrap_or(0), is_live: is_live && from.is_some() };
+        self.devices.news.entry(chat).and_modify(|known| *known = known.and(news)).or_insert(news);
+    }
+}

@@ -1,0 +1,222 @@
+//! Keeps the user's computers in step (`docs/devices.md`).
+//!
+//! They tell each other the user's decisions, and which groups they are in. `sync` copies the messages. A view has one node
+//! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.
+
+mod pairing;
+mod request;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
+use decury::base::time::Instant;
+use decury::identity::UserKey;
+
+use crate::model::choice::DatedChoice;
+use crate::model::payload::device::{CHOICES_MAX, DeviceNote, Status};
+use crate::model::rows::{MessageRange, Receipt};
+use crate::model::{Chat, DeviceNotice, Notice};
+use crate::session::context::{Core, Effect, OwnNode};
+use crate::session::groups::Groups;
+pub(crate) use pairing::Pairing;
+pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
+
+/// The number of other computers at one time.
+const NODES_MAX: usize = 4;
+/// The number of notes that wait for one of them. Beyond that, it is told everything again.
+const UNSENT_MAX: usize = 1_024;
+
+/// The exchange with the user's other computers.
+#[derive(Clone, Debug)]
+pub(crate) struct Devices {
+    started: Instant,
+    links: BTreeMap<Incarnation, Link>,
+    /// The users of the view that this node has last given up in each group.
+    given_up: BTreeMap<GroupName, Vec<UserKey>>,
+    /// The users whom the last notice about each followed group has named.
+    following: BTreeMap<GroupName, Vec<UserName>>,
+}
+
+#[derive(Clone, Debug)]
+struct Link {
+    /// The status that the other node has been sent.
+    told: Option<Status>,
+    unsent: VecDeque<DeviceNote>,
+}
+
+impl Link {
+    fn new(core: &Core) -> Link {
+        let choices: Vec<&DatedChoice> = core.choices.all().collect();
+        let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
+        Link { told: None, unsent: choices.chunks(CHOICES_MAX).map(note).collect() }
+    }
+}
+
+/// Returns the other users in this node's view of a group.
+fn company(core: &Core, groups: &Groups, group: GroupName) -> Option<Vec<UserKey>> {
+    let keys = groups.view(core, group)?.members.into_iter().filter_map(|member| member.key);
+    Some(BTreeSet::from_iter(keys.filter(|key| *key != core.me)).into_iter().collect())
+}
+
+fn status(core: &Core, groups: &Groups) -> Status {
+    let place = |group| Some((groups.id(group)?, company(core, groups, group)?.into_iter().collect()));
+    Status { started: core.devices.started, groups: groups.joined().filter_map(place).collect() }
+}
+
+impl Devices {
+    pub(crate) fn new(now: Instant) -> Devices {
+        Devices {
+            started: now,
+            links: BTreeMap::new(),
+            given_up: BTreeMap::new(),
+            following: BTreeMap::new(),
+        }
+    }
+
+    /// Notes which computers have come or gone, and tells them what has changed here.
+    pub(crate) fn look(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+        if core.host.is_some() || core.phase.is_over() {
+            return;
+        }
+        core.endpoint.watch_own_nodes(now, core.me);
+        let mut former = std::mem::take(&mut core.devices.nodes);
+        let was_alone = former.is_empty();
+        let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
+        for node in own.take(NODES_MAX).collect::<Vec<_>>() {
+            let status = former.remove(&node.incarnation).and_then(|known| known.status);
+            self.links.entry(node.incarnation).or_insert_with(|| Link::new(core));
+            core.devices.nodes.insert(node.incarnation, OwnNode { node, status });
+        }
+        self.links.retain(|node, _| core.devices.contains(*node));
+        if was_alone != core.devices.is_empty() {
+            core.devices.started = core.time_of_day(self.started);
+            core.notice(None, Notice::Device(if was_alone { DeviceNotice::Met } else { DeviceNotice::Gone }));
+            self.given_up.clear();
+        }
+        self.send(core, groups, now);
+        self.follow(core, groups);
+    }
+
+    fn send(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+        for (node, link) in &mut self.links {
+            let Some(to) = core.devices.nodes.get(node).map(|own| own.node.clone()) else { continue };
+            // With the status, the other node enters a group without asking for the user's place.
+            let status = status(core, groups);
+            if link.told.as_ref() != Some(&status)
+                && core.endpoint.send_private(now, &to, DeviceNote::Status(status.clone()).encode()).is_ok()
+            {
+                link.told = Some(status);
+            }
+            while link
+                .unsent
+                .front()
+                .is_some_and(|note| core.endpoint.send_private(now, &to, note.encode()).is_ok())
+            {
+                link.unsent.pop_front();
+            }
+        }
+    }
+
+    /// Gives the user's place to the leading computer, and says with whom that one is.
+    fn follow(&mut self, core: &mut Core, groups: &Groups) {
+        let mut reported = std::mem::take(&mut self.following);
+        for group in groups.joined() {
+            let follows = core.leader(group).is_some();
+            let company = company(core, groups, group).filter(|_| follows);
+            // A newcomer would get no earlier messages here.
+            core.endpoint.set_hesitant(group, company.as_ref().is_some_and(Vec::is_empty));
+            let Some(company) = company else { continue };
+            if company.is_empty() {
+                let name = |key| Some(core.name_of(core.rosters.get(group, key)?.name, key));
+                let users =
+                    Vec::from_iter(BTreeSet::from_iter(core.company_elsewhere(group).filter_map(name)));
+                if reported.remove(&group).unwrap_or_default() != users {
+                    core.notice(None, Notice::Device(DeviceNotice::Following(group, users.clone())));
+                }
+                self.following.insert(group, users);
+            } else if self.given_up.insert(group, company.clone()) != Some(company) {
+                // If the same users come back, they cannot reach the other computer.
+                core.push(Effect::StepAside(group));
+            }
+        }
+    }
+
+    /// Tells all other computers of a decision.
+    pub(crate) fn share_choice(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        dated: DatedChoice,
+    ) {
+        self.share(core, groups, now, &DeviceNote::Choices([dated].into_iter().collect()));
+    }
+
+    /// Tells them that a member has messages which one of them has written.
+    pub(crate) fn share_receipt(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        (group, user, range): (GroupName, UserName, MessageRange),
+    ) {
+        if let Some(id) = groups.id(group) {
+            self.share(core, groups, now, &DeviceNote::Delivered(id, user, range));
+        }
+    }
+
+    fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant, note: &DeviceNote) {
+        for link in self.links.values_mut() {
+            link.unsent.push_back(note.clone());
+            if link.unsent.len() > UNSENT_MAX {
+                *link = Link::new(core);
+            }
+        }
+        self.send(core, groups, now);
+    }
+
+    /// Handles a note from a node that has the user's key.
+    pub(crate) fn handle_note(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        node: Incarnation,
+        note: DeviceNote,
+    ) {
+        self.look(core, groups, now);
+        match note {
+            DeviceNote::Status(status) => {
+                let is_first =
+                    core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
+                // The other node may have been told before it knew this one.
+                if let Some(link) = self.links.get_mut(&node).filter(|_| is_first) {
+                    link.told = None;
+                }
+                core.timeline.handle_command();
+                core.push(Effect::ShareFacts);
+            }
+            DeviceNote::Choices(choices) => {
+                for dated in choices {
+                    core.merge_choice(dated);
+                }
+            }
+            DeviceNote::Delivered(id, user, range) => record_delivery(core, groups, id, user, range),
+            DeviceNote::Pair(..) | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+        }
+    }
+
+    /// Notes that what was sent to another computer may not have arrived.
+    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core) {
+        self.links.clear();
+        core.push(Effect::ShareFacts);
+    }
+}
+
+fn record_delivery(core: &mut Core, groups: &Groups, id: GroupId, user: UserName, range: MessageRange) {
+    if let Some(group) =
+        groups.with_id(id).filter(|_| range.sender.incarnation == core.endpoint.incarnation())
+    {
+        core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
+    }
+}

@@ -1,0 +1,120 @@
+//! `!device`: gives the user's key to a computer that has a fresh code, once the user has typed the number that it shows.
+//!
+//! That number only travels between the two computers. So someone who has seen the code cannot pass for the user's.
+
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury::endpoint::Correspondent;
+use decury_tracker::protocol::token::TrackerToken;
+
+use crate::model::payload::device::{DeviceNote, Welcome};
+use crate::model::{DeviceCode, PairingSecret};
+use crate::model::{DeviceCommand, DeviceNotice, ErrorCode, HostName, Notice};
+use crate::session::context::Core;
+
+/// The time for which a code works.
+pub(super) const VALID_FOR: Duration = Duration::from_secs(600);
+
+/// The latest code, unless it is used up.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pairing(Option<OpenCode>);
+
+#[derive(Clone, Debug)]
+struct OpenCode {
+    secret: PairingSecret,
+    until: Instant,
+    /// The first node that has shown it, and that node's number.
+    asker: Option<(Correspondent, u32)>,
+}
+
+fn welcome(core: &Core) -> Welcome {
+    let is_local =
+        |host: &&HostName| matches!(host, HostName::Address(address) if address.ip().is_loopback());
+    let trackers =
+        core.config.trackers.iter().filter(|host| !is_local(host)).map(HostName::to_string).collect();
+    let token = core.config.tracker_token.or(core.tracker.needed_token()).map(TrackerToken::to_bytes);
+    Welcome { secret: core.letters.user().to_bytes(), trackers, token }
+}
+
+impl Pairing {
+    pub(crate) fn execute(&mut self, core: &mut Core, now: Instant, re: Option<u64>, command: DeviceCommand) {
+        if core.config.is_guest || core.host.is_some() {
+            let text = "this node stores nothing, so it has no lasting key to give to another computer";
+            return core.error(re, ErrorCode::NotAllowed, text.to_owned());
+        }
+        let notice = match command {
+            DeviceCommand::Code => {
+                self.withdraw(core, now);
+                let secret = PairingSecret(core.secrets.random());
+                self.0 = Some(OpenCode { secret, until: now + VALID_FOR, asker: None });
+                let (node, name) = (core.endpoint.incarnation(), core.config.name);
+                DeviceNotice::Code(Box::new(DeviceCode::new(node, name, &core.config.addresses, secret)))
+            }
+            DeviceCommand::Off => {
+                self.withdraw(core, now);
+                DeviceNotice::Withdrawn
+            }
+            DeviceCommand::Confirm(number) => match self.confirm(core, now, number) {
+                Ok(()) => DeviceNotice::Paired,
+                Err((code, text)) => return core.error(re, code, text.to_owned()),
+            },
+        };
+        core.notice(re, Notice::Device(notice));
+    }
+
+    fn withdraw(&mut self, core: &mut Core, now: Instant) {
+        if let Some((node, _)) = self.0.take().and_then(|code| code.asker) {
+            _ = core.endpoint.send_private(now, &node, DeviceNote::Refused.encode());
+        }
+    }
+
+    fn confirm(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        number: u32,
+    ) -> Result<(), (ErrorCode, &'static str)> {
+        let code = self.0.as_ref().filter(|code| now < code.until);
+        let code = code.ok_or((ErrorCode::BadCommand, "no code is open; !device shows a new one"))?;
+        let (node, shown) = code
+            .asker
+            .as_ref()
+            .ok_or((ErrorCode::BadCommand, "no computer has started with the code yet"))?;
+        if *shown != number {
+            let text = "the computer that asks shows other digits; type them again, or !device off if they are right";
+            return Err((ErrorCode::KeyMismatch, text));
+        }
+        let note = DeviceNote::Welcome(Box::new(welcome(core)));
+        if !core.endpoint.reaches(now, node.incarnation)
+            || core.endpoint.send_private(now, node, note.encode()).is_err()
+        {
+            return Err((ErrorCode::Unreachable, "that computer is out of reach; !device shows a new code"));
+        }
+        self.0 = None;
+        Ok(())
+    }
+
+    /// Handles a node that asks for the key.
+    pub(crate) fn handle_request(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        node: Correspondent,
+        secret: PairingSecret,
+        number: u32,
+    ) {
+        // A wrong guess shows nothing of the secret.
+        let differing =
+            |code: &OpenCode| code.secret.0.iter().zip(secret.0).fold(0, |all, (a, b)| all | (a ^ b));
+        match self.0.as_mut().filter(|code| now < code.until && code.asker.is_none() && differing(code) == 0)
+        {
+            Some(code) => {
+                let address = core.endpoint.peer_addresses().get(&node.name).map(|address| address.ip());
+                core.notice(None, Notice::Device(DeviceNotice::Asking(address)));
+                code.asker = Some((node, number));
+            }
+            None => _ = core.endpoint.send_private(now, &node, DeviceNote::Refused.encode()),
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Follows the decisions that the user has made on another computer.
+
+use decury::base::id::GroupName;
+use decury::base::time::Instant;
+use decury::identity::GroupKey;
+use decury::order::Order;
+
+use super::waiting_lines::GroupAction;
+use crate::model::choice::Choice;
+use crate::session::Session;
+use crate::session::groups::JoinIntent;
+
+impl Session {
+    pub(super) fn adopt(&mut self, now: Instant, choice: Choice) {
+        let core = &mut self.core;
+        match choice {
+            _ if core.phase.is_over() => {}
+            Choice::Group(group, Some((order, key))) => self.adopt_group(now, group, order, key),
+            Choice::Group(group, None) if core.journal.returns_to(group) => {
+                self.act_on(now, None, Some(group), GroupAction::Leave);
+            }
+            Choice::Group(_, None) => {}
+            Choice::Keep(group, is_on) => {
+                core.choose(choice);
+                if !is_on && self.keeper.is_subscribed(core, group) {
+                    self.keeper.set_own(core, now, group, None);
+                }
+            }
+            Choice::Block(name, key, is_on) => {
+                core.set_blocked(now, None, core.name_of(name, key), key, is_on)
+            }
+            Choice::Verified(name, key) => {
+                if let Some(renamed) = core.trust(None, core.name_of(name, key), key) {
+                    self.rename(now, renamed.from, renamed.to);
+                }
+            }
+            Choice::Nick(name) => core.set_nick(now, None, name),
+        }
+    }
+
+    /// Joins a group. Another one of its name is left first, and the end of that leads here again.
+    fn adopt_group(&mut self, now: Instant, group: GroupName, order: Order, key: Option<GroupKey>) {
+        let core = &mut self.core;
+        if core.journal.returns_to(group) {
+            // The charter decides among its keys.
+            if key.is_some_and(|key| self.facts.is_of_charter(group, key)) {
+                core.choices.forget_expected(group);
+            } else {
+                self.act_on(now, None, Some(group), GroupAction::Leave);
+            }
+        } else if self.groups.get(group).is_none() {
+            core.secrets.set(group, key, order);
+            if self.groups.current_chat().is_none() {
+                self.groups.choose(core, None, group);
+            }
+            self.groups.join(core, now, group, JoinIntent::new(None, Some(order)));
+        }
+    }
+}

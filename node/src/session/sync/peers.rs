@@ -1,0 +1,146 @@
+//! The nodes with which this one syncs, and the names that both have for a conversation.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use decury::base::id::{Incarnation, MemberId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::Correspondent;
+use decury::identity::UserKey;
+
+use super::tally::Tally;
+use crate::model::Chat;
+use crate::model::payload::sync::{News, Scope};
+use crate::session::context::Core;
+use crate::session::groups::Groups;
+
+/// The time from meeting a node to the first query, in which views settle. Each failure doubles it, up to a limit.
+pub(super) const PAUSE: Duration = Duration::from_millis(250);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// A conversation at another node.
+pub(super) type PeerId = (Chat, Incarnation);
+
+#[derive(Clone, Debug)]
+pub(super) struct Peer {
+    pub(super) node: Correspondent,
+    pub(super) key: UserKey,
+    /// Its stay, if it is in this node's view of a group.
+    pub(super) member: Option<MemberId>,
+    pub(super) pull: Option<Due>,
+    /// The news that this node has more to give.
+    pub(super) news: Option<Due>,
+    pub(super) pause: Duration,
+    /// When its last pull began.
+    pub(super) pulled_at: Option<Instant>,
+    pub(super) tally: Tally,
+}
+
+/// Work that concerns some messages.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Due {
+    /// `None` once the time has come.
+    pub(super) at: Option<Instant>,
+    pub(super) news: News,
+}
+
+/// Adds work to that which is due already.
+pub(super) fn schedule(due: &mut Option<Due>, at: Instant, news: News) {
+    let due = due.get_or_insert(Due { at: Some(at), news });
+    due.news = due.news.and(news);
+}
+
+impl Peer {
+    fn new(now: Instant, node: Correspondent, key: UserKey, member: Option<MemberId>) -> Peer {
+        let pull = Some(Due { at: Some(now + PAUSE), news: News::since(0) });
+        Peer { node, key, member, pull, news: None, pause: PAUSE, pulled_at: None, tally: Tally::default() }
+    }
+
+    /// Returns when to try again after a failure.
+    pub(super) fn back_off(&mut self, now: Instant) -> Instant {
+        let pause = self.pause;
+        self.pause = PAUSE_MAX.min(2 * pause);
+        now + pause
+    }
+}
+
+/// Returns how the user with this key names a conversation, unless this node is between two views or two keys.
+pub(super) fn scope_of(core: &Core, groups: &Groups, chat: Chat, with: UserKey) -> Option<Scope> {
+    match chat {
+        Chat::User(user) if with == core.me => {
+            Some(Scope::OwnPrivate(user.unmarked(), core.known_users.key(user)?))
+        }
+        Chat::User(_) => Some(Scope::Private),
+        Chat::Group(group) => {
+            let (id, view) = (groups.id(group)?, groups.view(core, group)?.id);
+            let scope = if with == core.me { Scope::OwnGroup(id) } else { Scope::Group(id, view) };
+            (core.rosters.settled_view(group) == Some(view)).then_some(scope)
+        }
+    }
+}
+
+/// Returns the conversation that a user means.
+pub(super) fn chat_of(core: &Core, groups: &Groups, user: UserName, scope: Scope) -> Option<Chat> {
+    match scope {
+        Scope::Group(id, _) | Scope::OwnGroup(id) => groups.with_id(id).map(Chat::Group),
+        Scope::Private => Some(Chat::User(user)),
+        Scope::OwnPrivate(name, key) => Some(Chat::User(core.name_of(name, key))),
+    }
+}
+
+/// Returns the key of a known user with whom private messages are synced. A visitor's conversations are not.
+pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) -> Option<UserKey> {
+    let key = core.endpoint.certificate(node)?.user;
+    let has_visitor = core.host.is_some() || core.host_tag(node).is_some();
+    let is_known = core.known_users.key(user) == Some(key) && key != core.me;
+    (is_known && !has_visitor && !core.is_blocked(user, Some(key))).then_some(key)
+}
+
+/// Returns the nodes that share a conversation with this one, and can sync it.
+pub(super) fn in_reach(
+    core: &Core,
+    groups: &Groups,
+    now: Instant,
+    announced: &BTreeSet<UserName>,
+) -> BTreeMap<PeerId, Peer> {
+    let mut peers = BTreeMap::new();
+    for group in groups.joined() {
+        for member in groups.view(core, group).into_iter().flat_map(|view| view.members) {
+            if let Some(key) = member.key.filter(|key| *key != core.me)
+                && let Some(node) = core.endpoint.correspondent(group, member.id)
+                && core.is_capable(node.incarnation)
+            {
+                peers.insert(
+                    (Chat::Group(group), node.incarnation),
+                    Peer::new(now, node, key, Some(member.id)),
+                );
+            }
+        }
+    }
+    let members: BTreeSet<UserKey> = peers.values().map(|peer| peer.key).collect();
+    for user in core.endpoint.users_in_reach() {
+        if let Some(node) = core.endpoint.find(user)
+            && let Some(key) = correspondent_key(core, user, node.incarnation)
+            && core.is_capable(node.incarnation)
+            // The other user answers only one of this user's computers, and prefers a member of a view.
+            && (core.devices.is_empty() || members.contains(&key))
+        {
+            let id = (Chat::User(user), node.incarnation);
+            let mut peer = Peer::new(now, node, key, None);
+            // With a mere acquaintance, the side that has messages begins.
+            let is_member = groups.joined().any(|group| core.rosters.get(group, key).is_some());
+            peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
+            peers.insert(id, peer);
+        }
+    }
+    for own in core.devices.nodes.values().filter(|own| own.status.is_some()) {
+        let shared =
+            groups.joined().filter(|group| groups.id(*group).is_some_and(|id| own.company(id).is_some()));
+        let users = core.sort_times.correspondents().chain(announced.iter().copied());
+        let users = users.filter(|user| core.known_users.key(*user).is_some());
+        for chat in shared.map(Chat::Group).chain(users.map(Chat::User)) {
+            peers.insert((chat, own.node.incarnation), Peer::new(now, own.node.clone(), core.me, None));
+        }
+    }
+    peers
+}

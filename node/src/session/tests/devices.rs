@@ -1,0 +1,168 @@
+//! One user on two computers.
+
+use std::collections::BTreeSet;
+
+use super::invitation::{accept, invite};
+use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
+use super::stories::{away, download, has_notice, numbers, offer, stored, write};
+use super::world::{SessionWorld, address};
+use super::*;
+use crate::model::mentions::Me;
+use crate::model::row_query::RowQuery;
+use crate::model::rows::Receipt;
+use crate::model::{Chat, Management, PeopleCommand, StoreReply, StoreTask};
+use crate::user_files::ScratchDir;
+
+/// Starts an empty computer with the key of a running node's user.
+fn second(world: &mut SessionWorld, first: usize) -> usize {
+    world.peers = vec![address(first)];
+    let node = world.add_computer(first);
+    boot(world, node, None);
+    world.pass(10 * SECOND);
+    node
+}
+
+fn unread(world: &mut SessionWorld, node: usize) -> usize {
+    let me = Me::new(Some(world.nodes[node].session.core.config.name), &Default::default());
+    let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
+    let replies = world.nodes[node].store.preview(&[(0, StoreTask::Rows(Box::new(query)))]).unwrap();
+    let [StoreReply::Rows(Ok(rows))] = &replies[..] else { panic!() };
+    rows.unread.values().map(|unread| unread.count).sum()
+}
+
+fn members(world: &SessionWorld, node: usize) -> usize {
+    world.nodes[node].session.endpoint().view(world::group("camp")).unwrap().members.len()
+}
+
+#[test]
+fn a_new_computer_gets_the_whole_person() {
+    let mut world = camp();
+    write(&mut world, BOB, numbers(150).chain(["!p ann psst".to_owned()]));
+    write(&mut world, ANN, ["!p bob yes?"]);
+    let SessionEvent::Sent { id, .. } = world.answer(BOB, "read") else { panic!() };
+    write(&mut world, BOB, ["unread"]);
+    world.submit(ANN, Command::Read { chat: Chat::Group(world::group("camp")), id });
+    ask(&mut world, ANN, PeopleCommand::Nick("Annie".parse().ok()));
+    ask(&mut world, ANN, PeopleCommand::Block("cid".parse().unwrap(), true));
+    manage(&mut world, ANN, Management::Title("Summer".parse().ok()));
+    let code = world.nodes[ANN].session.core.me.safety_code(&world.nodes[BOB].session.core.me);
+    world.answer(ANN, &format!("!verify bob {code}"));
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+
+    let laptop = second(&mut world, ANN);
+    for chat in ["#camp", "@bob"] {
+        assert_eq!(stored(&mut world, laptop, chat), stored(&mut world, ANN, chat));
+    }
+    assert_eq!((unread(&mut world, laptop), away(&mut world, laptop)), (2, vec!["bob".into(), "cid".into()]));
+    let [old, new] = [ANN, laptop].map(|node| world.nodes[node].restored());
+    assert_eq!(
+        (&new.choices, &new.facts[&new.groups[0].group].facts.title),
+        (&old.choices, &old.facts[&old.groups[0].group].facts.title)
+    );
+    assert!(
+        new.people.iter().any(|person| person.is_blocked)
+            && new.known_users.iter().any(|known| known.is_verified)
+    );
+    assert!(!world.nodes[laptop].events.iter().any(|event| super::code(event).is_some()));
+}
+
+#[test]
+fn both_computers_talk_at_once_and_the_second_takes_over() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let laptop = second(&mut world, ANN);
+    assert!(has_notice(&world, laptop, "following") && away(&mut world, laptop).is_empty());
+    write(&mut world, BOB, ["from bob", "!p ann psst"]);
+    let SessionEvent::Sent { id, .. } = world.answer(laptop, "from the laptop") else { panic!() };
+    write(&mut world, laptop, ["!p bob yes?"]);
+    write(&mut world, ANN, ["from the desk"]);
+    for node in [ANN, BOB, CID, laptop] {
+        assert_eq!(stored(&mut world, node, "#camp"), ["from bob", "from the laptop", "from the desk"]);
+        assert!(!has_notice(&world, node, "merge_refused"));
+    }
+    assert_eq!(stored(&mut world, ANN, "@bob"), ["psst", "yes?"]);
+    assert_eq!(stored(&mut world, laptop, "@bob"), ["psst", "yes?"]);
+    let receipts =
+        world.nodes[laptop].store.preview(&[(0, StoreTask::Receipts(world::group("camp"), id))]).unwrap();
+    assert!(
+        matches!(&receipts[..], [StoreReply::Receipts(by)] if by[&"cid".parse().unwrap()] == Receipt::Delivered)
+    );
+    for (from, to) in [(BOB, laptop), (laptop, CID)] {
+        let photo = files.write(&format!("{from}.jpg"), 50_000 + from);
+        offer(&mut world, from, &photo);
+        download(&mut world, to, &photo);
+    }
+
+    stop(&mut world, ANN);
+    world.pass(10 * SECOND);
+    assert_eq!(members(&world, laptop), 3);
+    assert_eq!(world.nodes[laptop].texts().len(), 2, "nothing comes a second time");
+    let desk = come_back(&mut world, ANN, None);
+    write(&mut world, desk, ["back"]);
+    assert_eq!((members(&world, desk), stored(&mut world, BOB, "#camp").pop()), (1, Some("back".into())));
+}
+
+#[test]
+fn the_later_decision_counts_on_computers_that_run_in_turns() {
+    let mut world = camp();
+    let cid = "cid".parse().unwrap();
+    world.join(BOB, "!j old");
+    let laptop = second(&mut world, BOB);
+    stop(&mut world, laptop);
+    ask(&mut world, BOB, PeopleCommand::Block(cid, true));
+    write(&mut world, BOB, ["!e old", "!j new"]);
+    stop(&mut world, BOB);
+    let laptop = come_back(&mut world, laptop, None);
+    for is_on in [true, false] {
+        ask(&mut world, laptop, PeopleCommand::Block(cid, is_on));
+    }
+    let desk = come_back(&mut world, BOB, None);
+    for node in [desk, laptop] {
+        let restored = world.nodes[node].restored();
+        assert_eq!(
+            BTreeSet::from_iter(restored.groups.iter().map(|place| place.group.as_str())),
+            ["camp", "new"].into()
+        );
+        assert!(restored.people.iter().all(|person| !person.is_blocked));
+    }
+}
+
+#[test]
+fn the_second_computer_removes_and_invites() {
+    let mut world = camp();
+    write(&mut world, BOB, numbers(150));
+    let laptop = second(&mut world, ANN);
+    remove(&mut world, laptop, "cid");
+    world.pass(20 * SECOND);
+    assert!(key(&world, BOB) == key(&world, laptop) && world.nodes[CID].restored().groups.is_empty());
+    let (invitation, dee) = (invite(&mut world, laptop), start(&mut world, "dee", None));
+    accept(&mut world, dee, &invitation);
+    world.pass(20 * SECOND);
+    assert_eq!((members(&world, dee), stored(&mut world, dee, "#camp").len()), (3, 100));
+}
+
+#[test]
+fn two_sides_with_one_computer_each_become_one() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    world.blocked = [(ANN, CID), (ANN, laptop), (BOB, CID), (BOB, laptop)].into();
+    world.pass(30 * SECOND);
+    assert_eq!([ANN, laptop].map(|node| members(&world, node)), [2, 2]);
+    write(&mut world, CID, ["apart"]);
+    world.blocked.clear();
+    world.pass(30 * SECOND);
+    assert_eq!([ANN, laptop].map(|node| members(&world, node)), [3, 1]);
+    assert_eq!(stored(&mut world, BOB, "#camp"), ["apart"]);
+}
+
+#[test]
+fn three_computers_stay_in_step() {
+    let mut world = camp();
+    let nodes = [BOB, ANN, second(&mut world, ANN), second(&mut world, ANN)];
+    for node in nodes {
+        write(&mut world, node, [node.to_string()]);
+    }
+    for node in nodes {
+        assert_eq!(stored(&mut world, node, "#camp"), nodes.map(|node| node.to_string()));
+    }
+}

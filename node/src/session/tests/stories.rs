@@ -1,0 +1,348 @@
+//! A household's week: members of a secret group who are rarely together, and have no tracker.
+
+use std::path::Path;
+
+use super::invitation::{accept, invite};
+use super::people::{
+    ANN, BOB, CID, EPOCH, camp, come_back, enter, key, manage, noticed, remove, start, stop,
+};
+use super::world::{SessionWorld, group};
+use super::*;
+use crate::model::{Change, Chat, DoorRequest, FileState, Management, MessageRef, PeopleCommand, Response};
+use crate::session::CacheContents;
+use crate::user_files::{ScratchDir, is_same, open_cache};
+
+/// Returns the texts that a node has stored, in the order of reading.
+pub(super) fn stored(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<String> {
+    let line = world.submit(
+        node,
+        Command::History {
+            chats: vec![chat.to_owned().try_into().unwrap()],
+            last: 1_000,
+            part: Default::default(),
+        },
+    );
+    let SessionEvent::History { messages, .. } = world.wait(node, |event| answered(event) == Some(line))
+    else {
+        return Vec::new();
+    };
+    messages.iter().map(|message| message.text.safe().into_owned()).collect()
+}
+
+pub(super) fn write(world: &mut SessionWorld, node: usize, lines: impl IntoIterator<Item = impl AsRef<str>>) {
+    for line in lines {
+        world.answer(node, line.as_ref());
+    }
+    world.pass(3 * SECOND);
+}
+
+pub(super) fn numbers(count: u32) -> impl Iterator<Item = String> {
+    (1..=count).map(|number| number.to_string())
+}
+
+pub(super) fn away(world: &mut SessionWorld, node: usize) -> Vec<String> {
+    let SessionEvent::Members { away, .. } = world.answer(node, "!lm camp") else { panic!() };
+    away.iter().map(|member| member.name.to_string()).collect()
+}
+
+pub(super) fn has_notice(world: &SessionWorld, node: usize, kind: &str) -> bool {
+    world.nodes[node].events.iter().any(|event| is_notice(event, kind))
+}
+
+fn private_texts(world: &SessionWorld, node: usize) -> Vec<String> {
+    let text = |event: &SessionEvent| match event {
+        SessionEvent::Private { text, .. } => Some(text.safe().into_owned()),
+        _ => None,
+    };
+    world.nodes[node].events.iter().filter_map(text).collect()
+}
+
+#[test]
+fn a_withdrawal_among_the_missed_messages_reaches_a_member_who_first_meets_a_newcomer() {
+    let mut world = camp();
+    let SessionEvent::Sent { id, .. } = world.answer(ANN, "regretted") else { panic!() };
+    world.pass(SECOND);
+    stop(&mut world, CID);
+    stop(&mut world, BOB);
+    let (message, response) = (Some(MessageRef::Id(id)), Response::Amend(Change::Unsend));
+    world.submit(ANN, Command::People(PeopleCommand::Respond { chat: None, message, response }));
+    world.pass(SECOND);
+    write(&mut world, ANN, numbers(150));
+    enter(&mut world, "dee", ANN, None);
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(stored(&mut world, cid, "#camp")[0], "regretted");
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!(stored(&mut world, cid, "#camp"), stored(&mut world, ann, "#camp"));
+    assert_ne!(stored(&mut world, cid, "#camp")[0], "regretted");
+}
+
+#[test]
+fn those_who_write_at_different_times_read_one_order() {
+    let mut world = camp();
+    let mut nodes =
+        vec![ANN, BOB, CID, enter(&mut world, "dee", ANN, None), enter(&mut world, "eve", ANN, None)];
+    world.pass(5 * SECOND);
+    for &node in &nodes {
+        stop(&mut world, node);
+    }
+    let days = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday"];
+    for (node, day) in nodes.iter_mut().zip(days) {
+        *node = come_back(&mut world, *node, None);
+        write(&mut world, *node, [day]);
+        stop(&mut world, *node);
+        assert!(has_notice(&world, *node, "only_here"));
+    }
+    let nodes: Vec<usize> = nodes.into_iter().rev().map(|node| come_back(&mut world, node, None)).collect();
+    for node in nodes {
+        assert_eq!(stored(&mut world, node, "#camp"), days);
+    }
+}
+
+#[test]
+fn a_member_who_quits_is_away_and_one_who_leaves_has_left() {
+    let mut world = camp();
+    world.pass(SECOND);
+    stop(&mut world, BOB);
+    world.answer(CID, "!e camp");
+    world.pass(SECOND);
+    assert_eq!(
+        (away(&mut world, ANN), noticed(&world, ANN, "member_left")),
+        (vec!["bob".into()], vec!["cid".into()])
+    );
+    let SessionEvent::Sent { id, .. } = world.answer(ANN, "good night") else { panic!() };
+    world.pass(SECOND);
+    let SessionEvent::Info { members, .. } = world.answer(ANN, &format!("!info {id}")) else { panic!() };
+    assert!(format!("{members:?}").contains("bob"), "{members:?}");
+}
+
+/// Returns Ann, Bob and Dee, whom Bob has invited while Ann was off. Ann has then removed Cid.
+fn overlook_dee(world: &mut SessionWorld) -> [usize; 3] {
+    stop(world, ANN);
+    stop(world, CID);
+    let dee = enter(world, "dee", BOB, None);
+    world.pass(SECOND);
+    stop(world, dee);
+    stop(world, BOB);
+    let ann = come_back(world, ANN, None);
+    remove(world, ann, "cid");
+    let nodes = [ann, come_back(world, BOB, None), come_back(world, dee, None)];
+    assert_eq!(noticed(world, ann, "left_out"), ["dee"]);
+    assert!(key(world, nodes[2]) != key(world, ann) && !has_notice(world, nodes[1], "left_out"));
+    write(world, ann, ["meanwhile"]);
+    nodes
+}
+
+fn answer_door(world: &mut SessionWorld, node: usize, request: DoorRequest) {
+    world.submit(node, Command::People(PeopleCommand::Door(request)));
+    world.pass(20 * SECOND);
+}
+
+#[test]
+fn an_admin_admits_a_member_whom_the_remover_did_not_know() {
+    let mut world = camp();
+    let [ann, _, dee] = overlook_dee(&mut world);
+    answer_door(&mut world, ann, DoorRequest::Admit("dee".into()));
+    assert_eq!(stored(&mut world, dee, "#camp"), ["meanwhile"]);
+}
+
+#[test]
+fn an_admin_denies_a_member_whom_the_remover_did_not_know() {
+    let mut world = camp();
+    let [ann, bob, dee] = overlook_dee(&mut world);
+    answer_door(&mut world, ann, DoorRequest::Deny("dee".into()));
+    assert!(world.nodes[dee].restored().groups.is_empty() && world.nodes[dee].texts().is_empty());
+    assert_eq!(away(&mut world, bob), [""; 0]);
+}
+
+#[test]
+fn a_user_who_is_removed_while_away_learns_it_from_any_member() {
+    let mut world = camp();
+    enter(&mut world, "eve", ANN, None);
+    stop(&mut world, CID);
+    remove(&mut world, ANN, "eve");
+    remove(&mut world, ANN, "cid");
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(noticed(&world, cid, "removed"), ["cid"]);
+    assert!(world.nodes[cid].restored().groups.is_empty());
+}
+
+#[test]
+fn a_removed_user_who_is_invited_again_stays_at_the_next_removal_and_can_be_removed_again() {
+    let mut world = camp();
+    enter(&mut world, "eve", ANN, None);
+    remove(&mut world, ANN, "cid");
+    let invitation = invite(&mut world, BOB);
+    accept(&mut world, CID, &invitation);
+    world.pass(5 * SECOND);
+    remove(&mut world, ANN, "eve");
+    assert!(key(&world, CID) == key(&world, ANN));
+    remove(&mut world, ANN, "cid");
+    assert!(world.nodes[CID].restored().groups.is_empty() && key(&world, BOB) == key(&world, ANN));
+}
+
+#[test]
+fn an_invitation_that_is_used_while_all_are_off_gives_a_hundred_messages() {
+    let mut world = camp();
+    write(&mut world, ANN, numbers(300));
+    let invitation = invite(&mut world, ANN);
+    for node in [ANN, BOB, CID] {
+        stop(&mut world, node);
+    }
+    let dee = start(&mut world, "dee", None);
+    accept(&mut world, dee, &invitation);
+    come_back(&mut world, ANN, None);
+    world.pass(20 * SECOND);
+    assert_eq!(stored(&mut world, dee, "#camp"), Vec::from_iter(numbers(300).skip(200)));
+}
+
+#[test]
+fn a_member_who_stays_on_carries_private_messages_and_their_receipts() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    world.pass(SECOND);
+    write(&mut world, ANN, ["!p bob first", "!p bob second"]);
+    assert_eq!(noticed(&world, ANN, "carried").last().unwrap(), "bob");
+    stop(&mut world, ANN);
+    assert!(!world.nodes[ANN].events.iter().any(|event| code(event).is_some()));
+    world.kill(CID);
+    let cid = come_back(&mut world, CID, None);
+    assert!(!world.nodes[cid].store.image().unwrap().windows(6).any(|bytes| bytes == b"second"));
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(private_texts(&world, bob), ["first", "second"]);
+    stop(&mut world, bob);
+    let ann = come_back(&mut world, ANN, None);
+    assert!(world.nodes[ann].restored().outbox.is_empty());
+    come_back(&mut world, bob, None);
+    assert!(world.nodes[cid].restored().parcels.is_empty());
+}
+
+#[test]
+fn a_carrier_keeps_only_its_quota_and_for_90_days() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    write(&mut world, ANN, numbers(40).map(|number| format!("!p bob {number}{}", ".".repeat(30_000))));
+    stop(&mut world, ANN);
+    assert_eq!(world.nodes[CID].restored().parcels.len(), 34);
+    let now = world.now;
+    world.nodes[CID].session.set_epoch(now, EPOCH + 91 * 24 * 3_600 * 1_000_000);
+    let bob = come_back(&mut world, BOB, None);
+    assert!(world.nodes[CID].restored().parcels.is_empty() && private_texts(&world, bob).is_empty());
+    come_back(&mut world, ANN, None);
+    assert_eq!(private_texts(&world, bob).len(), 40);
+}
+
+#[test]
+fn a_member_who_was_never_met_gets_private_messages() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    let dee = enter(&mut world, "dee", ANN, None);
+    write(&mut world, dee, ["!p bob hello"]);
+    stop(&mut world, dee);
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(private_texts(&world, bob), ["hello"]);
+}
+
+pub(super) fn offer(world: &mut SessionWorld, node: usize, path: &Path) {
+    world.submit(node, Command::SendFile { chats: vec![Chat::Group(group("camp"))], path: path.to_owned() });
+    world.pass(5 * SECOND);
+}
+
+/// Accepts the latest offer, and checks that it is this file.
+pub(super) fn download(world: &mut SessionWorld, node: usize, original: &Path) {
+    let directory = ScratchDir::new();
+    world.submit(node, Command::AcceptFile { number: None, path: Some(directory.to_path_buf()) });
+    world.wait(
+        node,
+        |event| matches!(event, SessionEvent::File { file, .. } if file.state == FileState::Complete),
+    );
+    assert!(is_same(&directory.join(original.file_name().unwrap()), original));
+}
+
+fn give_cache(world: &mut SessionWorld, node: usize, directory: &ScratchDir, limit: u64) {
+    let (now, contents): (_, CacheContents) =
+        (world.now, open_cache(directory.to_path_buf(), limit).unwrap());
+    world.nodes[node].session.set_file_cache(now, contents);
+}
+
+#[test]
+fn a_member_who_stays_on_keeps_a_photo_for_the_others_and_for_itself() {
+    let (mut world, files, cache) = (camp(), ScratchDir::new(), ScratchDir::new());
+    give_cache(&mut world, CID, &cache, 1 << 20);
+    stop(&mut world, BOB);
+    let photo = files.write("photo.jpg", 300_000);
+    offer(&mut world, ANN, &photo);
+    stop(&mut world, ANN);
+    assert!(!has_notice(&world, ANN, "only_here"));
+    assert_eq!(world.nodes[CID].restored().files[0].state, FileState::Offered);
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    give_cache(&mut world, cid, &cache, 1 << 20);
+    let bob = come_back(&mut world, BOB, None);
+    download(&mut world, bob, &photo);
+    stop(&mut world, bob);
+    download(&mut world, cid, &photo);
+}
+
+#[test]
+fn the_cache_has_the_latest_small_files_that_fit_and_are_not_withdrawn() {
+    let (mut world, files, cache) = (camp(), ScratchDir::new(), ScratchDir::new());
+    give_cache(&mut world, CID, &cache, 9_000_000);
+    for bytes in [5_000_000, 8_000_001, 1_000, 4_000_000] {
+        offer(&mut world, ANN, &files.write(&bytes.to_string(), bytes));
+    }
+    assert_eq!(cache.sizes(), [1_000, 4_000_000].into());
+    let response = Response::Amend(Change::Unsend);
+    world.submit(ANN, Command::People(PeopleCommand::Respond { chat: None, message: None, response }));
+    world.pass(5 * SECOND);
+    assert_eq!(cache.sizes(), [1_000, 5_000_000].into());
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    give_cache(&mut world, cid, &cache, 0);
+    world.pass(SECOND);
+    assert_eq!(cache.count(), 0);
+}
+
+#[test]
+fn a_download_without_a_source_says_for_whom_it_waits() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    offer(&mut world, ANN, &files.write("photo.jpg", 300_000));
+    stop(&mut world, ANN);
+    assert!(has_notice(&world, ANN, "only_here"));
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    world.pass(20 * SECOND);
+    let waits = |event: &&SessionEvent| matches!(event, SessionEvent::File { file, .. } if file.waits_for() == "ann".parse().ok());
+    assert_eq!(world.nodes[BOB].events.iter().filter(waits).count(), 1);
+    come_back(&mut world, ANN, None);
+    assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Complete);
+}
+
+#[test]
+fn a_group_that_becomes_secret_invites_its_absent_members() {
+    let mut world = camp();
+    for node in [ANN, BOB, CID] {
+        world.join(node, "!j open");
+    }
+    world.pass(5 * SECOND);
+    stop(&mut world, BOB);
+    manage(&mut world, ANN, Management::Secure(Vec::new()));
+    stop(&mut world, ANN);
+    let bob = come_back(&mut world, BOB, None);
+    assert!(private_texts(&world, bob)[0].starts_with("#open continues with a new key"));
+}
+
+#[test]
+fn a_clock_that_is_far_ahead_is_reported_once_and_keeps_the_order_equal() {
+    let mut world = camp();
+    let now = world.now;
+    world.nodes[BOB].session.set_epoch(now, EPOCH + 400 * 24 * 3_600 * 1_000_000);
+    world.pass(SECOND);
+    for (node, text) in [(BOB, "one"), (ANN, "two"), (BOB, "three"), (CID, "four")] {
+        write(&mut world, node, [text]);
+    }
+    assert_eq!(noticed(&world, ANN, "clock_ahead"), ["bob"]);
+    for node in [ANN, BOB, CID] {
+        assert_eq!(stored(&mut world, node, "#camp"), ["one", "two", "three", "four"]);
+    }
+}

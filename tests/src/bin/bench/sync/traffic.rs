@@ -1,0 +1,103 @@
+//! Counts the bytes of all datagrams while two sessions meet, once with sync and once without.
+
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::Duration;
+
+use decury::base::time::Instant;
+use decury::base::version::Capabilities;
+use decury::endpoint::Protection;
+use decury::identity::NodeKeys;
+use decury::machine::Machine as _;
+use decury::wire::{BATCHES, CARDS, LONG_HISTORY, RECEIPTS};
+use decury_node::model::SessionEvent;
+use decury_node::session::{Session, SessionConfig};
+use decury_node::store::Database;
+
+use super::{Outcome, stores};
+
+const WITHOUT_SYNC: Capabilities =
+    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS);
+/// The length of a meeting, and the time that a datagram takes.
+const MEETING: Duration = Duration::from_secs(10);
+const DELAY: Duration = Duration::from_millis(1);
+const EPOCH: u64 = 1_800_000_000_000_000;
+
+fn address(node: usize) -> SocketAddr {
+    SocketAddr::from(([10, 0, 0, 1 + node as u8], 7467))
+}
+
+fn start(node: usize, path: &Path) -> Outcome<(Session, Database)> {
+    let text = ["ann", "bob"][node];
+    let (name, user) = (text.parse()?, stores::user(text));
+    let (database, restored) = Database::open(path, name, u64::MAX, &user)?;
+    let config = SessionConfig {
+        name,
+        protection: Protection::Sealed(Box::new(NodeKeys::new(&user, name, [node as u8; 32]))),
+        is_guest: false,
+        tracker_key: None,
+        tracker_token: None,
+        addresses: [address(node)].into_iter().collect(),
+        trackers: Vec::new(),
+        tracker_choice: Default::default(),
+        port: address(node).port(),
+        peers: vec![address(1 - node).into()],
+        discover: false,
+        lists_nearby: false,
+        suspect_after: Duration::from_secs(2),
+        limits: Default::default(),
+        seed: node as u64,
+        faults: Vec::new(),
+        input_can_wait: true,
+    };
+    let mut session = Session::new(config, restored, Instant::ZERO);
+    session.set_epoch(Instant::ZERO, EPOCH);
+    Ok((session, database))
+}
+
+/// Returns the bytes that sync adds to a meeting, in which it must bring so many messages.
+pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
+    // The first meeting leaves addresses and keys in the stores.
+    meet(stores, false)?;
+    let (without, _) = meet(stores, false)?;
+    let (with, fetched) = meet(stores, true)?;
+    if fetched != lacking {
+        return Err(format!("sync has brought {fetched} messages instead of {lacking}").into());
+    }
+    Ok(with.saturating_sub(without))
+}
+
+/// Returns the bytes of all datagrams, and the number of messages that sync has brought.
+fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
+    let mut nodes = [start(0, stores[0])?, start(1, stores[1])?];
+    for (session, _) in nodes.iter_mut().filter(|_| !syncs) {
+        session.limit_capabilities(WITHOUT_SYNC);
+    }
+    let (mut now, mut bytes, mut fetched) = (Instant::ZERO, 0, 0);
+    let mut under_way = VecDeque::<(usize, Vec<u8>)>::new();
+    while now < Instant::ZERO + MEETING {
+        now += DELAY;
+        for (from, mut datagram) in std::mem::take(&mut under_way) {
+            nodes[1 - from].0.handle_datagram(now, address(from), &mut datagram);
+        }
+        for (node, (session, database)) in nodes.iter_mut().enumerate() {
+            session.handle_timeout(now);
+            while let Some(event) = session.poll_event(now) {
+                fetched += u64::from(matches!(event, SessionEvent::Backfill { .. }));
+            }
+            while let Some(task) = session.poll_task() {
+                for reply in database.run(&[(EPOCH + now.as_micros(), task)])? {
+                    session.handle_store_reply(now, reply);
+                }
+            }
+            while let Some(transmit) = session.poll_transmit(now) {
+                for datagram in transmit.datagrams() {
+                    bytes += datagram.len();
+                    under_way.push_back((node, datagram.to_vec()));
+                }
+            }
+        }
+    }
+    Ok((bytes, fetched))
+}

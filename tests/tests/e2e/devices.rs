@@ -1,0 +1,82 @@
+//! `!device`, with real programs.
+
+use crate::age::quit;
+use crate::harness::{RunningNode, TestWorld};
+use crate::people::ask;
+
+fn code(node: &mut RunningNode) -> String {
+    ask(node, "!device")["code"].as_str().unwrap().to_owned()
+}
+
+/// Returns the line that a new computer tells its user to type.
+fn confirmation(node: &RunningNode) -> String {
+    node.says("type: ").split_once("type: ").unwrap().1.to_owned()
+}
+
+fn assert_refused(mut node: RunningNode, code: i32, words: &str) {
+    let ended = node.ended();
+    assert!(
+        ended.code == Some(code) && ended.said.errors.last().unwrap().contains(words),
+        "{:?}",
+        ended.said.errors
+    );
+}
+
+#[test]
+fn a_code_moves_a_person_and_both_computers_talk() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let at_tracker = ["--tracker", &tracker.address];
+    let mut desk = world.decury("desk", &[&at_tracker[..], &["--name", "ann"]].concat());
+    ask(&mut desk, "!j camp --secret");
+    let invitation = ask(&mut desk, "!invite")["text"].as_str().unwrap().to_owned();
+    let mut bob = world.decury("bob", &[&at_tracker[..], &["--name", "bob", &invitation]].concat());
+    desk.sees("camp", &["ann", "bob"]);
+    bob.types("!p ann psst");
+    desk.event("the private message", |event| event["text"] == "psst");
+
+    let code = code(&mut desk);
+    assert_eq!(ask(&mut desk, &code)["code"], "looks_like_invitation");
+    let mut laptop = world.decury("laptop", &[&at_tracker[..], &[&code]].concat());
+    assert_eq!(ask(&mut desk, &confirmation(&laptop))["kind"], "device_paired");
+    let key = |node: &RunningNode| node.event("ready", |event| event["event"] == "ready")["key"].clone();
+    assert_eq!(key(&laptop), key(&desk));
+    laptop.event("the private message", |event| event["event"] == "backfill" && event["text"] == "psst");
+    laptop.notice("following");
+    laptop.types("from the laptop");
+    assert_eq!(bob.event("the line", |event| event["text"] == "from the laptop")["from"], "ann");
+    bob.types("to both");
+    laptop.event("the answer", |event| event["text"] == "to both");
+    assert_refused(world.decury("third", &[&code]), 1, "the code is used");
+
+    quit(desk);
+    laptop.sees("camp", &["ann", "bob"]);
+    for node in [&laptop, &bob] {
+        let is_trouble = |event: &&serde_json::Value| {
+            event["event"] == "error"
+                || ["key_changed", "merge_refused"].iter().any(|kind| event["kind"] == *kind)
+        };
+        assert_eq!(node.until("its events", |said| Some(said.lines.iter().find(is_trouble).cloned())), None);
+    }
+}
+
+#[test]
+fn a_code_alone_gives_no_key() {
+    let world = TestWorld::new();
+    let mut desk = world.decury("desk", &["--name", "ann"]);
+    assert_eq!(ask(&mut desk, "!device 123456")["code"], "bad_command");
+    let code = code(&mut desk);
+    assert_refused(world.decury("other", &["--name", "bob", &code]), 2, "without --name");
+    let thief = world.decury("thief", &[&code]);
+    let other_digits =
+        if confirmation(&thief) == "!device 000 000" { "!device 000001" } else { "!device 000000" };
+    assert_refused(world.decury("laptop", &[&code]), 1, "the code is used");
+    assert_eq!(ask(&mut desk, other_digits)["code"], "key_mismatch");
+    ask(&mut desk, "!device off");
+    assert_refused(thief, 1, "withdrawn");
+    assert!(!world.data("thief").join("node.db").exists());
+    assert_eq!(
+        ask(&mut world.start_in(":memory:", "eve", &["--ui", "json", "--no-tracker"]), "!device")["code"],
+        "not_allowed"
+    );
+}
