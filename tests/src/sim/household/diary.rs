@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use decury::base::id::{MessageId, ViewId};
+use decury::base::id::{MessageId, UserName, ViewId};
 use decury_node::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
 
 use super::{Setup, Verdict};
@@ -50,7 +50,8 @@ pub(super) struct User {
     withdrawn: BTreeSet<(Chat, MessageId)>,
     pub(super) removed: BTreeSet<HostId>,
     placed: Option<MessageId>,
-    /// Whether a member has taken a private message of this run.
+    /// The receiver of this run's last private message, and whether a member has taken that.
+    written_to: Option<UserName>,
     pub(super) is_carried: bool,
     /// The latest messages that this run has delivered in a view.
     read: Vec<MessageId>,
@@ -95,6 +96,7 @@ impl Diary {
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
+        user.written_to = None;
         user.is_carried = false;
         user.shown.clear();
         user.withdrawn.clear();
@@ -113,7 +115,10 @@ impl Diary {
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
                 user.removed.extend(host_of(*removed));
             }
-            SessionEvent::Notice { notice: Notice::Carried { .. }, .. } => user.is_carried = true,
+            SessionEvent::PrivateSent { to, .. } => user.written_to = Some(*to),
+            SessionEvent::Notice { notice: Notice::Carried { user: to, .. }, .. } => {
+                user.is_carried |= user.written_to == Some(*to);
+            }
             SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => self.count("reported gaps"),
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
