@@ -19,6 +19,11 @@ impl Mesh {
         }
     }
 
+    /// Whether a peer has announced its end.
+    pub(crate) fn has_ended(&self, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.has_ended)
+    }
+
     /// Whether this is an unwanted peer that has announced its end or is overdue.
     pub fn has_departed(&self, now: Instant, node: Incarnation) -> bool {
         self.peers.get(&node).is_some_and(|peer| peer.has_departed(now))

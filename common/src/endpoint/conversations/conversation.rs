@@ -48,6 +48,8 @@ pub(super) struct Conversation {
     live: ActiveView,
     /// Whether the listener has acknowledged anything, and thus knows of the conversation.
     is_acknowledged: bool,
+    /// Whether a frame has come since the last heartbeat.
+    has_heard: bool,
     open_at: Instant,
     outbox: Outbox,
     /// Count and last fragment of each message that was sent and is not confirmed.
@@ -99,6 +101,7 @@ impl Conversation {
             me,
             live,
             is_acknowledged: false,
+            has_heard: false,
             open_at: now,
             outbox: Outbox::default(),
             unconfirmed: VecDeque::new(),
@@ -167,6 +170,7 @@ impl Conversation {
             Frame::Refuse(refuse) if refuse.reason == Refusal::NotHere => self.close(),
             Frame::Data(_) | Frame::PacketNumber(_) | Frame::Acks(_) | Frame::RepairRequest(_) => {
                 self.live.handle_frame(now, received);
+                self.has_heard = true;
                 self.is_acknowledged |= matches!(received.frame, Frame::Acks(_));
                 if matches!(received.frame, Frame::Data(_)) {
                     self.used_at = now;
@@ -273,8 +277,13 @@ impl Conversation {
     }
 
     /// Prepares the acknowledgements that go out with a heartbeat to the other member.
+    ///
+    /// The speaker sends them until all is confirmed, and the listener answers. So an idle conversation is silent.
     pub(super) fn heartbeat(&mut self, rtt: Option<Rtt>) {
-        self.live.heartbeat(1 - self.me, rtt);
+        let has_heard = std::mem::take(&mut self.has_heard);
+        if self.has_unconfirmed() || (has_heard && !self.is_speaker()) {
+            self.live.heartbeat(1 - self.me, rtt);
+        }
     }
 
     /// Writes what is due. Returns true if more is due than fitted.

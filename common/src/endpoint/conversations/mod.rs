@@ -320,7 +320,8 @@ impl Conversations {
     /// Returns a node of this user that is in a conversation and in reach.
     pub(super) fn find(&self, mesh: &Mesh, names: &UserNames, name: UserName) -> Option<Correspondent> {
         let mut peers = self.of.values().filter(|c| !c.is_over()).map(Conversation::peer);
-        let peer = peers.find(|peer| names.of_member(peer) == name && !mesh.suspects(peer.id.incarnation))?;
+        let is_there = |node| !mesh.suspects(node) && !mesh.has_ended(node);
+        let peer = peers.find(|peer| names.of_member(peer) == name && is_there(peer.id.incarnation))?;
         let (incarnation, addresses) = (peer.id.incarnation, peer.addresses.clone());
         Some(Correspondent { name, incarnation, addresses })
     }
