@@ -38,7 +38,7 @@ pub(crate) mod sample;
 mod sanitise;
 mod short_text;
 mod store_task;
-mod subscription;
+pub(crate) mod subscription;
 pub mod sync;
 mod text;
 pub mod times;

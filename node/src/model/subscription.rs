@@ -5,6 +5,9 @@ use std::fmt;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
+/// Users in one group whose subscriptions are remembered.
+pub(crate) const SUBSCRIPTIONS_MAX: usize = 32;
+
 /// A secret between a user and the members of a group.
 ///
 /// Letters with the group's messages show it. So no one else can put words into the group's mouth.

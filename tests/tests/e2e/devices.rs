@@ -61,6 +61,18 @@ fn a_code_moves_a_person_and_both_computers_talk() {
 }
 
 #[test]
+fn a_second_attempt_works_at_once_and_leaves_no_user_behind() {
+    let world = TestWorld::new();
+    let mut desk = world.decury("desk", &["--name", "ann"]);
+    let first = world.decury("laptop", &[&code(&mut desk)]);
+    confirmation(&first);
+    drop(first);
+    let laptop = world.decury("laptop", &[&code(&mut desk)]);
+    assert_eq!(ask(&mut desk, &confirmation(&laptop))["kind"], "device_paired");
+    assert_eq!(ask(&mut desk, "!u")["users"].as_array().unwrap().len(), 1);
+}
+
+#[test]
 fn a_code_alone_gives_no_key() {
     let world = TestWorld::new();
     let mut desk = world.decury("desk", &["--name", "ann"]);

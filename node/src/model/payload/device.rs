@@ -13,6 +13,7 @@ use super::{decode_kind, encode_kind};
 use crate::model::PairingSecret;
 use crate::model::choice::DatedChoice;
 use crate::model::rows::MessageRange;
+use crate::model::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 
 /// The kind of a private message between a user's computers.
 const DEVICE: u8 = 6;
@@ -20,12 +21,14 @@ const DEVICE: u8 = 6;
 pub(crate) const CHOICES_MAX: usize = 128;
 const TRACKERS_MAX: usize = 8;
 
-/// A note. Only the first three come from or go to a node that lacks the user's key.
+/// A note. Only the first four come from or go to a node that lacks the user's key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeviceNote {
     /// A new computer has the secret of a code, and shows this number to its user.
     Pair(PairingSecret, u32),
-    /// The user has typed that number.
+    /// The code is right, and the user is asked for that number.
+    Asked,
+    /// The user has typed it.
     Welcome(Box<Welcome>),
     /// The code is used, too old or withdrawn.
     Refused,
@@ -35,6 +38,8 @@ pub enum DeviceNote {
     Choices(List<DatedChoice, CHOICES_MAX>),
     /// This member of a group has these messages, which were written on the receiver.
     Delivered(GroupId, UserName, MessageRange),
+    /// All other users who want a group's messages in their mailboxes, with their login names.
+    Subscribers(GroupId, List<(UserName, Subscription), SUBSCRIPTIONS_MAX>),
 }
 
 /// What a new computer needs for its first start.

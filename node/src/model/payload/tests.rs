@@ -86,6 +86,7 @@ fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
         Welcome { secret: [99; 32], trackers: ["x:1".to_owned()].into_iter().collect(), token: None };
     let notes = [
         DeviceNote::Pair(PairingSecret([99; 16]), 123_456),
+        DeviceNote::Asked,
         DeviceNote::Welcome(Box::new(welcome)),
         DeviceNote::Status(Status { started: 1, groups }),
         DeviceNote::Choices(choices.into_iter().map(|choice| DatedChoice { at: 1, choice }).collect()),

@@ -1,8 +1,8 @@
 //! The user's other computers in reach, and the groups that they are in (`docs/devices.md`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupId, GroupName, Incarnation};
+use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::wire::SYNC;
@@ -13,6 +13,7 @@ use crate::model::payload::private_codec;
 use crate::model::payload::sync::News;
 use crate::model::rows::Receipt;
 use crate::model::{Chat, JournalRecord};
+use crate::session::devices::is_key_request;
 
 /// The other nodes of this user.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +60,13 @@ impl Core {
             && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
     }
 
+    /// Returns the users in reach, without the computers that only ask for a key.
+    pub(crate) fn users_in_reach(&self) -> BTreeSet<UserName> {
+        let mut users = self.endpoint.users_in_reach();
+        users.retain(|user| !is_key_request(*user));
+        users
+    }
+
     /// Returns the nodes in reach that have this key and sync.
     pub(crate) fn capable_nodes(&self, key: UserKey) -> Vec<Correspondent> {
         let mut nodes = self.endpoint.nodes_of(key);
@@ -70,6 +78,12 @@ impl Core {
     pub(crate) fn company_elsewhere(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
         let id = self.rosters.id(group);
         self.devices.nodes.values().filter_map(move |own| own.company(id?)).flatten().copied()
+    }
+
+    /// Returns their names.
+    pub(crate) fn names_elsewhere(&self, group: GroupName) -> BTreeSet<UserName> {
+        let name = |key| Some(self.name_of(self.rosters.get(group, key)?.name, key));
+        self.company_elsewhere(group).filter_map(name).collect()
     }
 
     /// Returns the computer that has started first among those in a group, unless it is this one.

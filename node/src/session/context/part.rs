@@ -101,6 +101,8 @@ pub(crate) enum Effect {
     Adopt(Box<Choice>),
     /// A member has messages that were written on another computer of the user.
     DeliveredForDevice(GroupName, UserName, MessageRange),
+    /// The user's other computers may not know who has subscribed to a group.
+    ShareSubscribers,
     /// Another computer of the user must get this node's place in a group's view.
     StepAside(GroupName),
 }

@@ -76,7 +76,7 @@ impl Core {
 
     /// Returns another user in reach who has chosen the name of this one.
     pub(crate) fn other_with_name(&self, user: UserName) -> Option<UserName> {
-        let mut present = self.endpoint.users_in_reach().into_iter();
+        let mut present = self.users_in_reach().into_iter();
         present.find(|other| other.is_marked() && !user.is_marked() && other.unmarked() == user)
     }
 

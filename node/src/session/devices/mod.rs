@@ -8,7 +8,7 @@ mod request;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
+use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 
@@ -18,7 +18,9 @@ use crate::model::rows::{MessageRange, Receipt};
 use crate::model::{Chat, DeviceNotice, Notice};
 use crate::session::context::{Core, Effect, OwnNode};
 use crate::session::groups::Groups;
+use crate::session::keeper::Keeper;
 pub(crate) use pairing::Pairing;
+pub(crate) use request::is_key_request;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 
 /// The number of other computers at one time.
@@ -127,9 +129,7 @@ impl Devices {
             core.endpoint.set_hesitant(group, company.as_ref().is_some_and(Vec::is_empty));
             let Some(company) = company else { continue };
             if company.is_empty() {
-                let name = |key| Some(core.name_of(core.rosters.get(group, key)?.name, key));
-                let users =
-                    Vec::from_iter(BTreeSet::from_iter(core.company_elsewhere(group).filter_map(name)));
+                let users = Vec::from_iter(core.names_elsewhere(group));
                 if reported.remove(&group).unwrap_or_default() != users {
                     core.notice(None, Notice::Device(DeviceNotice::Following(group, users.clone())));
                 }
@@ -165,6 +165,24 @@ impl Devices {
         }
     }
 
+    /// Tells those that follow this one who wants messages in a mailbox. Only members of a view learn that otherwise.
+    pub(crate) fn share_subscribers(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        keeper: &Keeper,
+        now: Instant,
+    ) {
+        for group in groups.joined() {
+            if let Some(id) = groups.id(group).filter(|id| core.devices.are_in(*id))
+                && core.leader(group).is_none()
+            {
+                let subscribers = keeper.subscribers(core, group).map(|(user, it)| (user.unmarked(), it));
+                self.share(core, groups, now, &DeviceNote::Subscribers(id, subscribers.collect()));
+            }
+        }
+    }
+
     fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant, note: &DeviceNote) {
         for link in self.links.values_mut() {
             link.unsent.push_back(note.clone());
@@ -180,6 +198,7 @@ impl Devices {
         &mut self,
         core: &mut Core,
         groups: &Groups,
+        keeper: &mut Keeper,
         now: Instant,
         node: Incarnation,
         note: DeviceNote,
@@ -195,14 +214,27 @@ impl Devices {
                 }
                 core.timeline.handle_command();
                 core.push(Effect::ShareFacts);
+                core.push(Effect::ShareSubscribers);
             }
             DeviceNote::Choices(choices) => {
                 for dated in choices {
                     core.merge_choice(dated);
                 }
             }
-            DeviceNote::Delivered(id, user, range) => record_delivery(core, groups, id, user, range),
-            DeviceNote::Pair(..) | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+            DeviceNote::Delivered(id, user, range) => {
+                let is_own = range.sender.incarnation == core.endpoint.incarnation();
+                if let Some(group) = groups.with_id(id).filter(|_| is_own) {
+                    core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
+                    keeper.settle(core, group, user, range);
+                }
+            }
+            DeviceNote::Subscribers(id, subscribers) => {
+                let leads = |group: &GroupName| core.leader(*group).is_some_and(|it| it.incarnation == node);
+                if let Some(group) = groups.with_id(id).filter(leads) {
+                    keeper.adopt_subscribers(core, now, group, &subscribers);
+                }
+            }
+            DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
         }
     }
 
@@ -210,13 +242,5 @@ impl Devices {
     pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core) {
         self.links.clear();
         core.push(Effect::ShareFacts);
-    }
-}
-
-fn record_delivery(core: &mut Core, groups: &Groups, id: GroupId, user: UserName, range: MessageRange) {
-    if let Some(group) =
-        groups.with_id(id).filter(|_| range.sender.incarnation == core.endpoint.incarnation())
-    {
-        core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
     }
 }

@@ -112,6 +112,7 @@ impl Pairing {
             Some(code) => {
                 let address = core.endpoint.peer_addresses().get(&node.name).map(|address| address.ip());
                 core.notice(None, Notice::Device(DeviceNotice::Asking(address)));
+                _ = core.endpoint.send_private(now, &node, DeviceNote::Asked.encode());
                 code.asker = Some((node, number));
             }
             None => _ = core.endpoint.send_private(now, &node, DeviceNote::Refused.encode()),

@@ -17,6 +17,14 @@ use crate::model::payload::device::{DeviceNote, Welcome};
 /// The time in which the other computer must answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 
+/// Begins the name of a node that only asks for a key.
+const NAME_PREFIX: &str = "new-computer-";
+
+/// Whether this is the name of such a node, and so of no person.
+pub(crate) fn is_key_request(name: UserName) -> bool {
+    name.as_str().starts_with(NAME_PREFIX)
+}
+
 /// A request for the user's key.
 #[derive(Debug)]
 pub struct KeyRequest {
@@ -61,8 +69,9 @@ impl KeyRequest {
     /// Begins a request from a socket with these addresses. `random` must be new and secret.
     pub fn new(code: DeviceCode, addresses: Addresses, random: [u8; 32], now: Instant) -> KeyRequest {
         let mut rng = SecretRng::from_seed(random);
-        // Under the user's own name, the other key would alarm the members.
-        let name = UserName::unmarked_from("new-computer").unwrap_or(code.name);
+        // Under the user's own name, the other key would alarm the members. Two attempts must not pass for one user either.
+        let name = format!("{NAME_PREFIX}{:08x}", u32::from_le_bytes(rng.bytes()));
+        let name = UserName::unmarked_from(&name).unwrap_or(code.name);
         let mut endpoint = Endpoint::new(Config { addresses, ..Config::new(name, rng.bytes()) }, now);
         let number = u32::from_le_bytes(rng.bytes()) % 1_000_000;
         let addresses = code.addresses.iter().copied().collect();
@@ -87,20 +96,16 @@ impl KeyRequest {
     pub fn poll(&mut self, now: Instant) -> Option<KeyRequestStep> {
         use KeyRequestFailure::{Refused, Silent, Unconfirmed};
         while let Some(event) = self.endpoint.poll_event() {
-            match event {
-                Event::Confirmed { .. } => {
+            let Event::Private { id, payload, .. } = event else { continue };
+            self.endpoint.accept_private(now, id);
+            match DeviceNote::decode(&payload).filter(|_| id.sender.incarnation == self.code.node) {
+                Some(DeviceNote::Asked) => {
                     self.has_arrived = true;
                     self.until = now + VALID_FOR;
                     return Some(KeyRequestStep::Confirm(self.number));
                 }
-                Event::Private { id, payload, .. } => {
-                    self.endpoint.accept_private(now, id);
-                    match DeviceNote::decode(&payload).filter(|_| id.sender.incarnation == self.code.node) {
-                        Some(DeviceNote::Welcome(welcome)) => return Some(KeyRequestStep::Granted(welcome)),
-                        Some(DeviceNote::Refused) => return Some(KeyRequestStep::Failed(Refused)),
-                        _ => {}
-                    }
-                }
+                Some(DeviceNote::Welcome(welcome)) => return Some(KeyRequestStep::Granted(welcome)),
+                Some(DeviceNote::Refused) => return Some(KeyRequestStep::Failed(Refused)),
                 _ => {}
             }
         }

@@ -64,7 +64,7 @@ impl Facts {
             };
             let mut users: BTreeSet<UserName> = view.iter().flat_map(ViewInfo::names).collect();
             if has_new_key {
-                users.extend(core.endpoint.users_in_reach());
+                users.extend(core.users_in_reach());
             }
             known.read_cards(core, group, &users);
             let entitled = if has_new_key { known.entitled() } else { BTreeSet::new() };

@@ -50,6 +50,8 @@ struct KnownGroup {
     shown_visitors: BTreeSet<Incarnation>,
     /// Whether the user knows that the charter lacks removals.
     has_overflowed: bool,
+    /// Whether the user knows of being removed. Several members may bring that news.
+    is_expelled: bool,
     /// The users without the key about whom the user has been asked.
     asked_about: BTreeSet<UserKey>,
 }

@@ -200,7 +200,9 @@ impl Facts {
         );
         self.post(core, outbox, now);
         for (key, name) in addressed {
-            if !core.people.get(key).is_some_and(|person| person.has_card) {
+            // Of a member whom this computer has never met, the roster says whether the program syncs.
+            let syncs = core.rosters.get(group, key).is_some_and(|entry| !entry.has_left);
+            if !core.people.get(key).map_or(syncs, |person| person.has_card) {
                 core.note_key(name, key);
                 invite(core, request, core.name_of(name, key));
             }
@@ -261,12 +263,13 @@ impl Facts {
     }
 
     /// Handles that the user with this key claims to have removed this one from the group with this id.
-    pub(crate) fn handle_removed(&self, core: &mut Core, by: UserKey, id: GroupId) {
-        for (&group, known) in &self.groups {
+    pub(crate) fn handle_removed(&mut self, core: &mut Core, by: UserKey, id: GroupId) {
+        for (&group, known) in &mut self.groups {
             let is_entitled = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
             if core.secrets.present_id(group) == Some(id)
                 && core.journal.returns_to(group)
                 && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
+                && !std::mem::replace(&mut known.is_expelled, true)
             {
                 report(core, None, PeopleNotice::Expelled(group, core.config.name));
                 core.push(Effect::Expelled(group));

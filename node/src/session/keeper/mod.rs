@@ -23,10 +23,12 @@ use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::payload::{group_codec, private_codec};
+use crate::model::rows::MessageRange;
+use crate::model::subscription::SUBSCRIPTIONS_MAX;
 use crate::model::{
     AccountNotice, ErrorCode, JournalRecord, Notice, Restored, SessionEvent, Subscription, Ticket,
 };
-use crate::session::context::{Answer, Asker, Core, Label, Part};
+use crate::session::context::{Answer, Asker, Core, Effect, Label, Part};
 use crate::session::mail::Outbox;
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
@@ -34,8 +36,6 @@ use kept_group::KeptGroup;
 use latest::LatestMessages;
 use report::KeeperReport;
 
-/// Users in one group whose subscriptions are remembered.
-pub(super) const SUBSCRIPTIONS_MAX: usize = 32;
 /// Time for all members to be in a new view.
 const REPORT_AFTER: Duration = Duration::from_millis(500);
 /// Time for others to report which messages the user has of those that this member gets as history.
@@ -90,6 +90,44 @@ impl Keeper {
     /// Returns the groups whose messages this node's user wants while away.
     pub(crate) fn subscribed(&self, core: &Core) -> Vec<GroupName> {
         self.groups.keys().copied().filter(|group| self.is_subscribed(core, *group)).collect()
+    }
+
+    /// Returns the subscriptions of the other users in a group.
+    pub(crate) fn subscribers(
+        &self,
+        core: &Core,
+        group: GroupName,
+    ) -> impl Iterator<Item = (UserName, Subscription)> {
+        let all = self.groups.get(&group).into_iter().flat_map(|kept| &kept.subscriptions);
+        all.map(|(user, subscription)| (*user, *subscription)).filter(|(user, _)| *user != core.config.name)
+    }
+
+    /// Replaces them with those that another computer of the user knows.
+    pub(crate) fn adopt_subscribers(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        theirs: &[(UserName, Subscription)],
+    ) {
+        let mut changes: BTreeMap<_, _> =
+            self.subscribers(core, group).map(|(user, _)| (user, None)).collect();
+        for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
+            changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));
+        }
+        for (user, subscription) in changes {
+            self.note_subscription(core, now, group, user, subscription);
+        }
+    }
+
+    /// Notes that a user outside this node's view has got these messages.
+    pub(crate) fn settle(&mut self, core: &mut Core, group: GroupName, user: UserName, range: MessageRange) {
+        if let Some(kept) = self.groups.get_mut(&group)
+            && let Some(absent) = kept.absent.get_mut(&user)
+        {
+            absent.settle(&[range]);
+            kept.save_backlogs(core, group);
+        }
     }
 
     /// Returns how far a message has come for each member who is away.
@@ -198,6 +236,7 @@ impl Keeper {
             return;
         }
         core.append(JournalRecord::Subscription { group, user, subscription });
+        core.push(Effect::ShareSubscribers);
         if user == core.config.name
             && core.journal.returns_to(group)
             && former.is_some() != subscription.is_some()

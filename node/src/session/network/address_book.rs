@@ -14,6 +14,7 @@ use decury::machine::Wakeup;
 use crate::model::journal_record::{KNOWN_PEERS_MAX, PeerAddress};
 use crate::model::{JournalRecord, Restored};
 use crate::session::context::{Core, Part};
+use crate::session::devices::is_key_request;
 
 /// Period in which at most [`KNOWN_PEERS_MAX`] records are written.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -44,7 +45,8 @@ impl AddressBook {
 
     /// Stores peers that have come into touch or have a new address.
     pub(crate) fn update(&mut self, core: &mut Core, now: Instant) {
-        let met = core.endpoint.peer_addresses();
+        let mut met = core.endpoint.peer_addresses();
+        met.retain(|user, _| !is_key_request(*user));
         if self.next <= now {
             (self.next, self.left) = (now + PERIOD, KNOWN_PEERS_MAX);
         }

@@ -85,8 +85,7 @@ impl Part for Nearby {
         if self.list_at.take_if(|at| *at <= now).is_none() || core.phase.is_over() {
             return;
         }
-        let users =
-            core.endpoint.users_in_reach().into_iter().filter(|user| *user != core.config.name).collect();
+        let users = core.users_in_reach().into_iter().filter(|user| *user != core.config.name).collect();
         // Here the name of an own secret group means that one.
         let groups =
             core.endpoint.known_groups().into_iter().filter(|group| !core.secrets.contains(group.name));

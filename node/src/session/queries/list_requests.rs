@@ -144,8 +144,20 @@ pub(crate) fn own_members(
         host: host_of(name),
     };
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
-    let names: BTreeSet<UserName> = members.iter().map(|member| member.name).collect();
-    members.extend(absent.filter(|absent| !names.contains(&absent.name)));
+    let reached = Reached::Via(core.config.name);
+    let through_device = |name| MemberSummary {
+        name,
+        reached,
+        rtt: None,
+        obstacle: None,
+        is_verified: users.is_verified(name),
+        host: None,
+    };
+    for other in core.names_elsewhere(group).into_iter().map(through_device).chain(absent) {
+        if members.iter().all(|member| member.name != other.name) {
+            members.push(other);
+        }
+    }
     members
 }
 
@@ -176,7 +188,7 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
     let summary = |name, is_online, seen_us| UserSummary { name, is_online, seen_us };
     let seen = core.seen().keys().map(|&name| summary(name, false, None));
     let found_users = found.iter().map(|user| summary(user.name, user.seen_us.is_none(), user.seen_us));
-    let mut in_reach = core.endpoint.users_in_reach();
+    let mut in_reach = core.users_in_reach();
     in_reach.insert(core.config.name);
     let in_reach = in_reach.into_iter().map(|name| summary(name, true, None));
     let all: BTreeMap<UserName, UserSummary> =

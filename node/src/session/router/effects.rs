@@ -102,6 +102,7 @@ impl Session {
             Effect::DeliveredForDevice(group, user, range) => {
                 self.devices.share_receipt(core, &self.groups, now, (group, user, range));
             }
+            Effect::ShareSubscribers => self.devices.share_subscribers(core, &self.groups, &self.keeper, now),
             Effect::StepAside(group) => self.groups.step_aside(core, now, group),
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
             Effect::Rekeyed(group) => {
@@ -126,7 +127,7 @@ impl Session {
         self.reachability.update(core, now);
         self.address_book.update(core, now);
         self.name_conflicts.update(core, now);
-        let users = core.endpoint.users_in_reach();
+        let users = core.users_in_reach();
         users.iter().for_each(|user| core.note_seen(*user));
         self.private.look_again(core, now, |to, _| users.contains(&to));
     }

@@ -139,7 +139,13 @@ impl Session {
                     self.pairing.handle_request(core, now, node, secret, number)
                 }
                 note if key == core.me && from == core.config.name && core.host.is_none() => {
-                    self.devices.handle_note(core, &self.groups, now, incarnation, note);
+                    // The rosters say since when members are away, and whether they have left.
+                    if let DeviceNote::Status(_) = note {
+                        for group in self.groups.joined().filter(|group| core.leader(*group).is_some()) {
+                            self.sync.pull_again(now, Chat::Group(group), 0);
+                        }
+                    }
+                    self.devices.handle_note(core, &self.groups, &mut self.keeper, now, incarnation, note);
                 }
                 _ => {}
             }

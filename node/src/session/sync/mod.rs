@@ -129,7 +129,14 @@ impl StoreSync {
                 }
             }
             SyncNote::Changed(scope, news) => {
+                let is_first = matches!(scope, Scope::OwnPrivate(..))
+                    && chat_of(core, groups, user, scope)
+                        .is_some_and(|chat| !core.sort_times.has_messages(chat));
                 if let Some(peer) = self.peer_in(core, groups, now, (user, node), scope) {
+                    // The first message of a conversation is as live as the later ones.
+                    if is_first && news.is_live {
+                        peer.pull = Some(Due { at: Some(now), news: News { from: 0, ..news } });
+                    }
                     schedule(&mut peer.pull, if news.is_live { now } else { now + PAUSE }, news);
                 }
             }

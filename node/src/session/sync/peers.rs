@@ -118,7 +118,7 @@ pub(super) fn in_reach(
         }
     }
     let members: BTreeSet<UserKey> = peers.values().map(|peer| peer.key).collect();
-    for user in core.endpoint.users_in_reach() {
+    for user in core.users_in_reach() {
         if let Some(node) = core.endpoint.find(user)
             && let Some(key) = correspondent_key(core, user, node.incarnation)
             && core.is_capable(node.incarnation)

@@ -72,7 +72,11 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     let (mut world, files) = (camp(), ScratchDir::new());
     let laptop = second(&mut world, ANN);
     assert!(has_notice(&world, laptop, "following") && away(&mut world, laptop).is_empty());
+    let SessionEvent::Members { members: here, .. } = world.answer(laptop, "!lm") else { panic!() };
+    assert_eq!(Vec::from_iter(here.iter().map(|member| member.name.as_str())), ["ann", "bob", "cid"]);
     write(&mut world, BOB, ["from bob", "!p ann psst"]);
+    let is_summary = |event: &SessionEvent| matches!(event, SessionEvent::Backfill { is_live: false, .. });
+    assert!(!world.nodes[laptop].events.iter().any(is_summary));
     let SessionEvent::Sent { id, .. } = world.answer(laptop, "from the laptop") else { panic!() };
     write(&mut world, laptop, ["!p bob yes?"]);
     write(&mut world, ANN, ["from the desk"]);
@@ -100,6 +104,50 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     let desk = come_back(&mut world, ANN, None);
     write(&mut world, desk, ["back"]);
     assert_eq!((members(&world, desk), stored(&mut world, BOB, "#camp").pop()), (1, Some("back".into())));
+}
+
+#[test]
+fn a_new_computer_posts_to_the_mailboxes_of_members_whom_it_has_never_met() {
+    let mut world = camp();
+    world.start_tracker();
+    world.trackers = vec![world::tracker_address().into()];
+    for node in [ANN, BOB, CID] {
+        stop(&mut world, node);
+    }
+    let [desk, bob] = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    world.submit(bob, Command::Keep { group: world::group("camp"), is_on: true });
+    world.wait(bob, |event| is_notice(event, "keep_on"));
+    world.pass(SECOND);
+    stop(&mut world, bob);
+    let laptop = second(&mut world, desk);
+    stop(&mut world, desk);
+    world.pass(20 * SECOND);
+    write(&mut world, laptop, ["from the laptop"]);
+    stop(&mut world, laptop);
+    let bob = come_back(&mut world, bob, None);
+    assert_eq!(world.nodes[bob].texts(), ["from the laptop"]);
+}
+
+#[test]
+fn a_following_computer_learns_who_has_left() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    write(&mut world, CID, ["!e"]);
+    stop(&mut world, BOB);
+    world.pass(5 * SECOND);
+    assert_eq!(away(&mut world, laptop), ["bob"]);
+}
+
+#[test]
+fn a_removal_on_a_new_computer_asks_no_one_to_follow_by_hand() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    let laptop = second(&mut world, ANN);
+    remove(&mut world, laptop, "cid");
+    assert!(stored(&mut world, laptop, "@bob").is_empty());
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(world.nodes[cid].events.iter().filter(|event| is_notice(event, "removed")).count(), 1);
 }
 
 #[test]

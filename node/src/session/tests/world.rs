@@ -271,10 +271,12 @@ impl SessionWorld {
 
     pub(super) fn start_tracker(&mut self) {
         let (heartbeat, lease) = (Duration::from_secs(5), Duration::from_secs(15));
-        self.tracker = Some(Server::new(
-            server::ServerConfig { heartbeat, lease, ..Default::default() },
-            StreamProtection::Plain,
-        ));
+        let protection = match self.is_sealed {
+            true => StreamProtection::sealed(decury::identity::KeyPair::from_bytes([7; 32]), [8; 32]),
+            false => StreamProtection::Plain,
+        };
+        self.tracker =
+            Some(Server::new(server::ServerConfig { heartbeat, lease, ..Default::default() }, protection));
     }
 
     /// Returns the runs that were reported to the tracker, the oldest first.

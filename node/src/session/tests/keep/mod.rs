@@ -15,8 +15,8 @@ use super::account::with_accounts;
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
+use crate::model::subscription::SUBSCRIPTIONS_MAX;
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
-use crate::session::keeper::SUBSCRIPTIONS_MAX;
 use crate::session::keeper::report::KeeperReport;
 use crate::store::Database;
 
