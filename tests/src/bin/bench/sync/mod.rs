@@ -3,6 +3,7 @@
 mod stores;
 mod traffic;
 
+use std::cell::Cell;
 use std::error::Error;
 use std::time::Instant;
 
@@ -36,12 +37,14 @@ fn measure_all(programs: &Programs, messages: u64) -> Outcome<()> {
     let mut ann = TalkingNode::start(programs, &tracker, "ann", &scratch)?;
     ann.wait(|event| event["event"] == "joined")?;
     let bob = TalkingNode::start(programs, &tracker, "bob", &scratch)?;
-    bob.wait(has_two_members)?;
-    let (began, mut count, mut typed) = (Instant::now(), 0, MessageLatencies::default());
-    typed.talk(&mut ann, &bob, |event| {
-        count += u64::from(event["from"] == stores::AUTHOR);
-        count == messages
-    })?;
+    // Catching up brings the latest messages before the view is reported.
+    let (began, count, mut typed) = (Instant::now(), Cell::new(0), MessageLatencies::default());
+    let has_all = |event: &Value| {
+        count.set(count.get() + u64::from(event["from"] == stores::AUTHOR));
+        count.get() == messages
+    };
+    bob.wait(|event| has_all(event) | has_two_members(event))?;
+    typed.talk(&mut ann, &bob, has_all)?;
     let seconds = began.elapsed().as_secs_f64();
     let rate = messages as f64 / seconds;
     println!("sync: {seconds:.1} s, {rate:.0} messages a second, {:.2} times live delivery", rate / live);
