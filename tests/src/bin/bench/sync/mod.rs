@@ -21,6 +21,9 @@ pub(crate) fn measure(programs: &Programs, messages: u64) -> Result<(), String> 
 }
 
 fn measure_all(programs: &Programs, messages: u64) -> Outcome<()> {
+    let live = live_rate(programs, messages)?;
+    println!("live delivery: {live:.0} messages a second");
+
     let scratch = BenchDir::new()?;
     let full = stores::create(&scratch.path().join("ann"), "ann", messages, |_| true)?;
     for (what, lacking) in [("equal stores", 0), ("ten missing", 10)] {
@@ -29,8 +32,6 @@ fn measure_all(programs: &Programs, messages: u64) -> Outcome<()> {
         let bytes = traffic::of_sync([&full, &other], lacking)?;
         println!("{what}: {:.1} KiB in both directions together", bytes as f64 / 1024.0);
     }
-    let live = live_rate(programs, messages)?;
-    println!("live delivery: {live:.0} messages a second");
 
     stores::create(&scratch.path().join("bob"), "bob", 0, |_| true)?;
     let tracker = BenchTracker::start(programs)?;
