@@ -205,6 +205,9 @@ impl BulkTransfer {
                 }
                 self.acks.remove(&(to, kind));
             }
+        }
+        // A request for history is ignored until the answer before it is acknowledged, so pieces come last.
+        for kind in BulkKind::ALL {
             if let Some(piece) = self.outgoing.get_mut(&(to, kind))
                 && piece.write(now, kind, timeout, section, packer)
             {

@@ -3,7 +3,6 @@
 mod stores;
 mod traffic;
 
-use std::cell::Cell;
 use std::error::Error;
 use std::time::Instant;
 
@@ -21,31 +20,44 @@ pub(crate) fn measure(programs: &Programs, messages: u64) -> Result<(), String> 
 }
 
 fn measure_all(programs: &Programs, messages: u64) -> Outcome<()> {
+    measure_traffic(messages)?;
     let live = live_rate(programs, messages)?;
-    println!("live delivery: {live:.0} messages a second");
+    println!("live delivery of a burst: {live:.0} messages a second");
+    for (signed, what) in [(stores::RUN, "each run, as in a burst"), (1, "each message, as if typed")] {
+        println!("\nwith a signature for {what}");
+        measure_speed(programs, messages, signed, live)?;
+    }
+    Ok(())
+}
 
+fn measure_traffic(messages: u64) -> Outcome<()> {
     let scratch = BenchDir::new()?;
-    let full = stores::create(&scratch.path().join("ann"), "ann", messages, |_| true)?;
+    let full = stores::create(&scratch.path().join("ann"), "ann", messages, 1, |_| true)?;
     for (what, lacking) in [("equal stores", 0), ("ten missing", 10)] {
         let is_stored = |index| lacking == 0 || index % (messages / lacking) != 7;
-        let other = stores::create(&scratch.path().join(what), "bob", messages, is_stored)?;
+        let other = stores::create(&scratch.path().join(what), "bob", messages, 1, is_stored)?;
         let bytes = traffic::of_sync([&full, &other], lacking)?;
         println!("{what}: {:.1} KiB in both directions together", bytes as f64 / 1024.0);
     }
+    Ok(())
+}
 
-    stores::create(&scratch.path().join("bob"), "bob", 0, |_| true)?;
+/// Lets an empty node fetch all messages.
+fn measure_speed(programs: &Programs, messages: u64, signed: u64, live: f64) -> Outcome<()> {
+    let scratch = BenchDir::new()?;
+    for (name, stored) in [("ann", messages), ("bob", 0)] {
+        stores::create(&scratch.path().join(name), name, stored, signed, |_| true)?;
+    }
     let tracker = BenchTracker::start(programs)?;
     let mut ann = TalkingNode::start(programs, &tracker, "ann", &scratch)?;
     ann.wait(|event| event["event"] == "joined")?;
     let bob = TalkingNode::start(programs, &tracker, "bob", &scratch)?;
-    // Catching up brings the latest messages before the view is reported.
-    let (began, count, mut typed) = (Instant::now(), Cell::new(0), MessageLatencies::default());
-    let has_all = |event: &Value| {
-        count.set(count.get() + u64::from(event["from"] == stores::AUTHOR));
-        count.get() == messages
-    };
-    bob.wait(|event| has_all(event) | has_two_members(event))?;
-    typed.talk(&mut ann, &bob, has_all)?;
+    let (began, mut count, mut typed) = (Instant::now(), 0, MessageLatencies::default());
+    bob.wait(has_two_members)?;
+    typed.talk(&mut ann, &bob, |event| {
+        count += u64::from(event["from"] == stores::AUTHOR);
+        count == messages
+    })?;
     let seconds = began.elapsed().as_secs_f64();
     let rate = messages as f64 / seconds;
     println!("sync: {seconds:.1} s, {rate:.0} messages a second, {:.2} times live delivery", rate / live);

@@ -18,8 +18,8 @@ use super::Outcome;
 
 pub(super) const AUTHOR: &str = "cid";
 pub(super) const TEXT_BYTES: usize = 64;
-/// The messages in one run of the author. Each has a signature of its own, as typed ones do.
-const RUN: u64 = 20;
+/// The messages in one run of the author.
+pub(super) const RUN: u64 = 20;
 /// The time of the first message, in microseconds since 1970. One follows every 30 seconds.
 const FIRST: u64 = 1_700_000_000_000_000;
 const INTERVAL: u64 = 30_000_000;
@@ -31,10 +31,13 @@ pub(super) fn user(name: &str) -> UserSecret {
 }
 
 /// Creates a data directory with those of the messages for whose index `is_stored` returns true. Returns its store.
+///
+/// One signature covers `signed` messages, which divides [`RUN`].
 pub(super) fn create(
     directory: &Path,
     name: &str,
     messages: u64,
+    signed: u64,
     is_stored: impl Fn(u64) -> bool,
 ) -> Outcome<PathBuf> {
     std::fs::create_dir_all(directory)?;
@@ -54,10 +57,12 @@ pub(super) fn create(
             member.incarnation = Incarnation(rng.bits());
         }
         let id = MessageId { sender: member, count: 1 + index % RUN };
-        let mut hash =
-            MessageHash::new(&Author { group: GroupId::of(group, order), member, name: from }, id.count);
-        hash.add(&payload);
-        let proof = Some(Arc::new(hash.sign(&secret)));
+        let proof = id.count.is_multiple_of(signed).then(|| {
+            let author = Author { group: GroupId::of(group, order), member, name: from };
+            let mut hash = MessageHash::new(&author, id.count + 1 - signed);
+            (0..signed).for_each(|_| hash.add(&payload));
+            Arc::new(hash.sign(&secret))
+        });
         let clock = [(from, id.count)].into_iter().collect();
         let message =
             Box::new(StoredMessage { id, from, clock, payload: payload.clone(), proven: true, proof });
