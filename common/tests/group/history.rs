@@ -40,6 +40,18 @@ fn numbers(first: usize, last: usize) -> Vec<String> {
 }
 
 #[test]
+fn the_parts_of_a_history_follow_each_other_without_a_pause() {
+    let mut net = group(1, 0);
+    for _ in 0..20 {
+        say(&mut net, 1, &"x".repeat(MESSAGE_MAX));
+        net.run_for(ms(20));
+    }
+    net.start(2, &[1]);
+    net.run_until(ms(1000), |net| net.members(2).len() == 2);
+    net.run_until(ms(300), |net| caught_up(net, 2).len() == 20);
+}
+
+#[test]
 fn a_newcomer_gets_the_last_hundred_messages_right_after_its_first_view() {
     let mut net = group(2, 150);
     net.start(3, &[1]);

@@ -162,7 +162,30 @@ fn a_node_that_ends_informs_its_peers_and_its_successor_is_another_node() {
     net.nodes.remove(&crate::net::address(2));
     assert_eq!(net.node(1).find("user2".parse().unwrap()), None, "it has said that it ends");
     send(&mut net, 1, 2, "2").unwrap();
+    assert_eq!(
+        net.node(1).find("user2".parse().unwrap()),
+        None,
+        "a late conversation does not bring it back"
+    );
     net.run_until(ms(15_000), |net| unconfirmed(net, 1) == 1);
+}
+
+#[test]
+fn an_idle_conversation_adds_nothing_to_heartbeats() {
+    let mut net = EndpointNet::new();
+    net.start(1, &[]);
+    net.start(2, &[1]);
+    let largest_datagram = |net: &mut EndpointNet| {
+        net.run_for(ms(3000));
+        net.log.clear();
+        net.run_for(ms(3000));
+        net.log.iter().map(|(.., datagram)| datagram.len()).max().unwrap()
+    };
+    let before = largest_datagram(&mut net);
+    send(&mut net, 1, 2, "1").unwrap();
+    // Counters grow by a few bytes. An acknowledgement has over 30.
+    assert!(largest_datagram(&mut net) < before + 16);
+    assert_eq!(confirmed(&net, 1), 1);
 }
 
 #[test]

@@ -218,7 +218,8 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::ParcelTaken(at, parcel) => {
                 let row = params![parcel.id(), time_column(*at), encoded_column(parcel)?];
-                self.execute("INSERT OR IGNORE INTO parcels (id, at, parcel) VALUES (?, ?, ?)", row)
+                let sql = "INSERT INTO parcels (id, at, parcel) VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET at = excluded.at";
+                self.execute(sql, row)
             }
             JournalRecord::ParcelDropped(id) => self.execute("DELETE FROM parcels WHERE id = ?", [id]),
             &JournalRecord::Roster { group, key, entry } => self.roster(group, key, entry),

@@ -49,7 +49,7 @@ const SESSION: [(&str, &[&str]); 14] = [
     ("context", &[]),
     ("account", &["context"]),
     ("carrier", &["context"]),
-    ("devices", &["context", "groups"]),
+    ("devices", &["context", "groups", "keeper"]),
     ("files", &["context"]),
     ("groups", &["context"]),
     ("mail", &["context"]),

@@ -228,6 +228,10 @@ fn origin(address: Option<SocketAddr>) -> String {
     address.map(|address| format!(" from {address}")).unwrap_or_default()
 }
 
+fn source_of(source: Option<UserName>, names: &Names) -> String {
+    source.map_or("your other computer".to_owned(), |user| names.of(user))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -239,8 +243,4 @@ mod tests {
         assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
         assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));
     }
-}
-
-fn source_of(source: Option<UserName>, names: &Names) -> String {
-    source.map_or("your other computer".to_owned(), |user| names.of(user))
 }

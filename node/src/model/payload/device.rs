@@ -20,6 +20,13 @@ const DEVICE: u8 = 6;
 /// The number of choices in one note.
 pub(crate) const CHOICES_MAX: usize = 128;
 const TRACKERS_MAX: usize = 8;
+/// Begins the name of a node that only asks for a key.
+pub(crate) const REQUEST_PREFIX: &str = "new-computer-";
+
+/// Whether this is the name of such a node, and so of no person.
+pub(crate) fn is_key_request(name: UserName) -> bool {
+    name.as_str().starts_with(REQUEST_PREFIX)
+}
 
 /// A note. Only the first four come from or go to a node that lacks the user's key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

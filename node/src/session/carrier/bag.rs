@@ -17,6 +17,8 @@ const ALL_PARCELS: usize = 16 * SENDER_PARCELS;
 const ALL_BYTES: usize = 8 * SENDER_BYTES;
 /// The microseconds for which a parcel is kept: 90 days.
 const KEPT_FOR: u64 = 90 * 24 * 3_600 * 1_000_000;
+/// The least gain for which the store learns that a parcel is kept longer: an hour.
+const RENEWED_AFTER: u64 = 3_600 * 1_000_000;
 
 /// The parcels in the order of arrival, each with its time of day.
 #[derive(Clone, Debug)]
@@ -50,14 +52,21 @@ impl Bag {
     }
 
     /// Adds a parcel if there is room. Returns whether it is here now.
+    ///
+    /// One that comes again is kept anew, because later messages are useless without it.
     pub(super) fn take(&mut self, core: &mut Core, now: Instant, parcel: Parcel) -> bool {
-        if let Some(known) = self.all().find(|known| known.id() == parcel.id()) {
-            return *known == parcel;
+        let at = core.time_of_day(now);
+        if let Some((since, known)) = self.0.iter_mut().find(|(_, known)| known.id() == parcel.id()) {
+            let is_same = *known == parcel;
+            if is_same && at > since.saturating_add(RENEWED_AFTER) {
+                *since = at;
+                core.append(JournalRecord::ParcelTaken(at, Box::new(parcel)));
+            }
+            return is_same;
         }
         let fits = has_room(self.from(parcel.from), &parcel, SENDER_PARCELS, SENDER_BYTES)
             && has_room(self.all(), &parcel, ALL_PARCELS, ALL_BYTES);
         if fits {
-            let at = core.time_of_day(now);
             core.append(JournalRecord::ParcelTaken(at, Box::new(parcel.clone())));
             self.0.push((at, parcel));
         }

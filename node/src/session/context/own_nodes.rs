@@ -8,12 +8,11 @@ use decury::identity::UserKey;
 use decury::wire::SYNC;
 
 use super::{Core, Effect};
-use crate::model::payload::device::Status;
+use crate::model::payload::device::{Status, is_key_request};
 use crate::model::payload::private_codec;
 use crate::model::payload::sync::News;
 use crate::model::rows::Receipt;
 use crate::model::{Chat, JournalRecord};
-use crate::session::devices::is_key_request;
 
 /// The other nodes of this user.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +40,11 @@ impl OwnNode {
 impl OwnNodes {
     pub(crate) fn is_empty(&self) -> bool {
         self.nodes.is_empty()
+    }
+
+    /// Whether any has been in reach in this run.
+    pub(crate) fn has_met_any(&self) -> bool {
+        self.started > 0
     }
 
     pub(crate) fn contains(&self, node: Incarnation) -> bool {

@@ -14,13 +14,12 @@ use decury::identity::UserKey;
 
 use crate::model::choice::DatedChoice;
 use crate::model::payload::device::{CHOICES_MAX, DeviceNote, Status};
-use crate::model::rows::{MessageRange, Receipt};
-use crate::model::{Chat, DeviceNotice, Notice};
+use crate::model::rows::MessageRange;
+use crate::model::{DeviceNotice, Notice};
 use crate::session::context::{Core, Effect, OwnNode};
 use crate::session::groups::Groups;
 use crate::session::keeper::Keeper;
 pub(crate) use pairing::Pairing;
-pub(crate) use request::is_key_request;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 
 /// The number of other computers at one time.
@@ -193,49 +192,17 @@ impl Devices {
         self.send(core, groups, now);
     }
 
-    /// Handles a note from a node that has the user's key.
-    pub(crate) fn handle_note(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        keeper: &mut Keeper,
-        now: Instant,
-        node: Incarnation,
-        note: DeviceNote,
-    ) {
-        self.look(core, groups, now);
-        match note {
-            DeviceNote::Status(status) => {
-                let is_first =
-                    core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
-                // The other node may have been told before it knew this one.
-                if let Some(link) = self.links.get_mut(&node).filter(|_| is_first) {
-                    link.told = None;
-                }
-                core.timeline.handle_command();
-                core.push(Effect::ShareFacts);
-                core.push(Effect::ShareSubscribers);
-            }
-            DeviceNote::Choices(choices) => {
-                for dated in choices {
-                    core.merge_choice(dated);
-                }
-            }
-            DeviceNote::Delivered(id, user, range) => {
-                let is_own = range.sender.incarnation == core.endpoint.incarnation();
-                if let Some(group) = groups.with_id(id).filter(|_| is_own) {
-                    core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
-                    keeper.settle(core, group, user, range);
-                }
-            }
-            DeviceNote::Subscribers(id, subscribers) => {
-                let leads = |group: &GroupName| core.leader(*group).is_some_and(|it| it.incarnation == node);
-                if let Some(group) = groups.with_id(id).filter(leads) {
-                    keeper.adopt_subscribers(core, now, group, &subscribers);
-                }
-            }
-            DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+    /// Handles the status of a node that has the user's key.
+    pub(crate) fn handle_status(&mut self, core: &mut Core, node: Incarnation, status: Status) {
+        let is_first =
+            core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
+        // The other node may have been told before it knew this one.
+        if let Some(link) = self.links.get_mut(&node).filter(|_| is_first) {
+            link.told = None;
         }
+        core.timeline.handle_command();
+        core.push(Effect::ShareFacts);
+        core.push(Effect::ShareSubscribers);
     }
 
     /// Notes that what was sent to another computer may not have arrived.

@@ -12,18 +12,10 @@ use thiserror::Error;
 
 use super::pairing::VALID_FOR;
 use crate::model::DeviceCode;
-use crate::model::payload::device::{DeviceNote, Welcome};
+use crate::model::payload::device::{DeviceNote, REQUEST_PREFIX, Welcome};
 
 /// The time in which the other computer must answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
-
-/// Begins the name of a node that only asks for a key.
-const NAME_PREFIX: &str = "new-computer-";
-
-/// Whether this is the name of such a node, and so of no person.
-pub(crate) fn is_key_request(name: UserName) -> bool {
-    name.as_str().starts_with(NAME_PREFIX)
-}
 
 /// A request for the user's key.
 #[derive(Debug)]
@@ -70,7 +62,7 @@ impl KeyRequest {
     pub fn new(code: DeviceCode, addresses: Addresses, random: [u8; 32], now: Instant) -> KeyRequest {
         let mut rng = SecretRng::from_seed(random);
         // Under the user's own name, the other key would alarm the members. Two attempts must not pass for one user either.
-        let name = format!("{NAME_PREFIX}{:08x}", u32::from_le_bytes(rng.bytes()));
+        let name = format!("{REQUEST_PREFIX}{:08x}", u32::from_le_bytes(rng.bytes()));
         let name = UserName::unmarked_from(&name).unwrap_or(code.name);
         let mut endpoint = Endpoint::new(Config { addresses, ..Config::new(name, rng.bytes()) }, now);
         let number = u32::from_le_bytes(rng.bytes()) % 1_000_000;

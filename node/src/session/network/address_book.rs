@@ -12,9 +12,9 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
 use crate::model::journal_record::{KNOWN_PEERS_MAX, PeerAddress};
+use crate::model::payload::device::is_key_request;
 use crate::model::{JournalRecord, Restored};
 use crate::session::context::{Core, Part};
-use crate::session::devices::is_key_request;
 
 /// Period in which at most [`KNOWN_PEERS_MAX`] records are written.
 const PERIOD: Duration = Duration::from_secs(1);

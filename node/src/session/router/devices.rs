@@ -1,16 +1,53 @@
-//! Follows the decisions that the user has made on another computer.
+//! Follows what another computer of the user reports, and the decisions that the user has made there.
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::identity::GroupKey;
 use decury::order::Order;
 
 use super::waiting_lines::GroupAction;
+use crate::model::Chat;
 use crate::model::choice::Choice;
+use crate::model::payload::device::DeviceNote;
+use crate::model::rows::Receipt;
 use crate::session::Session;
 use crate::session::groups::JoinIntent;
 
 impl Session {
+    /// Handles a note from a node that has the user's key.
+    pub(super) fn handle_device_note(&mut self, now: Instant, node: Incarnation, note: DeviceNote) {
+        let core = &mut self.core;
+        self.devices.look(core, &self.groups, now);
+        match note {
+            DeviceNote::Status(status) => {
+                // The rosters say since when members are away, and whether they have left.
+                for group in self.groups.joined().filter(|group| core.leader(*group).is_some()) {
+                    self.sync.pull_again(now, Chat::Group(group), 0);
+                }
+                self.devices.handle_status(core, node, status);
+            }
+            DeviceNote::Choices(choices) => {
+                for dated in choices {
+                    core.merge_choice(dated);
+                }
+            }
+            DeviceNote::Delivered(id, user, range) => {
+                let is_own = range.sender.incarnation == core.endpoint.incarnation();
+                if let Some(group) = self.groups.with_id(id).filter(|_| is_own) {
+                    core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
+                    self.keeper.settle(core, group, user, range);
+                }
+            }
+            DeviceNote::Subscribers(id, subscribers) => {
+                let leads = |group: &GroupName| core.leader(*group).is_some_and(|it| it.incarnation == node);
+                if let Some(group) = self.groups.with_id(id).filter(leads) {
+                    self.keeper.adopt_subscribers(core, now, group, &subscribers);
+                }
+            }
+            DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+        }
+    }
+
     pub(super) fn adopt(&mut self, now: Instant, choice: Choice) {
         let core = &mut self.core;
         match choice {

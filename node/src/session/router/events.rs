@@ -139,13 +139,7 @@ impl Session {
                     self.pairing.handle_request(core, now, node, secret, number)
                 }
                 note if key == core.me && from == core.config.name && core.host.is_none() => {
-                    // The rosters say since when members are away, and whether they have left.
-                    if let DeviceNote::Status(_) = note {
-                        for group in self.groups.joined().filter(|group| core.leader(*group).is_some()) {
-                            self.sync.pull_again(now, Chat::Group(group), 0);
-                        }
-                    }
-                    self.devices.handle_note(core, &self.groups, &mut self.keeper, now, incarnation, note);
+                    self.handle_device_note(now, incarnation, note);
                 }
                 _ => {}
             }

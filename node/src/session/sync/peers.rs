@@ -130,6 +130,10 @@ pub(super) fn in_reach(
             // With a mere acquaintance, the side that has messages begins.
             let is_member = groups.joined().any(|group| core.rosters.get(group, key).is_some());
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
+            // The other user may have asked before, and was not told what has come from another computer since.
+            if core.devices.has_met_any() {
+                schedule(&mut peer.news, now + PAUSE, News::since(0));
+            }
             peers.insert(id, peer);
         }
     }

@@ -234,6 +234,25 @@ fn a_carrier_keeps_only_its_quota_and_for_90_days() {
 }
 
 #[test]
+fn a_carrier_keeps_earlier_messages_as_long_as_later_ones() {
+    let mut world = camp();
+    let wait_days = |world: &mut SessionWorld, days: u64| {
+        let now = world.now;
+        world.nodes[CID].session.set_epoch(now, EPOCH + days * 24 * 3_600 * 1_000_000);
+    };
+    stop(&mut world, BOB);
+    write(&mut world, ANN, ["!p bob first"]);
+    stop(&mut world, ANN);
+    wait_days(&mut world, 60);
+    let ann = come_back(&mut world, ANN, None);
+    write(&mut world, ann, ["!p bob second"]);
+    stop(&mut world, ann);
+    wait_days(&mut world, 120);
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(private_texts(&world, bob), ["first", "second"]);
+}
+
+#[test]
 fn a_member_who_was_never_met_gets_private_messages() {
     let mut world = camp();
     stop(&mut world, BOB);
