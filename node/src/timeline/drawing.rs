@@ -115,6 +115,12 @@ impl Drawing<'_> {
             return is_removed.then(|| Group { members: Vec::new(), absent: Vec::new(), ..group });
         };
         group.membership = membership;
+        // These are with another computer of the user.
+        for member in self.present.members.get(&name)? {
+            if member.reached == Reached::Via(self.present.me) && !group.members.contains(&member.name) {
+                group.members.push(member.name);
+            }
+        }
         let away = self.present.away.get(&name).into_iter().flatten();
         group.away =
             away.filter(|it| !group.members.contains(&it.name)).map(|it| (it.name, it.last_seen)).collect();
