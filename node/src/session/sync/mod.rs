@@ -266,7 +266,10 @@ impl StoreSync {
                 schedule(&mut peer.news, now, News::since(floor));
             }
             if let Some(from) = pull.changed_from().filter(|_| turn.is_last() && *peer_id != id) {
-                schedule(&mut peer.news, now, News { from, is_live: news.is_live });
+                // Below its floor, a member may ask for withdrawals. That is part of a whole comparison.
+                let floor = id.0.group().and_then(|group| core.rosters.get(group, peer.key)?.floor);
+                let is_below = floor.is_some_and(|floor| from < floor);
+                schedule(&mut peer.news, now, if is_below { News::since(0) } else { News { from, ..news } });
             }
         }
         if !turn.is_last() {
