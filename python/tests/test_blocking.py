@@ -55,7 +55,13 @@ def test_other_threads_run_while_one_waits_and_closing_ends_its_loop(start):
 def test_a_full_queue_gives_none_and_timeouts_and_its_messages_come_back(start):
     group = start("ann").open("lobby", never_found=True)
     sent = list(iter(lambda: group.try_send(bytes(60_000)), None))
-    for call in (lambda: group.send(b"x", timeout=0.01), lambda: group.next(timeout=0), lambda: group.flush(0.01)):
+
+    def fill():
+        # The node's thread may take its share of the queue only now.
+        for _ in range(1000):
+            sent.append(group.send(bytes(60_000), timeout=0.01))
+
+    for call in (fill, lambda: group.next(timeout=0), lambda: group.flush(0.01)):
         with pytest.raises(TimeoutError):
             call()
     assert group.shutdown() == decury.GivenUp("lobby", (bytes(60_000),) * len(sent), 0)
