@@ -105,6 +105,8 @@ pub enum StoreReply {
     Compared(u32, Option<Box<Difference>>),
     /// The lines that sync has added to a conversation, after their amendments.
     Backfilled(Chat, Vec<HistoryEntry>),
+    /// A private message that has just been recorded was there already, because sync has brought it.
+    Repeated(UserName, MessageId),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
     /// The store cannot save records at the moment. It tries again.
@@ -119,6 +121,6 @@ pub enum StoreReply {
 impl StoreReply {
     /// Whether this reports what records have changed, and answers no request.
     pub fn is_about_records(&self) -> bool {
-        matches!(self, StoreReply::Reviewed(_) | StoreReply::Backfilled(..))
+        matches!(self, StoreReply::Reviewed(_) | StoreReply::Backfilled(..) | StoreReply::Repeated(..))
     }
 }

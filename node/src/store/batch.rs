@@ -321,7 +321,7 @@ impl<'a> Batch<'a> {
         let row = params![incarnation, joined, count, to.as_str(), &text[..]];
         self.execute(sql, row)?;
         let message = StoredMessage::direct(id, self.me, text.clone());
-        self.add_private(to, &message)
+        self.add_private(to, &message).map(drop)
     }
 
     fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
@@ -330,12 +330,16 @@ impl<'a> Batch<'a> {
         let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
         self.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
         let message = StoredMessage::direct(id, from, text.clone());
-        self.add_private(from, &message)
+        if !self.add_private(from, &message)? {
+            self.answers.push(StoreReply::Repeated(from, id));
+        }
+        Ok(())
     }
 
-    fn add_private(&mut self, with: UserName, message: &StoredMessage) -> Result<(), Error> {
+    /// Returns whether the message is new.
+    fn add_private(&mut self, with: UserName, message: &StoredMessage) -> Result<bool, Error> {
         let times = Times { written: private_codec::written_at(message.id), sort_time: None };
-        self.add_message(Chat::User(with), message, times, Arrival::Live(Placement::default())).map(drop)
+        self.add_message(Chat::User(with), message, times, Arrival::Live(Placement::default()))
     }
 
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {

@@ -371,6 +371,16 @@ impl Core {
         }
     }
 
+    /// Takes back the event of a private message that the store had already. It still waits for its record.
+    pub(crate) fn drop_repeated(&mut self, sender: UserName, repeated: MessageId) {
+        let place = self.events.iter().rposition(|(_, event)| {
+            matches!(*event, SessionEvent::Private { from, id, again: false, .. } if (from, id) == (sender, repeated))
+        });
+        if let Some(place) = place {
+            self.events.remove(place);
+        }
+    }
+
     /// Accepts a private message once all records so far are durable.
     pub(crate) fn accept_when_stored(&mut self, now: Instant, id: MessageId) {
         self.journal.accept_when_stored(id);

@@ -103,6 +103,7 @@ impl Session {
                 }
                 self.sync.handle_backfilled(core, &self.groups, now, chat, messages);
             }
+            StoreReply::Repeated(from, id) => core.drop_repeated(from, id),
             StoreReply::Reviewed(review) => self.handle_review(now, *review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

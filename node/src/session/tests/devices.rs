@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use decury::endpoint::StoredMessage;
+
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
 use super::stories::{away, download, has_notice, numbers, offer, stored, write};
@@ -10,7 +12,9 @@ use super::*;
 use crate::model::mentions::Me;
 use crate::model::row_query::RowQuery;
 use crate::model::rows::Receipt;
-use crate::model::{Chat, Management, PeopleCommand, StoreReply, StoreTask};
+use crate::model::sync::Backfill;
+use crate::model::times::Times;
+use crate::model::{Chat, JournalRecord, Management, PeopleCommand, StoreReply, StoreTask};
 use crate::user_files::ScratchDir;
 
 /// Starts an empty computer with the key of a running node's user.
@@ -104,6 +108,23 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     let desk = come_back(&mut world, ANN, None);
     write(&mut world, desk, ["back"]);
     assert_eq!((members(&world, desk), stored(&mut world, BOB, "#camp").pop()), (1, Some("back".into())));
+}
+
+#[test]
+fn a_private_message_that_the_other_computer_has_brought_is_not_shown_again() {
+    let mut world = camp();
+    stop(&mut world, ANN);
+    let SessionEvent::PrivateSent { id, .. } = world.answer(BOB, "!p ann psst") else { panic!() };
+    let bob = "bob".parse().unwrap();
+    let times = Times { written: Some(id.count), sort_time: Some(id.count) };
+    let messages = vec![(StoredMessage::direct(id, bob, "psst".into()), times)];
+    let backfill = Backfill { chat: Chat::User(bob), messages, moved: Vec::new(), hidden: Vec::new() };
+    world.nodes[ANN].plant(JournalRecord::Backfill(Box::new(backfill)));
+
+    let ann = come_back(&mut world, ANN, None);
+    world.wait(BOB, |event| matches!(event, SessionEvent::Receipt { id: confirmed, .. } if *confirmed == id));
+    assert!(!world.nodes[ann].events.iter().any(|event| matches!(event, SessionEvent::Private { .. })));
+    assert_eq!(stored(&mut world, ann, "@bob"), ["psst"]);
 }
 
 #[test]

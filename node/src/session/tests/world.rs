@@ -548,12 +548,18 @@ impl SessionNode {
 
     /// Writes the waiting records.
     fn write(&mut self, now: Instant) {
-        for task in self.waiting.drain(..) {
+        for task in std::mem::take(&mut self.waiting) {
             if let StoreTask::Append(record) = &task.1
                 && !matches!(record, JournalRecord::Backfill(_))
                 && let [(chat, id)] = record.messages()[..]
+                && self.store.has(chat, id).unwrap()
             {
-                assert!(!self.store.has(chat, id).unwrap(), "kept twice: {record:?}");
+                // Only the store knows which private messages sync has brought.
+                let is_heard =
+                    |(_, last): &(_, decury::MessageId)| last.sender == id.sender && last.count >= id.count;
+                let is_synced = matches!(record, JournalRecord::PrivateReceived { .. })
+                    && !self.restored().last_private.iter().any(is_heard);
+                assert!(is_synced, "kept twice: {record:?}");
             }
             for reply in self.store.run(&[task]).unwrap() {
                 self.session.handle_store_reply(now, reply);
