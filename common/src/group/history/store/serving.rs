@@ -6,6 +6,7 @@ use crate::base::limits::{HISTORY_MAX, PAST_BYTES, PAST_MESSAGES_MAX};
 use crate::base::list::List;
 use crate::base::time::Instant;
 use crate::group::history::comparison::{listing, marked};
+use crate::group::history::merge::merge_lists;
 use crate::membership::{Known, latest};
 use crate::wire::membership::{Comparison, HistoryChunk, HistoryRequest, HistoryScope, Page};
 
@@ -65,6 +66,11 @@ impl History {
     fn in_scope(&self, place: &HistoryPosition, scope: HistoryScope, takes_more: bool) -> Vec<StoredMessage> {
         let end = usize::try_from(place.end.saturating_sub(self.gone)).unwrap_or(usize::MAX);
         let mut entries: Vec<StoredMessage> = self.entries.iter().cloned().flatten().take(end).collect();
+        // A mailbox can fill a hole later. The asker would miss that, as each request names the highest numbers that it has.
+        let mut last = Known::new();
+        if entries.iter().any(|entry| last.insert(entry.id.sender, entry.id.count) > Some(entry.id.count)) {
+            entries = merge_lists(vec![entries]);
+        }
         if scope != HistoryScope::Latest {
             return entries;
         }
