@@ -263,6 +263,7 @@ impl MergeCheck {
     /// No two messages may be in the opposite order at all members of a side. If they are so at only some members,
     /// that is fine: members that come from different sides themselves have different orders, and several of them may
     /// have sent messages. Messages that two sides had delivered come from only one of them, so they are left out.
+    /// So are those with which a mailbox has filled a hole, because each sender's order counts more.
     fn judge_order(&self, member: MemberId, seen: &MergedMember, n: usize) -> Verdict {
         let (told, view) = (seen.told(n), &seen.views[n]);
         if told.len() < 2 || seen.outgrows_the_store() {
@@ -284,7 +285,9 @@ impl MergeCheck {
         for (side, logs) in &sides {
             let others = sides.iter().filter(|(other, _)| *other != side).flat_map(|(_, logs)| logs);
             let elsewhere: BTreeSet<&MessageId> = others.flat_map(|log| log.iter()).collect();
-            let told: Vec<MessageId> = told.iter().copied().filter(|id| !elsewhere.contains(id)).collect();
+            let late: BTreeSet<MessageId> = logs.iter().flat_map(|log| filled_holes(log)).collect();
+            let is_judged = |id: &MessageId| !elsewhere.contains(id) && !late.contains(id);
+            let told: Vec<MessageId> = told.iter().copied().filter(is_judged).collect();
             if let Some((one, next)) = turned(&told, logs) {
                 let view = view.view;
                 return Err(format!(
@@ -334,6 +337,19 @@ fn turned(told: &[MessageId], logs: &[&[MessageId]]) -> Option<(MessageId, Messa
         .zip(told.iter().skip(1))
         .find(|(one, next)| is_turned(one, next))
         .map(|(&one, &next)| (one, next))
+}
+
+/// Returns the messages that come after a later one of their sender.
+fn filled_holes(log: &[MessageId]) -> Vec<MessageId> {
+    let (mut highest, mut late) = (BTreeMap::new(), Vec::new());
+    for &id in log {
+        let highest = highest.entry(id.sender).or_insert(id.count);
+        *highest = id.count.max(*highest);
+        if id.count < *highest {
+            late.push(id);
+        }
+    }
+    late
 }
 
 #[cfg(test)]
