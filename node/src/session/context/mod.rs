@@ -365,6 +365,9 @@ impl Core {
     pub(crate) fn record_private(&mut self, from: UserName, id: MessageId, text: Bytes, stored: bool) {
         self.sort_times.of_last(Chat::User(from), private_codec::written_at(id), 0);
         self.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
+        if stored {
+            self.push(Effect::Letter(from, private_codec::written_at(id).unwrap_or(0)));
+        }
         if payload::hidden(Chat::User(from), &text).is_none() {
             let (to, text) = (self.config.name, private_codec::text(id, text));
             self.emit_when_stored(SessionEvent::Private { from, to, id, text, stored, again: false });

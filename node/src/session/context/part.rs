@@ -55,6 +55,8 @@ pub(crate) enum Effect {
     Posted(Label, Result<(), QuestionFailure>),
     /// The mailbox has a receipt: this user's node has stored a private message.
     Receipt(UserName, MessageId),
+    /// A mailbox or a member has brought a private message of this user, which has this sort time.
+    Letter(UserName, u64),
     /// The inbox has letters with messages of groups.
     GroupLetters,
     /// The disk has read a file, so its offer can be sent.

@@ -68,6 +68,7 @@ impl Session {
                 None => self.private.handle_posted(core, outbox, now, label, result),
             },
             Effect::Receipt(by, id) => self.private.handle_receipt(core, by, id),
+            Effect::Letter(from, time) => self.sync.handle_letter(now, from, time),
             Effect::GroupLetters => {
                 self.group_mail.receive(core, &mut self.inbox, &self.keeper, &self.groups)
             }

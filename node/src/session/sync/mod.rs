@@ -80,6 +80,13 @@ impl StoreSync {
         }
     }
 
+    /// Offers a letter's message to its sender, who lacks it after restoring a backup, and may have compared already.
+    pub(crate) fn handle_letter(&mut self, now: Instant, from: UserName, time: u64) {
+        for (_, peer) in self.peers.iter_mut().filter(|(id, _)| id.0 == Chat::User(from)) {
+            schedule(&mut peer.news, now + PAUSE, News::since(time));
+        }
+    }
+
     /// Tells the members of a group that the user leaves it for good.
     pub(crate) fn announce_leave(
         &mut self,
