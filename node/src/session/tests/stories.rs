@@ -219,6 +219,22 @@ fn a_member_who_stays_on_carries_private_messages_and_their_receipts() {
 }
 
 #[test]
+fn a_sender_with_a_restored_backup_gets_back_what_a_carrier_brings_late() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    world.pass(SECOND);
+    let backup = world.nodes[ANN].store.try_clone().unwrap();
+    write(&mut world, ANN, ["!p bob after the backup"]);
+    stop(&mut world, ANN);
+    stop(&mut world, CID);
+    world.nodes[ANN].store = backup;
+    let ann = come_back(&mut world, ANN, None);
+    come_back(&mut world, BOB, None);
+    come_back(&mut world, CID, None);
+    assert_eq!(stored(&mut world, ann, "@bob"), ["after the backup"]);
+}
+
+#[test]
 fn a_carrier_keeps_only_its_quota_and_for_90_days() {
     let mut world = camp();
     stop(&mut world, BOB);
