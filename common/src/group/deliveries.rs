@@ -8,7 +8,8 @@
 use std::collections::VecDeque;
 
 use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
-use super::history::store::{History, Remembered, StoredMessage};
+use super::history::store::{History, Remembered};
+use super::history::stored::StoredMessage;
 use super::unread::Unread;
 use super::{Batch, Delivery, Event, HeldMessage, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};

@@ -52,7 +52,8 @@ pub use event::{
 pub use flow::Outstanding;
 pub use history::settings::{HistoryBounds, HistorySettings};
 use history::store::History;
-pub use history::store::{Former, Remembered, StoredMessage};
+pub use history::store::{Former, Remembered};
+pub use history::stored::StoredMessage;
 use leaving::Departure;
 pub use message::Message;
 use notices::GroupNotices;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::merge::merge_lists;
-use super::store::StoredMessage;
+use super::stored::StoredMessage;
 use crate::base::id::MessageId;
 use crate::base::limits::{STORE_BYTES, STORE_MESSAGES};
 use crate::wire::membership::HistoryScope;

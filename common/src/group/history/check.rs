@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::store::{StoredBatch, StoredMessage};
+use super::store::StoredBatch;
+use super::stored::StoredMessage;
 use crate::base::id::{GroupId, MemberId};
 use crate::identity::{Author, Member, MessageHash, UserKey};
 use crate::membership::{View, latest};

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::store::StoredMessage;
+use super::stored::StoredMessage;
 use crate::base::id::{MemberId, MessageId};
 
 /// Merges the lists into one.

@@ -11,3 +11,4 @@ pub(super) mod merge;
 pub(super) mod proofs;
 pub(super) mod settings;
 pub(super) mod store;
+pub(super) mod stored;

@@ -20,11 +20,11 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::settings::{HistoryBounds, HistorySettings};
+use super::stored::StoredMessage;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{MEMBERS_MAX, STORE_BYTES};
 use crate::base::time::Instant;
 use crate::group::{Message, VectorClock};
-use crate::identity::AuthorProof;
 use crate::membership::{Known, KnownSenders, View};
 use crate::wire::membership::{Digest, HistoryMessage, HistoryRequest, HistoryScope};
 pub(in crate::group) use batch::StoredBatch;
@@ -34,23 +34,6 @@ use labels::Labels;
 const KEPT_FOR: Duration = Duration::from_secs(30);
 /// Number of marks: all members can come and go twice while one of them still catches up.
 const MARKS_MAX: usize = 4 * MEMBERS_MAX;
-
-/// A delivered message, as a member stores it for others.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoredMessage {
-    /// Its identity.
-    pub id: MessageId,
-    /// Its sender's name.
-    pub from: UserName,
-    /// Its clock; empty in `fifo`.
-    pub clock: VectorClock,
-    /// The message itself.
-    pub payload: Bytes,
-    /// Whether the sender itself has sent it here, or has signed it.
-    pub proven: bool,
-    /// The sender's signature under this message and maybe some before it.
-    pub proof: Option<Arc<AuthorProof>>,
-}
 
 /// A node's record of a group between two stays in it, in one run or in two.
 #[derive(Clone, Debug, PartialEq, Eq)]
