@@ -77,6 +77,8 @@ class BaseNode(Generic[G]):
         tracker: str | None = None,
         user_key: bytes | None = None,
         suspect_after: float | None = None,
+        rest_when_idle: bool = False,
+        multicast: bool = False,
     ) -> None:
         """Opens the node's socket, and starts its thread.
 
@@ -88,13 +90,15 @@ class BaseNode(Generic[G]):
             tracker: A tracker to meet others at, as "HOST:PORT".
             user_key: 32 secret bytes by which others recognise the user. By default, each node has new ones.
             suspect_after: The seconds after which a silent member is removed. By default, 2.
+            rest_when_idle: Whether silence is free. A crash in a silent group then shows only within a minute.
+            multicast: Whether to send by IP multicast to the members that have this option too, and receive it.
         """
         _news.start()
         _check("bind", bind, str, '"0.0.0.0:7401"')
         _check("tracker", tracker, str, '"tracker.example:7400"')
         _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
         peers = _texts("peers", peers, "192.0.2.2:7401")
-        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after)
+        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast)
         self._owned = _lifetime.Owned(node)
         _lifetime.watch(self, node)
 

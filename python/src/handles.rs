@@ -49,6 +49,8 @@ impl Node {
         tracker: Option<&str>,
         user_key: Option<&[u8]>,
         suspect_after: Option<f64>,
+        rest_when_idle: bool,
+        multicast: bool,
     ) -> PyResult<Node> {
         let mut builder = peers.iter().fold(decury::Node::builder(name), |builder, peer| builder.peer(peer));
         builder = bind.into_iter().fold(builder, decury::NodeBuilder::bind);
@@ -60,6 +62,12 @@ impl Node {
         }
         if let Some(seconds) = suspect_after {
             builder = builder.suspect_after(duration(seconds)?);
+        }
+        if rest_when_idle {
+            builder = builder.rest_when_idle();
+        }
+        if multicast {
+            builder = builder.multicast();
         }
         let node = py.detach(|| builder.start()).map_err(of_node)?;
         let meeting = tracker.map(|tracker| Meeting::start(&node, tracker)).transpose().map_err(invalid)?;

@@ -117,6 +117,10 @@ class Running {
     }
   }
 
+  get pid() {
+    return this.#child.pid;
+  }
+
   /** Waits for a line that matches. */
   says(pattern, patience = PATIENCE_MS) {
     const said = this.#lines.map((line) => line.match(pattern)).find(Boolean);

@@ -68,6 +68,17 @@ pub fn is_dialable(address: &SocketAddr) -> bool {
     address.port() != 0 && is_one_host && !is_outside && !ip.is_unspecified() && !ip.is_multicast()
 }
 
+/// Returns the address that stands for IP multicast in the network of a member.
+pub fn multicast_address(mut member: SocketAddr) -> SocketAddr {
+    member.set_port(0);
+    member
+}
+
+/// Whether an address stands for IP multicast. No socket has port 0.
+pub fn is_multicast_address(address: &SocketAddr) -> bool {
+    address.port() == 0 && outside_node(address).is_none()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

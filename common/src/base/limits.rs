@@ -19,6 +19,10 @@ pub const PAYLOAD_MAX: usize = MESSAGE_MAX + 32;
 pub const DATAGRAM_MAX: usize = 1_280 - 48;
 /// Bytes of a datagram reserved for the tag that proves the rest.
 pub const CHANNEL_OVERHEAD: usize = 16;
+/// Bytes of the tag that proves a cast's sender to one receiver. These tags come on top of [`DATAGRAM_MAX`].
+pub const CAST_TAG: usize = 12;
+/// Bytes of one cast. Casts stay in a local network, where a probe of this size has passed.
+pub const CAST_MAX: usize = DATAGRAM_MAX + (MEMBERS_MAX - 1) * CAST_TAG;
 /// Largest total size of a datagram's header, a section, a packet number and a frame's own fields, in bytes.
 const FRAMING: usize = 95;
 /// Bytes of payload and head in one `Data` frame. A larger message is sent in several fragments.

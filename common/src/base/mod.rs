@@ -2,6 +2,7 @@
 
 pub mod address;
 pub mod audit;
+pub mod back_off;
 pub mod duration;
 pub mod id;
 pub mod limits;

@@ -3,6 +3,7 @@
 //! Each pair of nodes has a session with its own keys (`sessions`). Everything behind the header is encrypted from end
 //! to end, so a relay sees only who writes to whom. It may change nothing but the count of hops.
 
+mod cast;
 mod cookie;
 mod handshake;
 mod handshake_budget;
@@ -23,9 +24,10 @@ use crate::base::id::Incarnation;
 use crate::base::limits::PeerLimits;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
-use crate::identity::{Certificate, NodeKeys, NodeProof};
+use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng};
 use crate::machine::Transmit;
 use crate::wire::{DatagramKind, DecodeError, Header, Packer};
+pub use cast::{CastOpener, CastSealer};
 pub use sessions::OpenedSession;
 use sessions::Sessions;
 pub use shares::PeerNeed;
@@ -148,6 +150,11 @@ impl Channel {
         }
     }
 
+    /// Returns a generator for the keys of casts, unless nothing is protected.
+    pub fn fork_rng(&mut self) -> Option<SecretRng> {
+        Some(self.sessions.as_mut()?.rng.fork())
+    }
+
     /// Creates an empty datagram for `to`.
     pub fn packer(&self, to: Incarnation) -> Packer {
         Packer::new(Header { from: self.me, to: Some(to), hops: 0 })
@@ -166,6 +173,13 @@ impl Channel {
         match &mut self.sessions {
             Some(sessions) => sessions.seal(now, to, packer.transmit_to_seal(address)),
             None => Some(packer.transmit(address)),
+        }
+    }
+
+    /// Sets whether a resting peer's answer is overdue. Silence alone is no reason for a new session with it.
+    pub fn set_overdue(&mut self, node: Incarnation, is_overdue: bool) {
+        if let Some(sessions) = &mut self.sessions {
+            sessions.set_overdue(node, is_overdue);
         }
     }
 

@@ -51,7 +51,7 @@ pub(super) struct PeerSessions {
     /// The address that the peer's last direct datagram came from.
     pub(super) address: Option<SocketAddr>,
     /// Since when datagrams to the peer have had no answer.
-    unanswered_since: Option<Instant>,
+    pub(super) unanswered_since: Option<Instant>,
     /// Addresses that were asked for the peer's key, and when.
     asked: ArrayVec<(SocketAddr, Instant), { ADDRESSES_MAX + 1 }>,
     /// When this entry was last of use.

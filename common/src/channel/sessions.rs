@@ -52,7 +52,7 @@ pub(super) struct Sessions {
     keys: NodeKeys,
     /// The capabilities that this node announces.
     pub(super) capabilities: Capabilities,
-    rng: SecretRng,
+    pub(super) rng: SecretRng,
     jar: CookieJar,
     peers: BTreeMap<Incarnation, PeerSessions>,
     limits: PeerLimits,
@@ -109,6 +109,12 @@ impl Sessions {
         Some(transmit)
     }
 
+    pub(super) fn set_overdue(&mut self, node: Incarnation, is_overdue: bool) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.unanswered_since = is_overdue.then_some(Instant::ZERO);
+        }
+    }
+
     /// Opens a sealed datagram in place and returns its frames.
     pub(super) fn open<'a>(
         &mut self,
@@ -140,7 +146,7 @@ impl Sessions {
             DatagramKind::CookieReply => self.handle_cookie_reply(now, header, from, body),
             DatagramKind::Initiate => self.handle_initiate(now, header, from, body),
             DatagramKind::Respond => self.handle_respond(now, header, from, body),
-            DatagramKind::Plain | DatagramKind::Sealed => None,
+            DatagramKind::Plain | DatagramKind::Sealed | DatagramKind::Cast => None,
         };
         handled.is_some()
     }

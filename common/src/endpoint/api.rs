@@ -158,3 +158,13 @@ pub struct Stats {
     /// `Data` frames sent again, to their own receivers or on behalf of another sender.
     pub data_repeated: u64,
 }
+
+/// Bytes of datagrams since the start, without the headers of UDP and IP.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Traffic {
+    /// Bytes sent. A datagram that leaves by IP multicast counts once.
+    pub bytes_sent: u64,
+    /// Bytes received.
+    pub bytes_received: u64,
+}

@@ -1,4 +1,4 @@
-//! A few bytes that the application tells all peers about itself. Each heartbeat repeats them.
+//! A few bytes that the application tells all peers about itself. Heartbeats repeat them until they have arrived.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +29,7 @@ impl Endpoint {
     #[doc(hidden)]
     pub fn set_card(&mut self, now: Instant, card: Bytes) {
         self.cards.own = Some(card);
+        self.mesh.renew_profile();
         self.cards.due = self.groups.values().flat_map(|group| group.peers()).collect();
         self.schedule.handle_command(now);
     }
@@ -66,9 +67,9 @@ impl Endpoint {
         }
     }
 
-    pub(super) fn write_card(&mut self, node: Incarnation, has_heartbeat: bool, packer: &mut Packer) {
+    pub(super) fn write_card(&mut self, node: Incarnation, is_repeated: bool, packer: &mut Packer) {
         if let Some(payload) = &self.cards.own
-            && (self.cards.due.remove(&node) || has_heartbeat)
+            && (self.cards.due.remove(&node) || is_repeated)
             && self.channel.understands(node, CARDS)
         {
             packer.push(&Frame::Card(AppDatagram { payload }));

@@ -253,6 +253,9 @@ impl Endpoint {
         {
             self.gossip.meet(now, node, address);
         }
+        if let MeshEvent::Suspected(node) = event {
+            self.gossip.doubt(now, node);
+        }
     }
 
     pub(super) fn handle_gossip(
@@ -267,6 +270,9 @@ impl Endpoint {
                 // A session proves the address of its peer, as an echoed heartbeat does.
                 let is_met = self.channel.is_sealed() || self.mesh.has_met(from);
                 self.gossip.handle_info(now, from, is_met, arrival.address(), &info);
+                if self.mesh.rests_with(from) {
+                    self.gossip.rest_with(from);
+                }
                 if info.closing {
                     self.mesh.handle_end(from);
                 }
@@ -281,13 +287,13 @@ impl Endpoint {
     ///
     /// Adds the groups that must be evaluated again to `membership_changed`.
     pub(super) fn look_for_members(&mut self, now: Instant, membership_changed: &mut Vec<GroupId>) {
-        while let Some((node, peer)) = self.gossip.poll_unread() {
+        while let Some((node, peer, may_have_joined)) = self.gossip.poll_unread() {
             for group in self.groups.values_mut().filter(|group| !group.knows(node)) {
                 let (name, order) = (group.name(), group.order());
                 let is_listed =
                     || peer.groups().iter().any(|listing| (listing.group, listing.order) == (name, order));
                 // Peers do not list secret groups, so they are asked.
-                if group.is_secret() || is_listed() {
+                if group.is_secret() && may_have_joined || is_listed() {
                     group.add_contact(now, node, &peer.addresses());
                     membership_changed.push(group.id());
                 }
@@ -320,7 +326,6 @@ impl Endpoint {
             let (to, info) = self.gossip.poll_dialed(now)?;
             let fill = |packer: &mut Packer| _ = packer.push(&Frame::PeerInfo(Box::new(info)));
             if let Some(transmit) = self.channel.seal_for_address(now, to, fill) {
-                self.stats.datagrams_sent += 1;
                 return Some(transmit);
             }
         }

@@ -7,6 +7,7 @@ use crate::base::id::{GroupName, Incarnation, MessageId};
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::group::Outstanding;
+use crate::wire::mesh::Brief;
 
 impl Endpoint {
     /// Tells the peers how many bytes the socket's receive buffer holds. By default they assume 208 KiB.
@@ -14,6 +15,7 @@ impl Endpoint {
     /// Together they send no more than that at once, so a larger buffer makes a group faster.
     pub fn set_receive_buffer(&mut self, bytes: usize) {
         self.buffer = u32::try_from(bytes).unwrap_or(u32::MAX);
+        self.mesh.renew_profile();
     }
 
     /// Sends messages like [`Endpoint::send`], all or none. Returns the id of the last one.
@@ -41,6 +43,14 @@ impl Endpoint {
     pub(super) fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
         if self.mesh.set_buffer(node, bytes) {
             self.groups.values_mut().for_each(|group| group.handle_buffer(node, bytes));
+        }
+    }
+
+    pub(super) fn handle_brief(&mut self, node: Incarnation, brief: Brief) {
+        if self.mesh.handle_brief(node, brief) {
+            for group in self.groups.values_mut() {
+                group.handle_brief(&self.mesh, node);
+            }
         }
     }
 

@@ -32,6 +32,8 @@ impl Endpoint {
     /// Returns a datagram that this node has just sealed as it would be without protection.
     #[doc(hidden)]
     pub fn reveal(&self, datagram: &[u8]) -> Option<Vec<u8>> {
-        self.channel.reveal(datagram)
+        self.channel
+            .reveal(datagram)
+            .or_else(|| self.cast_sealers().find_map(|sealer| sealer.reveal(datagram)))
     }
 }

@@ -6,6 +6,7 @@
 mod api;
 mod app_datagrams;
 mod cards;
+mod casts;
 mod conversations;
 mod discovery;
 mod events;
@@ -17,6 +18,7 @@ mod opening;
 mod reachability;
 mod refusals;
 mod relay;
+mod rest;
 mod schedule;
 mod secret;
 mod sender_check;
@@ -36,7 +38,7 @@ pub use crate::group::{
 };
 pub use crate::mesh::Latency;
 pub use api::{
-    Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, UnreadableDatagram,
+    Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, Traffic, UnreadableDatagram,
 };
 pub use app_datagrams::ReceivedDatagram;
 pub use inspection::LastAudit;
@@ -58,7 +60,7 @@ use crate::machine::{Machine, Transmit, Wakeup};
 use crate::mesh::{Arrival, ClockOffset, Mesh};
 use crate::multicast::Counters;
 use crate::wire::membership::{JoinRefused, Refusal};
-use crate::wire::{Frame, Header, Section, Unpacker};
+use crate::wire::{DatagramKind, Frame, Header, Section, Unpacker};
 use app_datagrams::AppDatagrams;
 use conversations::{Conversations, FrameFate};
 use former_groups::FormerGroups;
@@ -138,6 +140,8 @@ pub struct Endpoint {
     cancelled: Vec<GroupName>,
     /// The size of the socket's receive buffer that the peers may use, in bytes.
     buffer: u32,
+    /// Whether new groups use IP multicast.
+    uses_casts: bool,
     rng: Rng,
     joins: u32,
     refusals: RefusalQueue,
@@ -147,6 +151,7 @@ pub struct Endpoint {
     cursor: EventCursor,
     now: Instant,
     stats: Stats,
+    traffic: Traffic,
     /// The newest datagram that is not Decury's or has another version.
     foreign: Option<ForeignDatagram>,
 }
@@ -176,6 +181,7 @@ impl Endpoint {
             history: HistorySettings::new(config.history, config.store),
             cancelled: Vec::new(),
             buffer: RECEIVE_BUFFER as u32,
+            uses_casts: false,
             rng,
             joins: 0,
             refusals: RefusalQueue::default(),
@@ -184,6 +190,7 @@ impl Endpoint {
             cursor: EventCursor::default(),
             now,
             stats: Stats::default(),
+            traffic: Traffic::default(),
             foreign: None,
             config,
         }
@@ -231,6 +238,9 @@ impl Endpoint {
         let mut group = Group::new(now, join.name, join.id, me, join.order, former, settings);
         if let Protection::Sealed(keys) = &self.config.protection {
             group.sign(now, keys.user().clone());
+        }
+        if let Some(rng) = self.uses_casts.then(|| self.channel.fork_rng()).flatten() {
+            group.use_casts(rng);
         }
         for contact in &join.contacts {
             group.add_contact(now, contact.incarnation, &contact.addresses);
@@ -295,6 +305,7 @@ impl Endpoint {
         self.conversations.set_addresses(addresses.clone());
         self.gossip.set_addresses(addresses.clone());
         self.config.addresses = addresses;
+        self.mesh.wake_all(self.now);
     }
 
     /// Sends a message to a group. Unless it returns an error, the message is queued.
@@ -385,6 +396,11 @@ impl Endpoint {
             data_repeated: self.stats.data_repeated + sum.repeated,
             ..self.stats
         }
+    }
+
+    /// Returns the bytes of all datagrams since the start.
+    pub fn traffic(&self) -> Traffic {
+        self.traffic
     }
 
     /// Returns a group's counters since the start, including former stays in it.
@@ -480,6 +496,8 @@ impl Endpoint {
                 Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
                 Frame::Buffer(bytes) => self.handle_buffer(from, *bytes),
                 Frame::Card(card) => self.handle_card(from, card.payload),
+                Frame::Brief(brief) => self.handle_brief(from, *brief),
+                Frame::Rests => self.mesh.handle_rests(from),
                 _ => {}
             }
             if matches!(
@@ -490,6 +508,8 @@ impl Endpoint {
                     | Frame::App(_)
                     | Frame::Buffer(_)
                     | Frame::Card(_)
+                    | Frame::Brief(_)
+                    | Frame::Rests
             ) {
                 continue;
             }
@@ -544,6 +564,10 @@ impl Machine for Endpoint {
         self.now = now;
         self.schedule.handle_input();
         self.stats.datagrams_received += 1;
+        self.traffic.bytes_received += bytes.len() as u64;
+        if let Ok((DatagramKind::Cast, header)) = Header::decode(bytes) {
+            return self.handle_cast(now, from, header, bytes);
+        }
         let version = Header::other_version(bytes);
         if outside_node(&from).is_some() {
             // So all parts of this node see that the datagram was relayed.
@@ -595,21 +619,10 @@ impl Machine for Endpoint {
 
     fn poll_transmit(&mut self, now: Instant) -> Option<Transmit> {
         self.pump_queued(now);
-        if let Some(transmit) = self.channel.poll_transmit() {
-            self.stats.datagrams_sent += 1;
-            return Some(transmit);
-        }
-        if self.schedule.prefers_relayed()
-            && let Some(transmit) = self.poll_relayed()
-        {
-            return Some(transmit);
-        }
-        if let Some(transmit) = self.poll_own(now) {
-            return Some(transmit);
-        }
-        let relayed = self.poll_relayed();
-        self.schedule.note_own_sent(relayed.is_none());
-        relayed
+        let transmit = self.next_transmit(now)?;
+        self.stats.datagrams_sent += transmit.datagrams().count() as u64;
+        self.traffic.bytes_sent += transmit.bytes.len() as u64;
+        Some(transmit)
     }
 
     fn poll_timeout(&self) -> Option<Wakeup> {

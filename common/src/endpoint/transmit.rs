@@ -1,13 +1,16 @@
 //! Fills datagrams with what is due, peer by peer.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use super::Endpoint;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::machine::Transmit;
-use crate::mesh::Rtt;
-use crate::wire::{BATCHES, Frame, Packer};
+use crate::wire::{BATCHES, Frame, Packer, QUIET};
+
+/// The room that a heartbeat needs to ride on a datagram, with a card.
+const HEARTBEAT_ROOM: usize = 256;
 
 impl Endpoint {
     /// Packs datagrams with what is due for this peer. Returns `None` if nothing is.
@@ -20,26 +23,64 @@ impl Endpoint {
             return None;
         };
         let mut packer = self.channel.packer(node);
-        let rtt = self.mesh.rtt(node);
-        let hello = self.mesh.poll_hello(now, node);
-        if let Some(hello) = hello {
-            packer.push(&Frame::Hello(hello));
-            if self.channel.understands(node, BATCHES) {
-                packer.push(&Frame::Buffer(self.buffer));
-            }
-            for group in self.groups.values_mut().filter(|group| group.knows(node)) {
-                group.heartbeat(node, rtt);
-            }
-            self.conversations.heartbeat(node, rtt);
+        if self.mesh.rests() {
+            self.note_waits(now, node);
         }
-        self.write_card(node, hello.is_some(), &mut packer);
-        for links in self.mesh.poll_links(now, node, hello.is_some(), packer.room()) {
+        let has_heartbeat = self.mesh.is_heartbeat_due(now, node, false);
+        self.write_all(now, node, has_heartbeat, &mut packer);
+        if !packer.has_frames() {
+            return None;
+        }
+        if !has_heartbeat && packer.room() >= HEARTBEAT_ROOM && self.mesh.is_heartbeat_due(now, node, true) {
+            self.write_all(now, node, true, &mut packer);
+        }
+        self.transmit(now, node, to, packer)
+    }
+
+    fn write_all(&mut self, now: Instant, node: Incarnation, has_heartbeat: bool, packer: &mut Packer) {
+        let has_profile = has_heartbeat && self.write_heartbeat(now, node, packer);
+        self.write_card(node, has_profile, packer);
+        for links in self.mesh.poll_links(now, node, has_heartbeat, packer.room()) {
             packer.push(&Frame::Links(links));
         }
-        self.refusals.write(node, &mut packer);
+        self.refusals.write(node, packer);
         // Datagrams of other nodes do not wait for several of this one.
-        while self.write(now, node, rtt, &mut packer) && self.relay.is_empty() && packer.begin_next() {}
-        if packer.has_frames() { self.transmit(now, node, to, packer) } else { None }
+        while self.write(now, node, packer) && self.relay.is_empty() && packer.begin_next() {}
+    }
+
+    /// Writes a heartbeat, and lets groups and conversations prepare their parts. Returns whether the card goes with it.
+    fn write_heartbeat(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
+        self.note_waits(now, node);
+        let reads_brief = self.channel.understands(node, QUIET);
+        let Some(heartbeat) = self.mesh.heartbeat(now, node, reads_brief) else { return false };
+        packer.push(&Frame::Hello(heartbeat.hello));
+        if let Some(brief) = heartbeat.brief {
+            packer.push(&Frame::Brief(brief));
+            if self.mesh.rests() {
+                packer.push(&Frame::Rests);
+            }
+        }
+        if heartbeat.has_profile && self.channel.understands(node, BATCHES) {
+            packer.push(&Frame::Buffer(self.buffer));
+        }
+        let rtt = self.mesh.rtt(node);
+        for group in self.groups.values_mut().filter(|group| group.knows(node)) {
+            group.set_rtt(node, rtt);
+            if heartbeat.has_groups {
+                group.heartbeat(node);
+            }
+        }
+        if heartbeat.has_groups {
+            self.conversations.heartbeat(node, rtt);
+        }
+        heartbeat.has_profile
+    }
+
+    /// Tells the mesh whether anything waits for this peer.
+    fn note_waits(&mut self, now: Instant, node: Incarnation) {
+        let is_awaited = self.groups.values().any(|group| group.awaits(now, &self.mesh, node))
+            || self.conversations.await_node(node);
+        self.mesh.set_awaited(now, node, is_awaited);
     }
 
     /// Discards what is due for nodes that the mesh has no room for. Otherwise their deadlines would stay in the past.
@@ -53,25 +94,44 @@ impl Endpoint {
     }
 
     /// Writes what is due for this peer. Returns true if more is due than fitted.
-    fn write(&mut self, now: Instant, node: Incarnation, rtt: Option<Rtt>, packer: &mut Packer) -> bool {
+    fn write(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
         if let Some(certificate) = self.channel.certificate(node) {
             self.conversations.check_user(node, self.names.of(certificate.name, Some(certificate.user)));
         }
-        self.groups.values_mut().any(|group| group.write(now, node, rtt, packer))
-            || self.conversations.write(now, node, packer)
-            || self.gossip.write(now, node, packer)
+        let round_trip = self.mesh.repeat_after(Duration::ZERO);
+        let says_rests = self.mesh.rests() && self.channel.understands(node, QUIET);
+        self.groups.values_mut().any(|group| group.write(now, node, &self.mesh, packer))
+            || self.conversations.write(now, node, round_trip, packer)
+            || self.gossip.write(now, node, says_rests, round_trip, packer)
             || self.datagrams.write(node, packer)
     }
 
-    /// Returns the next datagram that this node relays for others.
-    pub(super) fn poll_relayed(&mut self) -> Option<Transmit> {
-        let transmit = self.relay.poll_transmit()?;
-        self.stats.datagrams_sent += 1;
-        Some(transmit)
+    /// Returns the next datagrams: those of handshakes first, then relayed and own ones in turns.
+    pub(super) fn next_transmit(&mut self, now: Instant) -> Option<Transmit> {
+        if let Some(transmit) = self.channel.poll_transmit() {
+            return Some(transmit);
+        }
+        if self.schedule.prefers_relayed()
+            && let Some(transmit) = self.relay.poll_transmit()
+        {
+            return Some(transmit);
+        }
+        if let Some(transmit) = self.poll_own(now) {
+            return Some(transmit);
+        }
+        let relayed = self.relay.poll_transmit();
+        self.schedule.note_own_sent(relayed.is_none());
+        relayed
     }
 
     /// Returns the next datagram of this node's own.
-    pub(super) fn poll_own(&mut self, now: Instant) -> Option<Transmit> {
+    fn poll_own(&mut self, now: Instant) -> Option<Transmit> {
+        // What leaves by cast is no longer due for single members.
+        if self.uses_casts
+            && let Some(transmit) = self.poll_cast(now)
+        {
+            return Some(transmit);
+        }
         while self.schedule.served.is_none()
             && let Some(probe) = self.mesh.poll_probe(now)
         {
@@ -105,9 +165,10 @@ impl Endpoint {
         to: SocketAddr,
         packer: Packer,
     ) -> Option<Transmit> {
-        let transmit = self.channel.seal(now, node, to, packer)?;
-        self.stats.datagrams_sent += transmit.datagrams().count() as u64;
-        Some(transmit)
+        if let Some(is_overdue) = self.mesh.is_overdue(now, node) {
+            self.channel.set_overdue(node, is_overdue);
+        }
+        self.channel.seal(now, node, to, packer)
     }
 }
 

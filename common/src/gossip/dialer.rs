@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::base::address::Addresses;
 use crate::base::address::is_dialable;
+use crate::base::back_off::longer;
 use crate::base::id::Incarnation;
 use crate::base::limits::{SOUGHT_ADDRESSES_MAX, SOUGHT_MAX, SOUGHT_OF_ONE_PEER};
 use crate::base::time::Instant;
@@ -16,6 +17,8 @@ const WAIT_FIRST: Duration = Duration::from_millis(50);
 const WAIT_LAST: Duration = Duration::from_secs(2);
 /// Longest wait between two attempts at an address that the user has named.
 const WAIT_NAMED: Duration = Duration::from_secs(1);
+/// The time after which a resting node checks again that a peer is at an address.
+const RESTING_CHECK: Duration = Duration::from_secs(5);
 /// How long to look for a node after it was last mentioned. In all it is looked for at most twice as long, to make
 /// room for others.
 const HINT_COUNTS_FOR: Duration = Duration::from_secs(15);
@@ -29,6 +32,8 @@ pub(super) struct Dialer {
     named: BTreeMap<SocketAddr, DialedAddress>,
     /// Addresses left to try in the current attempt.
     left: Vec<SocketAddr>,
+    /// Whether attempts become rare after a while.
+    pub(super) rests: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -61,9 +66,9 @@ impl Attempts {
         Attempts { at: now, wait: WAIT_FIRST }
     }
 
-    fn made(&mut self, now: Instant, longest: Duration) {
+    fn made(&mut self, now: Instant, longest: Duration, rests: bool) {
         self.at = now + self.wait;
-        self.wait = (self.wait * 2).min(longest);
+        self.wait = longer(self.wait, longest, rests);
     }
 }
 
@@ -188,15 +193,16 @@ impl Dialer {
             }
             let longest = if until.is_none() { WAIT_NAMED } else { WAIT_LAST };
             if is_there(address) || mine.contains(address) {
-                *attempts = Attempts { at: now + longest, wait: WAIT_FIRST };
+                let pause = if self.rests { RESTING_CHECK } else { longest };
+                *attempts = Attempts { at: now + pause, wait: WAIT_FIRST };
                 continue;
             }
-            attempts.made(now, longest);
+            attempts.made(now, longest, self.rests);
             return Some(*address);
         }
         while self.left.is_empty() {
             let dialed = self.nodes.values_mut().find(|dialed| dialed.attempts.at <= now)?;
-            dialed.attempts.made(now, WAIT_LAST);
+            dialed.attempts.made(now, WAIT_LAST, self.rests);
             let is_free = |address: &&SocketAddr| !mine.contains(address) && !answers(address);
             self.left.extend(dialed.addresses.iter().filter(is_free));
         }

@@ -1,7 +1,8 @@
 //! Discovery of nodes and groups by gossip: each node informs its peers about the other nodes that it knows.
 //!
 //! A **peer** is a node that has sent its [`PeerInfo`], has proven that it is at the source address, and has kept
-//! sending since. Peers send each other their `PeerInfo` about every two seconds. The proof is a token that only a
+//! sending since. Peers send each other their `PeerInfo` about every two seconds, or less and less often if both rest.
+//! The proof is a token that only a
 //! receiver at that address can return. Until then, an unknown node gets one small `PeerInfo` for each of its own, and
 //! its information about others is ignored. So no node can be made to flood an address that did not ask for it.
 //!
@@ -54,8 +55,6 @@ const INFO_NAMED: Duration = Duration::from_secs(1);
 const INFO_AGAIN: Duration = Duration::from_millis(250);
 /// How early a [`PeerInfo`] may leave if it can be added to another datagram.
 const INFO_EARLY: Duration = Duration::from_millis(500);
-/// Time without a [`PeerInfo`] after which a node is no longer a peer.
-const PEER_FOR: Duration = Duration::from_secs(8);
 /// Shortest interval between two greetings of nodes that have taken this one for another.
 const CALL_BACK_EVERY: Duration = Duration::from_millis(100);
 /// Number of peers named with each [`PeerInfo`], besides those that are new to its receiver.
@@ -84,8 +83,8 @@ pub struct Gossip {
     /// Whether addresses of peers are still to come.
     expects_peers: bool,
     lan: LanAnnouncer,
-    /// Peers whose groups have not been examined yet.
-    unread: BTreeSet<Incarnation>,
+    /// Peers whose groups have not been examined yet, and whether these may have changed.
+    unread: BTreeMap<Incarnation, bool>,
     /// Whether something has changed that the application may be waiting for.
     has_changed: bool,
     closed: bool,
@@ -109,7 +108,7 @@ impl Gossip {
             dialer: Dialer::default(),
             expects_peers: false,
             lan: LanAnnouncer::default(),
-            unread: BTreeSet::new(),
+            unread: BTreeMap::new(),
             has_changed: false,
             closed: false,
         }
@@ -118,6 +117,25 @@ impl Gossip {
     /// Sets the addresses at which this node can be reached.
     pub fn set_addresses(&mut self, addresses: Addresses) {
         self.addresses = addresses;
+    }
+
+    /// Looks for missing nodes less and less often.
+    pub fn rest_when_idle(&mut self) {
+        self.dialer.rests = true;
+    }
+
+    /// Notes that this node and a peer both rest.
+    pub fn rest_with(&mut self, node: Incarnation) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.rests = true;
+        }
+    }
+
+    /// Handles that a peer does not answer heartbeats.
+    pub fn doubt(&mut self, now: Instant, node: Incarnation) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.doubt(now);
+        }
     }
 
     /// Adds an address that a user has entered. Returns false if there are too many.
@@ -207,10 +225,9 @@ impl Gossip {
         }
         let version = self.version;
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        if peer.handle_info(now, from, info, version) {
-            self.has_changed = true;
-        }
-        self.unread.insert(node);
+        let has_changed = peer.handle_info(now, from, info, version);
+        self.has_changed |= has_changed;
+        *self.unread.entry(node).or_default() |= has_changed || !peer.rests;
     }
 
     /// Handles a group that a peer is in.
@@ -218,7 +235,7 @@ impl Gossip {
         let complete = self.peers.get_mut(&node).is_some_and(|peer| peer.handle_group(listing));
         if complete {
             self.has_changed = true;
-            self.unread.insert(node);
+            self.unread.insert(node, true);
         }
     }
 
@@ -289,7 +306,7 @@ impl Gossip {
     /// Handles the passing of time. `is_in_touch` says whether a node can be sent datagrams at all.
     pub fn handle_timeout(&mut self, now: Instant, is_in_touch: impl Fn(Incarnation) -> bool) {
         let silent = |(&node, peer): (&Incarnation, &GossipPeer)| {
-            (now.since(peer.heard_at()) >= PEER_FOR || !is_in_touch(node)).then_some(node)
+            (peer.expires_at() <= now || !is_in_touch(node)).then_some(node)
         };
         let silent: Vec<Incarnation> = self.peers.iter().filter_map(silent).collect();
         for node in silent {
@@ -324,15 +341,35 @@ impl Gossip {
     }
 
     /// Writes what is due for a peer. Returns true if more is due than fitted.
+    ///
+    /// `says_rests` is whether the peer learns that this node rests. An answer may take `round_trip`.
     #[must_use]
-    pub fn write(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
-        let early = if packer.is_empty() { Duration::ZERO } else { INFO_EARLY };
+    pub fn write(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        says_rests: bool,
+        round_trip: Duration,
+        packer: &mut Packer,
+    ) -> bool {
         let Some(peer) = self.peers.get(&node) else { return false };
+        let early = match (packer.is_empty(), peer.rests) {
+            (true, _) => Duration::ZERO,
+            (false, true) => peer.resting_early(),
+            (false, false) if peer.has() == 0 => Duration::ZERO,
+            (false, false) => INFO_EARLY,
+        };
         let due = peer.is_due(now, early);
         if !due && !peer.has_more() {
             return false;
         }
-        let info = PeerInfo { echo: peer.token(), ..self.info(peer.path(), peer.has(), false) };
+        // A resting peer would confirm the list only much later. An answer asks for none, so that it ends.
+        let lacks_list = peer.rests && peer.confirmed != self.version;
+        let probe = peer.rests && !peer.is_asked && (lacks_list || peer.has() == 0);
+        let info = PeerInfo { echo: peer.token(), ..self.info(peer.path(), peer.has(), probe) };
+        if due && says_rests && !packer.push(&Frame::Rests) {
+            return true;
+        }
         if due && !packer.push(&Frame::PeerInfo(Box::new(info))) {
             return true;
         }
@@ -347,8 +384,13 @@ impl Gossip {
             false => self.rng.between(INFO_EVERY * 3 / 4, INFO_EVERY),
         };
         let Some(peer) = self.peers.get_mut(&node) else { return false };
-        let pause = if peer.has() == 0 { INFO_AGAIN } else { pause };
         if due {
+            let has_news = lacks_list || !peer.unsent_hints().is_empty();
+            let pause = match (peer.has(), peer.rests) {
+                (0, _) => INFO_AGAIN.max(round_trip).min(pause),
+                (_, true) => peer.resting_pause(has_news),
+                (_, false) => pause,
+            };
             peer.note_info_sent(now, now + pause);
         }
         if peer.write_groups(&self.groups, packer) {
@@ -371,7 +413,7 @@ impl Gossip {
     /// Returns the next deadline.
     pub fn poll_timeout(&self) -> Option<Wakeup> {
         let peers = self.peers.values().map(|peer| {
-            let due = peer.next_due().min(peer.heard_at() + PEER_FOR);
+            let due = peer.next_due().min(peer.expires_at());
             Wakeup { at: due, reason: "gossip: send information to a peer" }
         });
         let greeting = (!self.greetings.is_empty()).then_some(Instant::ZERO);
@@ -387,10 +429,12 @@ impl Gossip {
     }
 
     /// Returns a peer with new information, so that the caller can check which of this node's groups it is in.
-    pub fn poll_unread(&mut self) -> Option<(Incarnation, &GossipPeer)> {
-        while let Some(node) = self.unread.pop_first() {
+    ///
+    /// The flag says whether it may have joined a secret group since the last time.
+    pub fn poll_unread(&mut self) -> Option<(Incarnation, &GossipPeer, bool)> {
+        while let Some((node, may_have_joined)) = self.unread.pop_first() {
             if self.peers.contains_key(&node) {
-                return self.peers.get(&node).map(|peer| (node, peer));
+                return self.peers.get(&node).map(|peer| (node, peer, may_have_joined));
             }
         }
         None

@@ -8,7 +8,7 @@ use crate::base::address::Addresses;
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::limits::GROUPS_MAX;
 use crate::base::time::Instant;
-use crate::mesh::OVERDUE_AFTER;
+use crate::mesh::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
 use crate::wire::gossip::{GroupInfo, PeerInfo};
 use crate::wire::{Frame, Packer};
 
@@ -16,6 +16,15 @@ use crate::wire::{Frame, Packer};
 const LIST_EVERY: Duration = Duration::from_millis(250);
 /// Time after which a list is sent again if the peer still lacks it.
 const LIST_AGAIN: Duration = Duration::from_secs(1);
+
+/// Time without a [`PeerInfo`] after which a node is no longer a peer.
+pub(super) const PEER_FOR: Duration = Duration::from_secs(8);
+/// The same if both nodes rest.
+const RESTING_PEER_FOR: Duration = Duration::from_secs(55);
+/// The first and the longest interval between two [`PeerInfo`]s if both nodes rest. It doubles while nothing changes.
+const RESTING_EVERY: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(26));
+
+const _: () = assert!(RESTING_EVERY.1.as_millis() < RESTING_OVERDUE_AFTER.as_millis());
 
 /// Another node that exchanges datagrams with this one.
 #[derive(Clone, Debug)]
@@ -28,6 +37,13 @@ pub struct GossipPeer {
     token: u32,
     since: Instant,
     heard_at: Instant,
+    /// Whether both nodes rest, and the last interval between two [`PeerInfo`]s to it in that case.
+    pub(super) rests: bool,
+    pause: Duration,
+    /// Version of this node's list of groups that it has confirmed.
+    pub(super) confirmed: u32,
+    /// Whether it waits for an answer to its [`PeerInfo`].
+    pub(super) is_asked: bool,
     /// Its groups, and in `has` the version of that list.
     groups: Vec<GroupInfo>,
     has: u32,
@@ -56,6 +72,10 @@ impl GossipPeer {
             token: info.token,
             since: now,
             heard_at: now,
+            rests: false,
+            pause: Duration::ZERO,
+            confirmed: 0,
+            is_asked: false,
             groups: Vec::new(),
             has: 0,
             incoming: BTreeMap::new(),
@@ -99,13 +119,35 @@ impl GossipPeer {
         self.since
     }
 
-    pub(super) fn heard_at(&self) -> Instant {
-        self.heard_at
+    /// When it is no longer a peer, unless it sends a [`PeerInfo`].
+    pub(super) fn expires_at(&self) -> Instant {
+        self.heard_at + if self.rests { RESTING_PEER_FOR } else { PEER_FOR }
+    }
+
+    /// Lets a resting peer expire as soon as any other would, because it does not answer the mesh.
+    pub(super) fn doubt(&mut self, now: Instant) {
+        if std::mem::take(&mut self.rests) {
+            let overdue = now.as_micros().saturating_sub(OVERDUE_AFTER.as_micros() as u64);
+            self.heard_at = Instant::from_micros(overdue);
+            self.info_at = now;
+        }
+    }
+
+    /// Returns the next interval between two [`PeerInfo`]s if both nodes rest.
+    pub(super) fn resting_pause(&mut self, has_news: bool) -> Duration {
+        self.pause =
+            if has_news { RESTING_EVERY.0 } else { (self.pause * 2).clamp(RESTING_EVERY.0, RESTING_EVERY.1) };
+        self.pause
+    }
+
+    /// How early a [`PeerInfo`] may leave with a keepalive.
+    pub(super) fn resting_early(&self) -> Duration {
+        self.pause / 2
     }
 
     /// Whether a [`PeerInfo`] is missing. Then the peer is not introduced, and another node may have its address.
     pub(super) fn is_overdue(&self, now: Instant) -> bool {
-        now.since(self.heard_at) >= OVERDUE_AFTER
+        now.since(self.heard_at) >= if self.rests { RESTING_OVERDUE_AFTER } else { OVERDUE_AFTER }
     }
 
     /// The address that its newest [`PeerInfo`] came from, if it came directly.
@@ -140,9 +182,11 @@ impl GossipPeer {
         let former = self.address();
         (self.heard_at, self.path, self.name) = (now, from.or(self.path), info.name);
         self.token = info.token;
+        self.confirmed = info.has;
         self.addresses.clone_from(&info.addresses);
         if info.probe {
             self.info_at = now;
+            self.is_asked = true;
         }
         if info.has != version && self.list_at.is_none() && now.since(self.listed_at) >= LIST_AGAIN {
             self.list_at = Some(now);
@@ -225,6 +269,7 @@ impl GossipPeer {
     /// Notes that a [`PeerInfo`] is on its way to the peer, and when the next one is due.
     pub(super) fn note_info_sent(&mut self, now: Instant, next: Instant) {
         self.info_at = next;
+        self.is_asked = false;
         if self.list_at.take_if(|at| *at <= now).is_some() {
             (self.listing, self.listed_at) = (Some(0), now);
         }

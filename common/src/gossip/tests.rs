@@ -1,5 +1,6 @@
 //! Gossip among nodes on a network that takes a millisecond and can be cut.
 
+use super::peer::PEER_FOR;
 use super::*;
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::list::List;
@@ -91,7 +92,7 @@ impl GossipNet {
                 loop {
                     let mut packer =
                         Packer::new(Header { from: incarnation(from), to: Some(other), hops: 0 });
-                    let more = node.write(now, other, &mut packer);
+                    let more = node.write(now, other, false, Duration::ZERO, &mut packer);
                     if !packer.is_empty() {
                         let to = address(usize::try_from(other.0).unwrap() - 1);
                         under_way.push((from, to, packer.finish()));

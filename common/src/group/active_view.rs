@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::casting::Casting;
 use super::deliveries::Deliveries;
 use super::history::proofs::{MessageProof, MessageProofs};
 use super::history::store::StoredBatch;
@@ -29,7 +30,9 @@ pub(crate) struct ActiveView {
     /// Whether delivery is paused because the application's queue is full.
     pub(crate) paused: bool,
     pub(crate) order: DeliveryOrder,
-    members: Vec<MemberId>,
+    pub(super) members: Vec<MemberId>,
+    /// `Some` if this member uses IP multicast.
+    pub(super) casting: Option<Box<Casting>>,
     /// Count of each member's last delivered message, or 0 if there is none.
     counts: RankClock,
     group: GroupId,
@@ -64,9 +67,6 @@ impl ActiveView {
         let mut multicast = Multicast::new(now, me, view.members.len());
         for (rank, member) in view.members.iter().enumerate().filter(|&(rank, _)| rank != me) {
             multicast.suspected(now, rank, mesh.suspects(member.id.incarnation));
-            if let Some(rtt) = mesh.rtt(member.id.incarnation) {
-                multicast.set_rtt(rank, rtt.smoothed, rtt.variation);
-            }
         }
         let mut live = ActiveView {
             view: view.id,
@@ -76,11 +76,14 @@ impl ActiveView {
             order: DeliveryOrder::new(order, me, view.members.len(), position),
             members: view.members.iter().map(|member| member.id).collect(),
             counts: view.members.iter().map(|_| 0).collect(),
+            casting: None,
             group,
             proofs: MessageProofs::default(),
             unbatched: (0..view.members.len()).filter(|&rank| rank != me).collect(),
         };
-        for node in view.members.iter().map(|member| member.id.incarnation) {
+        for (rank, node) in view.members.iter().map(|member| member.id.incarnation).enumerate() {
+            live.set_rtt(rank, mesh.rtt(node));
+            live.handle_brief(mesh, node);
             mesh.buffer(node).into_iter().for_each(|bytes| live.handle_buffer(node, bytes));
         }
         Some(live)
@@ -94,12 +97,25 @@ impl ActiveView {
         }
     }
 
+    /// Lets confirmations for a node wait, if it has shown that it can wait for them.
+    pub(super) fn handle_brief(&mut self, mesh: &Mesh, node: Incarnation) {
+        if let Some((rank, delay)) = self.rank(node).zip(mesh.confirmation_delay(node)) {
+            self.multicast.confirm_within(rank, delay);
+            self.order.confirm_within(rank, delay);
+        }
+    }
+
+    /// Whether a message waits for this member, or has not reached its application.
+    pub(super) fn awaits(&self, rank: Rank) -> bool {
+        self.multicast.awaits(rank) || self.order.awaits(rank)
+    }
+
     /// Whether all members read batches.
     pub(super) fn has_batches(&self) -> bool {
         self.unbatched.is_empty()
     }
 
-    fn rank(&self, node: Incarnation) -> Option<Rank> {
+    pub(super) fn rank(&self, node: Incarnation) -> Option<Rank> {
         self.members.iter().position(|member| member.incarnation == node)
     }
 
@@ -110,6 +126,9 @@ impl ActiveView {
             Frame::PacketNumber(number) => self.multicast.handle_packet(now, from, *number),
             Frame::Acks(acks) => self.multicast.handle_acks(now, from, acks),
             Frame::RepairRequest(request) => self.multicast.handle_request(from, request),
+            Frame::CastKey(_) | Frame::CastProbe | Frame::CastHeard(_) => {
+                self.handle_cast_frame(now, from, received)
+            }
             frame => self.order.handle_frame(from, frame),
         }
     }
@@ -126,7 +145,11 @@ impl ActiveView {
         self.multicast.send(now, head, payloads.into_wire());
     }
     pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
-        self.order.write(out) || self.multicast.write(out)
+        if self.casting.as_mut().is_some_and(|casting| casting.write(out)) {
+            return true;
+        }
+        // A confirmation of the order rides on the multicast's frames too.
+        self.order.write(out) || self.multicast.write(out) || !out.packer.is_empty() && self.order.write(out)
     }
 
     /// Discards what is due for a member while it has no known path. It will be repeated.
@@ -135,16 +158,21 @@ impl ActiveView {
         while self.multicast.write(&mut Outgoing { now, to, section, packer: &mut packer() }) {}
     }
 
-    pub(crate) fn heartbeat(&mut self, to: Rank, rtt: Option<Rtt>) {
+    pub(crate) fn heartbeat(&mut self, to: Rank) {
         self.multicast.heartbeat(to);
+        self.order.heartbeat(to);
+    }
+
+    pub(crate) fn set_rtt(&mut self, to: Rank, rtt: Option<Rtt>) {
         if let Some(rtt) = rtt {
             self.multicast.set_rtt(to, rtt.smoothed, rtt.variation);
-            self.order.heartbeat(to, rtt.timeout());
+            self.order.set_timeout(to, rtt.timeout());
         }
     }
 
     pub(crate) fn poll_timeout(&self) -> Option<Wakeup> {
-        Wakeup::earliest(self.multicast.poll_timeout(), self.order.poll_timeout())
+        let casting = self.casting.as_ref().and_then(|casting| casting.poll_timeout());
+        Wakeup::earliest(Wakeup::earliest(self.multicast.poll_timeout(), self.order.poll_timeout()), casting)
     }
 
     /// Delivers messages while fewer than `max` fragments wait for the application.

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use super::Group;
 use crate::base::id::{Incarnation, ViewId};
 use crate::base::time::Instant;
+use crate::mesh::Mesh;
 
 /// This member's messages that not all members hold yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +54,13 @@ impl Group {
     pub fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
         if let Some(live) = &mut self.live {
             live.handle_buffer(node, bytes);
+        }
+    }
+
+    /// Handles that a node has begun to send brief heartbeats.
+    pub fn handle_brief(&mut self, mesh: &Mesh, node: Incarnation) {
+        if let Some(live) = &mut self.live {
+            live.handle_brief(mesh, node);
         }
     }
 

@@ -1,5 +1,6 @@
 //! The step from one view to the next, as the application sees it.
 
+use super::casting::Casting;
 use super::deliveries::Beginning;
 use super::history::catch_up::Sources;
 use super::{ActiveView, Cause, Delivery, Departure, Event, Group};
@@ -32,6 +33,11 @@ impl Group {
         let (order, me) = (self.membership.order(), self.membership.me().id);
         self.joined = true;
         self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
+        if let (Some(live), Some(rng), Some(rank)) =
+            (&mut self.live, &mut self.cast_rng, installed.view.rank(me))
+        {
+            live.casting = Casting::new(now, rank, installed.view.members.len(), rng.fork()).map(Box::new);
+        }
         if former.is_some() && !installed.merged {
             let fresh = installed.view.members.iter().filter(|m| installed.joined.contains(&m.name));
             for member in fresh {

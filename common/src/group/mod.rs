@@ -7,6 +7,7 @@
 mod active_view;
 mod audit;
 mod batch;
+mod casting;
 mod deliveries;
 mod event;
 mod flow;
@@ -32,7 +33,7 @@ use crate::base::limits::DELIVERIES_MAX;
 use crate::base::member::NodeContact;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
-use crate::identity::{Author, GroupKey, Member, UserSecret};
+use crate::identity::{Author, GroupKey, Member, SecretRng, UserSecret};
 use crate::machine::Wakeup;
 pub use crate::membership::Known;
 use crate::membership::{Context, EndingView, Membership, MembershipOutcome};
@@ -97,6 +98,8 @@ pub struct Group {
     outbox: Outbox,
     /// Signs this member's messages. `None` if datagrams are not protected.
     signer: Option<Signer>,
+    /// The source of the keys for IP multicast, if this member uses it.
+    cast_rng: Option<SecretRng>,
     deliveries: Deliveries,
     /// Number of waiting fragments at which delivery pauses.
     deliveries_max: usize,
@@ -135,13 +138,14 @@ impl Group {
             shows_partitions: false,
             outbox: Outbox::default(),
             signer: None,
+            cast_rng: None,
             deliveries: Deliveries::new(name, History::new(settings.history, former)),
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
             outside_waits_since: None,
             former_counters: Counters::default(),
             notices: GroupNotices::new(settings.suspect_after),
-            watchdog: Watchdog::new(settings.suspect_after),
+            watchdog: Watchdog::default(),
             now,
         }
     }
@@ -297,7 +301,10 @@ impl Group {
             | Frame::RepairRequest(_)
             | Frame::Proposals(_)
             | Frame::Decisions(_)
-            | Frame::Decided(_) => {
+            | Frame::Decided(_)
+            | Frame::CastKey(_)
+            | Frame::CastProbe
+            | Frame::CastHeard(_) => {
                 if let Some(live) = self.live.as_mut().filter(|live| Some(live.view) == section.view) {
                     live.handle_frame(now, &received);
                 }
@@ -334,6 +341,8 @@ impl Group {
             | Frame::App(_)
             | Frame::Buffer(_)
             | Frame::Card(_)
+            | Frame::Brief(_)
+            | Frame::Rests
             | Frame::Batch(_) => return false,
         }
         true
@@ -367,7 +376,9 @@ impl Group {
         }
         if let Some(live) = &mut self.live {
             live.multicast.handle_timeout(now);
-            if !live.multicast.is_frozen() && self.watchdog.is_stuck(now, live.progress()) {
+            if !live.multicast.is_frozen()
+                && self.watchdog.is_stuck(now, live.progress(), mesh.suspect_after())
+            {
                 log::info!("{}: no progress for too long; replacing the view", self.name);
                 self.membership.renew();
             }
@@ -413,18 +424,44 @@ impl Group {
     }
 
     /// Prepares the beacon and the acknowledgements that go out with a heartbeat to this node.
-    pub fn heartbeat(&mut self, node: Incarnation, rtt: Option<Rtt>) {
+    pub fn heartbeat(&mut self, node: Incarnation) {
         self.membership.heartbeat(node);
         let rank = self.membership.view().and_then(|view| view.rank_of_node(node));
         if let Some((rank, live)) = rank.zip(self.live.as_mut()) {
-            live.heartbeat(rank, rtt);
+            live.heartbeat(rank);
         }
+    }
+
+    /// Passes on the round trip that the mesh has measured.
+    pub fn set_rtt(&mut self, node: Incarnation, rtt: Option<Rtt>) {
+        let rank = self.membership.view().and_then(|view| view.rank_of_node(node));
+        if let Some((rank, live)) = rank.zip(self.live.as_mut()) {
+            live.set_rtt(rank, rtt);
+        }
+    }
+
+    /// Whether the group waits for this node, so that it must notice if the node fails.
+    pub fn awaits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+        if self.stage == Departure::Over || !self.knows(node) {
+            return false;
+        }
+        if self.stage != Departure::Member || self.membership.awaits(now, mesh, node) {
+            return true;
+        }
+        let Some((live, rank)) = self.live.as_ref().and_then(|live| Some((live, live.rank(node)?))) else {
+            return false;
+        };
+        live.awaits(rank)
+            || !self.outbox.is_empty()
+            || self.notices.may_blame(now, live.names[rank])
+            || self.deliveries.late_source() == Some(live.names[rank])
     }
 
     /// Writes what is due for this node. Returns true if more is due than fitted.
     #[must_use]
-    pub fn write(&mut self, now: Instant, node: Incarnation, rtt: Option<Rtt>, packer: &mut Packer) -> bool {
-        let timeout = rtt.map_or(FIRST_TIMEOUT, |rtt| rtt.timeout().max(SHORTEST_TIMEOUT));
+    pub fn write(&mut self, now: Instant, node: Incarnation, mesh: &Mesh, packer: &mut Packer) -> bool {
+        let timeout = mesh.rtt(node).map_or(FIRST_TIMEOUT, |rtt| rtt.timeout().max(SHORTEST_TIMEOUT));
+        let timeout = if mesh.rests() { mesh.repeat_after(timeout) } else { timeout };
         if self.membership.write(now, node, timeout, self.id, packer) {
             return true;
         }

@@ -29,7 +29,9 @@ const SILENT_MAX: usize = 4 * MEMBERS_MAX;
 /// The notices that one group has given and is about to give.
 #[derive(Clone, Debug)]
 pub(super) struct GroupNotices {
+    /// The shortest wait that is reported. Slow round trips make it longer than usual.
     limit: Duration,
+    usual_limit: Duration,
     /// Users reported as not responding and not yet as back.
     silent: Vec<UserName>,
     /// Nodes whose silence has left this node alone, until this is reported.
@@ -60,8 +62,10 @@ struct Wait {
 
 impl GroupNotices {
     pub(super) fn new(suspect_after: Duration) -> GroupNotices {
+        let limit = REPORTED_WAIT.min(suspect_after / 2);
         GroupNotices {
-            limit: REPORTED_WAIT.min(suspect_after / 2),
+            limit,
+            usual_limit: limit,
             silent: Vec::new(),
             lost: Vec::new(),
             first: None,
@@ -138,6 +142,11 @@ impl GroupNotices {
         long
     }
 
+    /// Whether a wait for this member will soon be reported. A resting member must have a chance to speak before.
+    pub(super) fn may_blame(&self, now: Instant, member: UserName) -> bool {
+        self.waits.get(&member).is_some_and(|wait| now.since(wait.since) >= self.limit / CHECKS)
+    }
+
     /// Returns the time of the next check.
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
         self.check_at.map(|at| Wakeup { at, reason: "group: report a member that it waits for" })
@@ -158,6 +167,9 @@ impl Group {
 
     /// Gives the notices that have become due.
     pub(super) fn advance_notices(&mut self, now: Instant, mesh: &Mesh) {
+        if mesh.rests() {
+            self.notices.limit = self.notices.usual_limit.max(mesh.repeat_after(Duration::ZERO) * 4);
+        }
         self.watch(now);
         let group = self.name;
         if self.notices.is_alone(now, mesh) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use mio::event::Event;
 use mio::{Events, Poll, Registry, Token};
 
+use super::casts::CastSockets;
 use super::clock::SystemClock;
 use super::spin_guard::Overdue;
 use super::timer::Timer;
@@ -28,6 +29,7 @@ pub struct Driver {
     timer: Timer,
     waker: Waker,
     udp: Option<Udp>,
+    casts: Option<CastSockets>,
     now: Instant,
     /// The time of the wakeup that the last wait was given.
     deadline: Option<Instant>,
@@ -49,6 +51,7 @@ impl Driver {
             timer,
             waker,
             udp: None,
+            casts: None,
             now: Instant::ZERO,
             deadline: None,
             turns: 0,
@@ -63,6 +66,12 @@ impl Driver {
     pub fn bind_udp(&mut self, addr: SocketAddr) -> io::Result<SocketAddr> {
         let udp = Udp::bind(addr, self.poll.registry(), token::UDP)?;
         Ok(self.udp.insert(udp).local_addr())
+    }
+
+    /// Opens the sockets for IP multicast. Returns the system's error if that works for neither IP family.
+    pub fn open_multicast(&mut self) -> io::Result<()> {
+        self.casts = Some(CastSockets::open(self.now, self.poll.registry())?);
+        Ok(())
     }
 
     /// Closes the UDP socket. This frees its port, and nothing is sent until another socket is opened.
@@ -154,6 +163,8 @@ impl Driver {
                 && let Some(udp) = &mut self.udp
             {
                 udp.handle_event(event);
+            } else if let Some(casts) = &mut self.casts {
+                casts.handle_event(event);
             }
         }
         Ok(self.now)
@@ -165,6 +176,9 @@ impl Driver {
     pub fn receive(&mut self, machine: &mut dyn Machine) {
         if let Some(udp) = &mut self.udp {
             udp.receive(&self.clock, machine);
+            if let Some(casts) = &mut self.casts {
+                casts.receive(&self.clock, machine);
+            }
             self.now = self.clock.now();
         }
         // Asking a machine for its deadline visits all its parts, while the new messages wait.
@@ -176,15 +190,18 @@ impl Driver {
 
     /// Sends the machine's datagrams.
     pub fn transmit(&mut self, machine: &mut dyn Machine) {
-        if let Some(udp) = &mut self.udp {
-            self.awake |= udp.transmit(self.now, machine);
-        }
+        let (Some(udp), now) = (&mut self.udp, self.now) else { return };
+        self.awake |= match &mut self.casts {
+            Some(casts) => udp.transmit_beside(now, machine, Some(&mut |cast| casts.send(now, cast))),
+            None => udp.transmit(now, machine),
+        };
     }
 
     /// Sets the timer, and returns the poll's timeout.
     fn prepare_wait(&mut self, wakeup: Option<Wakeup>) -> io::Result<Option<Duration>> {
         let overdue = self.overdue.check(wakeup, self.now);
-        if self.awake || self.udp.as_ref().is_some_and(Udp::is_readable) {
+        let has_casts = self.casts.as_ref().is_some_and(CastSockets::is_readable);
+        if self.awake || self.udp.as_ref().is_some_and(|udp| udp.is_readable() || has_casts) {
             return Ok(Some(Duration::ZERO));
         }
         let Some(wakeup) = wakeup else { return Ok(None) };

@@ -35,6 +35,7 @@
 
 mod bind;
 mod broadcast;
+mod casts;
 mod clock;
 mod dialable;
 mod driver;

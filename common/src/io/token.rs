@@ -8,5 +8,9 @@ pub const WAKER: Token = Token(0);
 pub const UDP: Token = Token(1);
 /// The timer for wakeups finer than a millisecond.
 pub const TIMER: Token = Token(2);
-/// Signals, if the program handles them through `signal-hook-mio`. This token and all above it belong to the program.
+/// The sockets for IP multicast.
+pub const CASTS_V4: Token = Token(usize::MAX - 1);
+/// See [`CASTS_V4`].
+pub const CASTS_V6: Token = Token(usize::MAX - 2);
+/// Signals, if the program handles them through `signal-hook-mio`. This token and the next ones belong to the program.
 pub const SIGNALS: Token = Token(3);

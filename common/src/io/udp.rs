@@ -12,7 +12,7 @@ use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 
 use mio::{Interest, Registry, Token};
 use quinn_udp::{RecvMeta, UdpSockRef, UdpSocketState};
-use socket2::{SockRef, Type};
+use socket2::{SockRef, Socket, Type};
 
 use super::bind::bind;
 use super::clock::SystemClock;
@@ -22,7 +22,7 @@ use super::limits::{
 };
 use super::overflow::OverflowWatch;
 use super::sources::AskedAddresses;
-use crate::base::address::{canonical, is_dialable};
+use crate::base::address::{canonical, is_dialable, is_multicast_address};
 use crate::base::time::Instant;
 use crate::machine::{Machine, Transmit};
 
@@ -79,11 +79,13 @@ impl Udp {
     /// `[::]` receives datagrams of both IP families, and means `0.0.0.0` if the system has no IPv6. Returns the
     /// system's error if the address is in use or not one of this machine.
     pub fn bind(addr: SocketAddr, registry: &Registry, token: Token) -> io::Result<Udp> {
-        let socket = bind(addr, Type::DGRAM, |socket| {
-            enlarge(|bytes| socket.set_recv_buffer_size(bytes));
-            enlarge(|bytes| socket.set_send_buffer_size(bytes));
-            Ok(())
-        })?;
+        Udp::of(bind(addr, Type::DGRAM, |_| Ok(()))?, registry, token)
+    }
+
+    /// Takes a bound socket that does not block.
+    pub(super) fn of(socket: Socket, registry: &Registry, token: Token) -> io::Result<Udp> {
+        enlarge(|bytes| socket.set_recv_buffer_size(bytes));
+        enlarge(|bytes| socket.set_send_buffer_size(bytes));
         let receive_buffer = socket.recv_buffer_size()?;
 
         let mut socket = mio::net::UdpSocket::from_std(socket.into());
@@ -115,6 +117,10 @@ impl Udp {
     /// Linux reports twice the granted size, which includes its own bookkeeping.
     pub fn receive_buffer(&self) -> usize {
         self.receive_buffer
+    }
+
+    pub(super) fn options(&self) -> SockRef<'_> {
+        SockRef::from(&self.socket)
     }
 
     /// Returns the counters since the start.
@@ -183,6 +189,16 @@ impl Udp {
     ///
     /// Returns whether there may be more that the socket would accept.
     pub fn transmit(&mut self, now: Instant, machine: &mut dyn Machine) -> bool {
+        self.transmit_beside(now, machine, None)
+    }
+
+    /// Like [`Udp::transmit`], and passes casts to `cast`.
+    pub(super) fn transmit_beside(
+        &mut self,
+        now: Instant,
+        machine: &mut dyn Machine,
+        mut cast: Option<&mut dyn FnMut(Transmit)>,
+    ) -> bool {
         self.sources.expire(now);
         if let Some(warning) = self.overflow.check(now, self.stats.datagrams_received, &self.socket) {
             log::warn!("{warning}");
@@ -191,9 +207,10 @@ impl Udp {
             if !self.is_writable() {
                 return false;
             }
-            match machine.poll_transmit(now) {
-                Some(transmit) => self.send(transmit),
-                None => return false,
+            let Some(transmit) = machine.poll_transmit(now) else { return false };
+            match &mut cast {
+                Some(cast) if is_multicast_address(&transmit.to) => cast(transmit),
+                _ => self.send(transmit),
             }
         }
         self.is_writable()
@@ -211,6 +228,13 @@ impl Udp {
             return;
         }
         self.send_from(transmit, 0);
+    }
+
+    /// Sends casts to a multicast group. They are lost while the buffer is full.
+    pub(super) fn send_to_group(&mut self, transmit: Transmit) {
+        if self.is_writable() {
+            self.send_from(transmit, 0);
+        }
     }
 
     /// Whether the kernel accepts this destination.
@@ -324,7 +348,9 @@ impl Udp {
     fn hand_over(&mut self, now: Instant, metas: &[RecvMeta], machine: &mut dyn Machine) {
         for (meta, buffer) in metas.iter().zip(self.buffers.chunks_exact_mut(UDP_BUFFER_BYTES)) {
             let from = canonical(meta.addr);
-            if let Some(local) = meta.dst_ip.filter(|_| self.local.ip().is_unspecified()) {
+            if let Some(local) =
+                meta.dst_ip.filter(|ip| self.local.ip().is_unspecified() && !ip.is_multicast())
+            {
                 self.sources.note(from, local);
             }
             let filled = meta.len.min(buffer.len());

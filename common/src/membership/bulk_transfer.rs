@@ -102,6 +102,11 @@ impl BulkTransfer {
         self.outgoing.contains_key(&(to, kind))
     }
 
+    /// Whether any message is in flight to this peer.
+    pub(super) fn is_sending_to(&self, to: Incarnation) -> bool {
+        self.outgoing.keys().any(|&(peer, _)| peer == to)
+    }
+
     /// Stops sending messages of this kind, because the change that they belong to is over.
     pub(super) fn cancel(&mut self, kind: BulkKind) {
         self.outgoing.retain(|&(_, k), _| k != kind);

@@ -161,7 +161,7 @@ impl Membership {
     /// The leader takes in only complete views, and may not know all members.
     fn ask_for_merge(&mut self, cx: &Context<'_>, leader: Incarnation) {
         if cx.now >= self.request_at {
-            self.request_at = cx.now + REQUEST_REPEAT;
+            self.request_at = cx.now + cx.mesh.repeat_after(REQUEST_REPEAT);
             let view = self.view.clone();
             for member in view.iter().flat_map(|view| &view.members) {
                 self.post(leader, Frame::Join(Box::new(JoinRequest { member: member.clone() })));

@@ -36,7 +36,7 @@ impl Membership {
             return;
         }
         if cx.now >= self.request_at {
-            self.request_at = cx.now + REQUEST_REPEAT;
+            self.request_at = cx.now + cx.mesh.repeat_after(REQUEST_REPEAT);
             let asked: Vec<Incarnation> = self.roster.contacts().map(|(node, _)| node).collect();
             for node in asked.into_iter().filter(|&node| cx.mesh.reaches(cx.now, node)) {
                 self.post(node, Frame::Join(Box::new(JoinRequest { member: self.me.clone() })));

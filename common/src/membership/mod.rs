@@ -292,7 +292,9 @@ impl Membership {
             self.roster.add_contact(now, node, None, addresses);
             self.wanted.push(NodeContact { incarnation: node, addresses: addresses.clone() });
             self.refresh_peers();
-            self.beacons.insert(node);
+            if self.view.as_ref().is_none_or(|view| view.rank_of_node(node).is_none()) {
+                self.beacons.insert(node);
+            }
         }
     }
 
@@ -364,6 +366,19 @@ impl Membership {
         let Some(view) = &self.view else { return true };
         let there = |m: &Member| self.roster.node(m.id.incarnation).is_some_and(|n| n.view >= Some(view.id));
         view.members.iter().all(|m| m.id == self.me.id || there(m))
+    }
+
+    /// Whether the membership needs to know this relevant node's present state.
+    pub fn awaits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+        let Some(view) = &self.view else { return true };
+        let is_changing = self.change.is_some() || self.attempt.is_some() || self.reason_since.is_some();
+        if is_changing || self.bulk.is_sending_to(node) || self.roster.applicants(now, mesh).next().is_some()
+        {
+            return true;
+        }
+        self.roster
+            .node(node)
+            .is_none_or(|known| known.view != Some(view.id) || known.beacon.frozen || known.beacon.leaving)
     }
 
     /// Adds a beacon to the heartbeat that is about to leave for this node.
@@ -465,6 +480,7 @@ impl Membership {
         if self.is_out() {
             return;
         }
+        self.follow_suspicion_time(cx.mesh.suspect_after());
         self.roster.tidy(cx.now, cx.mesh);
         // A node that comes back asks again.
         for kind in [BulkKind::HistoryRequest, BulkKind::HistoryChunk] {
@@ -482,6 +498,16 @@ impl Membership {
             self.advance_attempt(cx);
         } else {
             self.consider(cx);
+        }
+    }
+
+    /// Adapts the waits to the mesh's suspicion time, which slow round trips may stretch.
+    fn follow_suspicion_time(&mut self, suspect_after: Duration) {
+        if suspect_after != self.suspect_after {
+            let patience =
+                self.patience.as_micros() * suspect_after.as_micros() / self.suspect_after.as_micros();
+            self.patience = Duration::from_micros(patience as u64);
+            self.suspect_after = suspect_after;
         }
     }
 

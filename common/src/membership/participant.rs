@@ -193,7 +193,7 @@ impl Membership {
             return;
         }
         if cx.now >= self.ready_at {
-            self.ready_at = cx.now + READY_REPEAT;
+            self.ready_at = cx.now + cx.mesh.repeat_after(READY_REPEAT);
             self.send_ready(lacks);
         }
         self.check_by(self.ready_at, "membership: repeat ready");

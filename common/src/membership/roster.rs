@@ -55,6 +55,12 @@ pub(super) struct Applicant {
     at: Instant,
 }
 
+impl Applicant {
+    fn is_fresh(&self, now: Instant, mesh: &Mesh) -> bool {
+        now.since(self.at) < APPLICANT_KEPT.max(mesh.repeat_after(Duration::ZERO) * 4)
+    }
+}
+
 /// A node to look for.
 #[derive(Clone, Debug)]
 struct RosterContact {
@@ -213,7 +219,7 @@ impl Roster {
 
     /// Nodes in reach that ask to join or merge.
     pub(super) fn applicants(&self, now: Instant, mesh: &Mesh) -> impl Iterator<Item = &Applicant> {
-        let fresh = move |a: &&Applicant| now.since(a.at) < APPLICANT_KEPT;
+        let fresh = move |a: &&Applicant| a.is_fresh(now, mesh);
         self.applicants.values().filter(fresh).filter(move |a| mesh.reaches(now, a.member.id.incarnation))
     }
 
@@ -338,7 +344,7 @@ impl Roster {
 
     /// Drops expired entries.
     pub(super) fn tidy(&mut self, now: Instant, mesh: &Mesh) {
-        self.applicants.retain(|_, a| now.since(a.at) < APPLICANT_KEPT);
+        self.applicants.retain(|_, a| a.is_fresh(now, mesh));
         self.nodes.retain(|&node, _| mesh.has_heard(node) && !mesh.suspects(node));
         self.merges
             .retain(|_, merges| now.since(merges.merged_at.unwrap_or(merges.not_before)) < MERGE_FORGOTTEN);

@@ -14,7 +14,7 @@ use crate::base::time::Instant;
 /// Number of measurements to keep: the stages of NTP's clock filter.
 const STAGES: usize = 8;
 /// Age at which a measurement expires, because clocks drift apart.
-const AGE_MAX: Duration = Duration::from_secs(10);
+pub(super) const AGE_MAX: Duration = Duration::from_secs(10);
 /// How fast two free-running clocks may drift apart, in parts per million.
 const DRIFT_PPM: u64 = 100;
 /// Rounding error of half a round trip, which depends on three readings in whole microseconds.
@@ -101,9 +101,9 @@ impl ClockFilter {
         self.samples.push(Sample { since: left, ahead_us, round_trip });
     }
 
-    /// Returns the estimate with the smallest error.
-    pub(super) fn best(&self, now: Instant) -> Option<ClockOffset> {
-        let recent = self.samples.iter().filter(|sample| now.since(sample.since) <= AGE_MAX);
+    /// Returns the estimate with the smallest error, among the measurements up to this age.
+    pub(super) fn best(&self, now: Instant, age_max: Duration) -> Option<ClockOffset> {
+        let recent = self.samples.iter().filter(|sample| now.since(sample.since) <= age_max);
         recent.map(|sample| sample.offset(now)).min_by_key(|offset| offset.error)
     }
 }
@@ -135,7 +135,7 @@ mod tests {
         for (there, back) in [(100, 100), (50, 5_000), (90_000, 0), (0, 0), (7, 12)] {
             let mut filter = ClockFilter::default();
             round_trip(&mut filter, 10_000_000, there, back);
-            let offset = filter.best(at(11_100_000)).unwrap();
+            let offset = filter.best(at(11_100_000), AGE_MAX).unwrap();
             let wrong = Duration::from_micros(offset.ahead_us.abs_diff(AHEAD));
             assert!(wrong <= offset.error, "{there}, {back}: {offset:?}");
             let half = Duration::from_micros((there + back) / 2);
@@ -146,22 +146,22 @@ mod tests {
     #[test]
     fn the_shortest_recent_round_trip_counts_until_it_expires() {
         let mut filter = ClockFilter::default();
-        assert_eq!(filter.best(at(0)), None);
+        assert_eq!(filter.best(at(0), AGE_MAX), None);
         round_trip(&mut filter, 10_000_000, 80, 60);
         for late in 1..STAGES as u64 {
             round_trip(&mut filter, 10_000_000 + late * 100_000, 80, 4_000);
         }
-        assert_eq!(filter.best(at(12_000_000)).unwrap().ahead_us, AHEAD + 10);
+        assert_eq!(filter.best(at(12_000_000), AGE_MAX).unwrap().ahead_us, AHEAD + 10);
         round_trip(&mut filter, 11_000_000, 80, 6_000);
-        assert_eq!(filter.best(at(12_000_000)).unwrap().ahead_us, AHEAD - 1_960);
-        assert_eq!(filter.best(at(22_000_000)), None);
+        assert_eq!(filter.best(at(12_000_000), AGE_MAX).unwrap().ahead_us, AHEAD - 1_960);
+        assert_eq!(filter.best(at(22_000_000), AGE_MAX), None);
     }
 
     #[test]
     fn the_error_grows_with_age_because_clocks_drift() {
         let mut filter = ClockFilter::default();
         round_trip(&mut filter, 10_000_000, 100, 100);
-        let error = |seconds: u64| filter.best(at(10_000_000 + seconds * 1_000_000)).unwrap().error;
+        let error = |seconds: u64| filter.best(at(10_000_000 + seconds * 1_000_000), AGE_MAX).unwrap().error;
         assert_eq!(error(9) - error(2), Duration::from_micros(700));
     }
 
@@ -189,6 +189,6 @@ mod tests {
         {
             filter.update(RoundTrip { left: at(0), back: at(back), returned: at(returned), held });
         }
-        assert_eq!(filter.best(at(1_000)), None);
+        assert_eq!(filter.best(at(1_000), AGE_MAX), None);
     }
 }

@@ -10,6 +10,8 @@ use crate::base::time::Instant;
 
 /// Silence that is too long for a living peer, even for one that shares no group with this node.
 pub const OVERDUE_AFTER: Duration = Duration::from_millis(2_500);
+/// The same if both nodes rest.
+pub const RESTING_OVERDUE_AFTER: Duration = Duration::from_secs(28);
 
 impl Mesh {
     /// Notes that a peer has announced its end.
@@ -41,6 +43,7 @@ impl Mesh {
 
 impl Peer {
     fn has_departed(&self, now: Instant) -> bool {
-        !self.wanted && (self.has_ended || self.heard_at.is_some_and(|at| now.since(at) >= OVERDUE_AFTER))
+        let limit = if self.rests { RESTING_OVERDUE_AFTER } else { OVERDUE_AFTER };
+        !self.wanted && (self.has_ended || self.heard_at.is_some_and(|at| now.since(at) >= limit))
     }
 }

@@ -50,6 +50,16 @@ impl Link {
         self.up
     }
 
+    /// Whether the peer has said that it sends rarely.
+    pub(super) fn is_slow(&self) -> bool {
+        self.slow
+    }
+
+    /// Whether the link is down, or has carried a heartbeat or ping since this time.
+    pub(super) fn is_settled_since(&self, since: Instant) -> bool {
+        !self.up || self.at.is_some_and(|at| at >= since)
+    }
+
     /// Whether a heartbeat or ping has arrived over the link within `limit`.
     pub(super) fn is_heard(&self, now: Instant, limit: Duration) -> bool {
         self.at.is_some_and(|at| now.since(at) < limit)
@@ -100,19 +110,16 @@ impl Link {
         self.handle_number(now, pace, number);
     }
 
-    /// Returns the time at which the link goes down unless something arrives.
-    pub(super) fn expires_at(&self, silence: Duration) -> Option<Instant> {
+    /// Returns the time at which the link goes down unless something arrives, which is expected from `since` on.
+    pub(super) fn expires_at(&self, since: Instant, silence: Duration) -> Option<Instant> {
         let silence = if self.slow { SLOW_SILENCE.max(silence) } else { silence };
-        self.at.filter(|_| self.up).map(|at| at + silence)
+        self.at.filter(|_| self.up).map(|at| at.max(since) + silence)
     }
 
-    /// Marks the link as down if it has been silent for too long.
-    pub(super) fn handle_timeout(&mut self, now: Instant, silence: Duration) {
-        if self.expires_at(silence).is_some_and(|at| at <= now) {
-            self.up = false;
-            self.slow = false;
-            self.way = 0;
-        }
+    pub(super) fn go_down(&mut self) {
+        self.up = false;
+        self.slow = false;
+        self.way = 0;
     }
 }
 
@@ -122,6 +129,14 @@ mod tests {
 
     const PACE: Duration = Duration::from_millis(100);
     const SILENCE: Duration = Duration::from_millis(500);
+
+    impl Link {
+        fn handle_timeout(&mut self, now: Instant, silence: Duration) {
+            if self.expires_at(Instant::ZERO, silence).is_some_and(|at| at <= now) {
+                self.go_down();
+            }
+        }
+    }
 
     fn at(ms: u64) -> Instant {
         Instant::ZERO + Duration::from_millis(ms)

@@ -5,6 +5,9 @@
 //! each of the next heartbeats. After that, each heartbeat carries one of the known sets in turn, forever. So every
 //! loss heals without an acknowledgement.
 //!
+//! A peer that reads brief heartbeats gets a set until it has echoed a heartbeat that carried it. So other nodes pass it
+//! on only to peers without a direct link to its origin.
+//!
 //! A forged set may have any number. Its origin receives it as well, and continues from that number. Numbers wrap
 //! around, so no forger can use them up.
 
@@ -12,6 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
+use super::heartbeat::Carriers;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Links, Neighbour};
@@ -106,6 +110,25 @@ impl LinkState {
         self.hears(one, other).is_some() && self.hears(other, one).is_some()
     }
 
+    /// Whether another node sends its own sets to `node` directly.
+    pub(super) fn is_told_by(&self, node: Incarnation, origin: Incarnation) -> bool {
+        let is_steady = |one, other| self.hears(one, other).is_some_and(|link| link.is_heard_steadily());
+        origin != self.me && is_steady(node, origin) && is_steady(origin, node)
+    }
+
+    /// Returns the nodes that a set calls unheard and the known one does not, each with whether it was heard there.
+    pub(super) fn newly_unheard(&self, links: &Links) -> Vec<(Incarnation, bool)> {
+        let known = self.sets.get(&links.origin).map_or(&[][..], |known| &known.peers);
+        let mut unheard = Vec::new();
+        for peer in links.peers.iter().filter(|peer| !peer.is_heard()) {
+            match known.iter().find(|former| former.node == peer.node) {
+                Some(former) if !former.is_heard() => {}
+                former => unheard.push((peer.node, former.is_some_and(Neighbour::is_heard_steadily))),
+            }
+        }
+        unheard
+    }
+
     fn hears(&self, node: Incarnation, other: Incarnation) -> Option<Neighbour> {
         let peers = &self.sets.get(&node)?.peers;
         peers.iter().find(|peer| peer.node == other && peer.is_heard()).copied()
@@ -128,6 +151,8 @@ pub(super) struct LinkFlood {
     sent_at: Instant,
     /// Origin of the set that had its turn last.
     turn: Option<Incarnation>,
+    /// The heartbeats that have carried all due sets.
+    pub(super) carriers: Carriers,
 }
 
 impl LinkFlood {
@@ -144,14 +169,25 @@ impl LinkFlood {
     }
 
     /// Adds all sets, for a peer that has just begun to receive from this node.
-    pub(super) fn add_all(&mut self, now: Instant, gap: Duration, state: &LinkState) {
+    ///
+    /// If that is the node `brief`, those are left out that it gets from their origins.
+    pub(super) fn add_all(
+        &mut self,
+        now: Instant,
+        gap: Duration,
+        state: &LinkState,
+        brief: Option<Incarnation>,
+    ) {
         for &origin in state.sets.keys() {
-            self.due.entry(origin).or_insert(1);
+            if brief.is_none_or(|node| node != origin && !state.is_told_by(node, origin)) {
+                self.due.entry(origin).or_insert(1);
+            }
         }
         self.hurry(now, gap);
     }
 
     fn hurry(&mut self, now: Instant, gap: Duration) {
+        self.carriers = Carriers::default();
         let at = now.max(self.sent_at + gap);
         self.at = Some(self.at.map_or(at, |other| other.min(at)));
     }
@@ -161,12 +197,44 @@ impl LinkFlood {
         self.at
     }
 
+    /// Whether any set must still be sent.
+    pub(super) fn is_due(&self) -> bool {
+        !self.due.is_empty()
+    }
+
+    /// Handles that the peer has got the heartbeat with this number.
+    pub(super) fn handle_echo(&mut self, number: u64) {
+        if self.carriers.contains(number) {
+            self.due.clear();
+        }
+    }
+
     /// Adds the set whose turn it is, because a heartbeat is about to leave.
     pub(super) fn heartbeat(&mut self, state: &LinkState, to: Incarnation) {
         self.turn = state.after(self.turn);
         if let Some(origin) = self.turn.filter(|&origin| origin != to) {
             self.due.entry(origin).or_insert(1);
+            self.carriers = Carriers::default();
         }
+    }
+
+    /// Returns the sets that go with this heartbeat, like [`LinkFlood::take`]. They stay due until its echo.
+    pub(super) fn take_until_echo(
+        &mut self,
+        now: Instant,
+        state: &LinkState,
+        room: usize,
+        number: u64,
+    ) -> Vec<Links> {
+        let sets = self.take(now, state, room);
+        // Sets that need several datagrams are only repeated.
+        if self.at.is_none() {
+            for links in &sets {
+                self.due.insert(links.origin, TIMES);
+            }
+            self.carriers.set(number, true);
+        }
+        sets
     }
 
     /// Returns the sets to send now, up to `room` bytes. If some don't fit, they are due at once.
@@ -289,7 +357,7 @@ mod tests {
         let mut state = LinkState::new(ME);
         (1..=4).for_each(|origin| _ = state.take(&set(origin, 1, &[1, 2, 3])));
         let mut flood = LinkFlood::default();
-        flood.add_all(at(100), GAP, &state);
+        flood.add_all(at(100), GAP, &state, None);
         let room = 2 * Links::frame_max(3);
         assert_eq!(origins(&flood.take(at(100), &state, room)), [1, 2]);
         assert_eq!(flood.at(), Some(at(100)));

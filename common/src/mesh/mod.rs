@@ -7,6 +7,8 @@
 //! answer is probed at all its addresses, less and less often, but at least every two seconds. That is how the sides of
 //! a partition find each other again.
 //!
+//! A node may also let silent peers `rest`. They then get heartbeats only while they owe an answer.
+//!
 //! Heartbeats travel with everything else that leaves for the peer in the same turn, along the peer's *route*. It is
 //! direct if the peer is known to receive from this node; otherwise it leads over other peers, which pass the datagrams
 //! on. So if two nodes reach each other, both are in one strongly connected part of the graph of links. The graph is
@@ -16,14 +18,17 @@
 mod audit;
 mod clock_offset;
 mod departed;
+mod heartbeat;
 mod link;
 mod link_state;
 mod path_validation;
 mod peer;
 mod probe;
+mod rest;
 mod route;
 mod rtt;
 mod suspicion;
+mod timing;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -31,7 +36,8 @@ use std::ops::Bound;
 use std::time::Duration;
 
 pub use clock_offset::{ClockOffset, Latency};
-pub use departed::OVERDUE_AFTER;
+pub use departed::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
+pub use heartbeat::Heartbeat;
 pub use rtt::Rtt;
 
 use crate::base::address::{outside_address, outside_node};
@@ -46,9 +52,12 @@ use link_state::LinkState;
 use peer::Peer;
 pub use probe::Probe;
 use route::Graph;
+use timing::Timing;
 
 /// How long to remember a silent peer that no group wants.
 const UNWANTED_KEPT: Duration = Duration::from_secs(10);
+/// The same for a peer that rests. It outlasts the gossip's patience.
+const RESTING_KEPT: Duration = Duration::from_secs(60);
 
 /// The way on which a datagram has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,18 +101,7 @@ pub enum MeshEvent {
 /// All peers of one node.
 #[derive(Clone, Debug)]
 pub struct Mesh {
-    suspect_after: Duration,
-    pace: Duration,
-    /// Silence after which a link is down.
-    ///
-    /// It is five heartbeats, so that the link is noticed and avoided before its peer is suspected. With a longer
-    /// suspicion time, a silent link gets more time as well.
-    silence: Duration,
-    /// Time without proof after which other peers are preferred as relays.
-    ///
-    /// The news of a dead link usually spreads faster. But between some of the nodes that need it, there may be none
-    /// to pass it on.
-    doubt_after: Duration,
+    timing: Timing,
     me: Incarnation,
     peers: BTreeMap<Incarnation, Peer>,
     links: LinkState,
@@ -123,10 +121,7 @@ impl Mesh {
     /// the numbers of heartbeats. A peer that echoes one proves that it is at the address that the heartbeat went to.
     pub fn new(me: Incarnation, suspect_after: Duration, seed: u64) -> Mesh {
         Mesh {
-            suspect_after,
-            pace: (suspect_after / 16).clamp(Duration::from_millis(10), Duration::from_millis(250)),
-            silence: suspect_after * 5 / 16,
-            doubt_after: suspect_after * 7 / 16,
+            timing: Timing::new(suspect_after),
             me,
             peers: BTreeMap::new(),
             links: LinkState::new(me),
@@ -153,7 +148,9 @@ impl Mesh {
         }
         if !was_wanted {
             // This is enough time to try the direct way, and leaves enough of the suspicion time to try relays.
-            peer.detour_at = now + self.suspect_after / 4;
+            peer.detour_at = now + self.timing.suspect_after() / 4;
+            peer.profile = Some(Default::default());
+            peer.wake(now);
             self.refresh_links(now);
         }
     }
@@ -177,7 +174,8 @@ impl Mesh {
 
     /// Forgets every peer that is not `wanted`, unless one of its datagrams arrived a moment ago.
     pub fn retain(&mut self, now: Instant, wanted: impl Fn(Incarnation) -> bool) {
-        let recent = |peer: &Peer| peer.heard_at.is_some_and(|at| now.since(at) < UNWANTED_KEPT);
+        let kept_for = |peer: &Peer| if peer.rests { RESTING_KEPT } else { UNWANTED_KEPT };
+        let recent = |peer: &Peer| peer.heard_at.is_some_and(|at| now.since(at) < kept_for(peer));
         let (forgotten, count) = (&mut self.forgotten, self.peers.len());
         self.peers.retain(|&node, peer| {
             peer.want(now, wanted(node));
@@ -215,12 +213,12 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         peer.heard_at = Some(now);
         if !peer.is_in_touch() {
-            peer.handle_sign_of_life(now, self.pace);
+            peer.handle_sign_of_life(now, self.timing.pace());
         }
         match arrival {
             Arrival::Relayed(relay) => peer.handle_relay(node, relay),
             Arrival::Direct(from) => {
-                let challenge = peer.handle_direct(now, self.pace, from);
+                let challenge = peer.handle_direct(now, self.timing.pace(), from);
                 self.probes.extend(challenge.map(|frames| Probe { node, to: from, frames }));
             }
         }
@@ -232,20 +230,32 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let was_up = peer.link.is_up();
         if arrival.address().is_some() {
-            peer.link.handle_hello(now, self.pace, hello.number);
+            peer.link.handle_hello(now, self.timing.pace(), hello.number);
+            if !peer.link.is_up() {
+                peer.test_link(now, self.timing.pace());
+            }
         }
         let is_found = !was_up && peer.link.is_up() && peer.wanted;
         let met = peer.met;
-        peer.handle_hello(now, self.pace, hello, self.suspect_after);
+        if let Some(trip) = peer.handle_hello(now, &self.timing, hello) {
+            self.timing.note_trip(now, trip);
+        }
+        peer.note_proof(now, self.me < node);
         if !met && peer.met {
             log::debug!("met {node}: {arrival:?}");
             self.events.push(MeshEvent::Met(node));
         }
-        let is_sure = peer.doubted && peer.is_mutual(now, self.doubt_after);
+        let is_sure = peer.doubted && peer.is_mutual(now, self.timing.doubt_after());
         peer.doubted &= !is_sure;
-        let is_back = peer.suspected && peer.is_mutual(now, self.suspect_after);
-        if (is_back || !met && peer.met) && peer.outside_way().is_some() {
-            peer.flood.add_all(now, self.pace / 4, &self.links);
+        let is_back = peer.suspected && peer.is_mutual(now, self.timing.suspect_after());
+        if is_back || !met && peer.met {
+            peer.rest.asked_since = Some(now);
+            if peer.outside_way().is_some() {
+                peer.flood.add_all(now, self.timing.flood_gap(), &self.links, peer.is_brief.then_some(node));
+            }
+            if !peer.is_direct() {
+                peer.test_link(now, self.timing.pace());
+            }
         }
         if is_back {
             peer.suspected = false;
@@ -263,7 +273,10 @@ impl Mesh {
     /// Handles a ping from this peer. It came directly, and says which address of this node it was sent to.
     pub fn handle_ping(&mut self, now: Instant, node: Incarnation, ping: Ping) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        peer.link.handle_ping(now, self.pace, ping);
+        peer.link.handle_ping(now, self.timing.pace(), ping);
+        if !peer.link.is_up() {
+            peer.test_link(now, self.timing.pace());
+        }
         self.refresh_links(now);
     }
 
@@ -273,8 +286,10 @@ impl Mesh {
         if !self.wants(from) || !is_wanted(links.origin) {
             return;
         }
+        let lost = self.links.newly_unheard(links);
         if !self.links.take(links) {
-            if links.origin == from && self.links.overtakes(links) {
+            // An empty set is a withdrawal. Its origin does not want this node, and would ignore a correction.
+            if links.origin == from && !links.peers.is_empty() && self.links.overtakes(links) {
                 // The known set is forged or old. Its origin must continue from a higher number.
                 self.correct_origin(now, from);
             }
@@ -282,12 +297,40 @@ impl Mesh {
         }
         let knows_it = if links.origin == self.me { self.me } else { from };
         self.flood_links(now, links.origin, knows_it);
+        for (node, was_heard) in lost {
+            self.handle_unheard(now, links.origin, node, was_heard);
+        }
         self.reroute(now);
+    }
+
+    /// Handles the news that `origin` does not receive from `node` directly.
+    fn handle_unheard(&mut self, now: Instant, origin: Incarnation, node: Incarnation, was_heard: bool) {
+        if let Some(peer) = self.peers.get_mut(&origin).filter(|peer| peer.is_brief) {
+            peer.flood.add_once(now, self.timing.flood_gap(), node);
+        }
+        if was_heard {
+            // That node has been silent for a while already, and the leader of a view must not learn it last.
+            if let Some(peer) = self.peers.get_mut(&node) {
+                peer.wake_missed(now, self.timing.silence());
+            }
+            self.wake_all(now);
+        }
     }
 
     /// Lets links go down and suspects peers, if it is time.
     pub fn handle_timeout(&mut self, now: Instant) {
-        self.peers.values_mut().for_each(|peer| peer.link.handle_timeout(now, self.silence));
+        self.timing.note_trip(now, Duration::ZERO);
+        let mut has_lost_link = false;
+        for (&node, peer) in &mut self.peers {
+            if peer.link_expires_at(self.timing.silence()).is_some_and(|at| at <= now) {
+                peer.link.go_down();
+                peer.note_proof(now, self.me < node);
+                has_lost_link |= peer.is_in_touch();
+            }
+        }
+        if has_lost_link {
+            self.wake_all(now);
+        }
         self.refresh_links(now);
         let takes_detour = self.peers.values().any(|peer| peer.detour_due().is_some_and(|at| at <= now));
         if self.suspect_silent(now) || takes_detour {
@@ -300,6 +343,11 @@ impl Mesh {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.probe_soon(now);
         }
+    }
+
+    /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
+    pub fn repeat_after(&self, usual: Duration) -> Duration {
+        self.timing.repeat_after(usual)
     }
 
     /// Whether this node is among the peers.
@@ -329,7 +377,9 @@ impl Mesh {
 
     /// Whether this node and the peer reach each other, directly or through relays.
     pub fn reaches(&self, now: Instant, node: Incarnation) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.is_mutual(now, self.suspect_after))
+        self.peers
+            .get(&node)
+            .is_some_and(|peer| peer.late_at(self.timing.suspect_after()).is_none_or(|at| now < at))
     }
 
     /// Returns the round-trip time to this peer, once it is measured.
@@ -372,7 +422,8 @@ impl Mesh {
 
     /// Returns the offset of this peer's clock, while it is known.
     pub fn clock(&self, now: Instant, node: Incarnation) -> Option<ClockOffset> {
-        self.peers.get(&node)?.clock.best(now)
+        let peer = self.peers.get(&node)?;
+        peer.clock.best(now, if peer.may_rest() { RESTING_KEPT } else { clock_offset::AGE_MAX })
     }
 
     /// The peers at this address: those whose last datagram came from it, and those said to be there.
@@ -452,38 +503,25 @@ impl Mesh {
         (!self.events.is_empty()).then(|| self.events.remove(0))
     }
 
-    /// Returns the heartbeat for this peer, if one is due.
-    pub fn poll_hello(&mut self, now: Instant, node: Incarnation) -> Option<Hello> {
-        let peer = self.peers.get_mut(&node)?;
-        peer.hello_due().filter(|&due| due <= now)?;
-        // The newest proof is as old as a round trip. On a slow line, that age alone is no reason to request
-        // another one.
-        let slow = peer.rtt.map_or(Duration::ZERO, |rtt| rtt.timeout() + self.pace);
-        let probe = !peer.is_mutual(now, slow.max(self.pace * 3));
-        Some(peer.hello(now, self.pace, probe))
-    }
-
     /// Returns the next deadline.
     pub fn poll_timeout(&self) -> Option<Wakeup> {
+        let (pace, suspect_after) = (self.timing.pace(), self.timing.suspect_after());
+        let (silence, doubt_after) = (self.timing.silence(), self.timing.doubt_after());
         self.peers.values().fold(None, |earliest, peer| {
-            let hello = peer.hello_due().filter(|_| self.next_hop_to(peer).is_some());
+            let hello = peer.hello_due(pace).filter(|_| self.next_hop_to(peer).is_some());
             let hello = hello.map(|at| Wakeup { at, reason: "mesh: heartbeat" });
-            let suspect = peer.suspect_at(self.suspect_after);
+            let suspect = peer.suspect_at(suspect_after);
             let suspect = suspect.map(|at| Wakeup { at, reason: "mesh: suspicion" });
-            let quiet_at = if peer.met { peer.mutual_at + self.suspect_after / 2 } else { Instant::ZERO };
-            let probe = (peer.wanted && peer.has_ways())
-                .then(|| Wakeup { at: peer.probe_at.max(quiet_at), reason: "mesh: probe" });
+            let probe = peer.probe_due(suspect_after).map(|at| Wakeup { at, reason: "mesh: probe" });
             let ping = peer.ping_due().map(|at| Wakeup { at, reason: "mesh: ping" });
             let state = match peer.is_in_touch() {
                 true => peer.flood.at().filter(|_| peer.takes_links()),
                 false => peer.links_due(),
             };
             let state = state.map(|at| Wakeup { at, reason: "mesh: send the state of links" });
-            let link =
-                peer.link.expires_at(self.silence).map(|at| Wakeup { at, reason: "mesh: link timeout" });
+            let link = peer.link_expires_at(silence).map(|at| Wakeup { at, reason: "mesh: link timeout" });
             let detour = peer.detour_due().map(|at| Wakeup { at, reason: "mesh: use a relay" });
-            let doubt =
-                peer.doubt_at(self.doubt_after).map(|at| Wakeup { at, reason: "mesh: relay timeout" });
+            let doubt = peer.doubt_at(doubt_after).map(|at| Wakeup { at, reason: "mesh: relay timeout" });
             [hello, suspect, probe, ping, state, link, detour, doubt]
                 .into_iter()
                 .fold(earliest, Wakeup::earliest)
@@ -517,16 +555,18 @@ impl Mesh {
 
     fn correct_origin(&mut self, now: Instant, origin: Incarnation) {
         if let Some(peer) = self.peers.get_mut(&origin) {
-            peer.flood.add_once(now, self.pace / 4, origin);
+            peer.flood.add_once(now, self.timing.flood_gap(), origin);
         }
     }
 
-    /// Schedules a new set for all peers but its origin and the one that sent it.
+    /// Schedules a new set for all peers but its origin, the one that sent it, and those that its origin tells itself.
     fn flood_links(&mut self, now: Instant, origin: Incarnation, by: Incarnation) {
-        let gap = self.pace / 4;
-        let others =
-            self.peers.iter_mut().filter(|&(&node, ref peer)| peer.wanted && node != origin && node != by);
-        others.for_each(|(_, peer)| peer.flood.add(now, gap, origin));
+        for (&node, peer) in &mut self.peers {
+            let is_told = peer.is_brief && self.links.is_told_by(node, origin);
+            if peer.wanted && node != origin && node != by && !is_told {
+                peer.flood.add(now, self.timing.flood_gap(), origin);
+            }
+        }
     }
 
     /// Chooses the route to each peer again.
@@ -550,8 +590,13 @@ impl Mesh {
                 if !heard_me {
                     peer.prefers_outside = false;
                     // Until the peer says that it receives from this node steadily, a round trip may pass.
-                    peer.detour_at = peer.detour_at.max(now + self.suspect_after / 2);
-                    peer.flood.add_all(now, self.pace / 4, &self.links);
+                    peer.detour_at = peer.detour_at.max(now + self.timing.suspect_after() / 2);
+                    peer.flood.add_all(
+                        now,
+                        self.timing.flood_gap(),
+                        &self.links,
+                        peer.is_brief.then_some(*node),
+                    );
                 }
             }
             let is_direct = hears_me.is_some_and(|me| me.is_heard_steadily());
@@ -562,6 +607,9 @@ impl Mesh {
             let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
             if relay != peer.relay && peer.wanted && !peer.is_in_touch() {
                 peer.probe_soon(now);
+            }
+            if relay != peer.relay {
+                peer.wake(now);
             }
             match relay {
                 _ if relay == peer.relay => {}

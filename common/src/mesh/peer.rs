@@ -4,16 +4,20 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::clock_offset::{ClockFilter, RoundTrip};
+use super::heartbeat::Carriers;
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::LinkFlood;
 use super::path_validation::PathValidation;
+use super::rest::{Rest, TRIES};
 use super::rtt::Rtt;
+use super::timing::Timing;
 use crate::base::address::{Addresses, outside_node};
+use crate::base::back_off::longer;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
 use crate::wire::Frame;
-use crate::wire::mesh::{Echo, Hello, Ping};
+use crate::wire::mesh::{Brief, Echo, Hello, Ping};
 
 /// Number of heartbeats whose time of sending is remembered, to measure their echoes.
 const SENT_MAX: usize = 128;
@@ -69,11 +73,28 @@ pub(super) struct Peer {
     /// Whether both have ever reached each other.
     pub(super) met: bool,
     pub(super) suspected: bool,
+    pub(super) suspected_at: Instant,
+    /// Whether it reads brief heartbeats, and whether this node lets it rest.
+    pub(super) is_brief: bool,
+    pub(super) is_restful: bool,
+    /// Whether it sends heartbeats only when it has a reason.
+    pub(super) rests: bool,
+    pub(super) rest: Rest,
+    /// What its last heartbeat has asked for.
+    pub(super) asked: Brief,
+    /// Whether to ask for its state in the groups although nothing waits, and when that was asked for last.
+    pub(super) needs_groups: bool,
+    pub(super) groups_at: Instant,
+    /// `Some` while it may lack this node's buffer or card.
+    pub(super) profile: Option<Carriers>,
+    /// When a heartbeat next repeats everything.
+    pub(super) refresh_at: Instant,
     /// Whether it has announced its end.
     pub(super) has_ended: bool,
     /// Whether there has been no proof for so long that other relays are preferred.
     pub(super) doubted: bool,
     pub(super) rtt: Option<Rtt>,
+    last_trip: Option<Duration>,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
     /// The capabilities that it shares with this node, once a heartbeat has come.
@@ -90,7 +111,7 @@ pub(super) struct Peer {
     /// The last number used before this peer was added. Echoes of such numbers measure nothing.
     before: u64,
     /// When the next heartbeat is due, while both reach each other.
-    hello_at: Instant,
+    pub(super) hello_at: Instant,
     /// Whether it has requested a heartbeat at once.
     answer: bool,
     /// Number of heartbeats answered at once since the last proof that both reach each other.
@@ -101,6 +122,8 @@ pub(super) struct Peer {
     probed_at: Instant,
     /// When the next ping is due, while relays carry everything else.
     pub(super) ping_at: Instant,
+    /// Whether a heartbeat has left since the last ping. A resting peer gets no other pings.
+    has_beaten: bool,
     /// Position of the address pinged last.
     pinged: usize,
 }
@@ -130,9 +153,20 @@ impl Peer {
             mutual_at: now,
             met: false,
             suspected: false,
+            suspected_at: now,
+            is_brief: false,
+            is_restful: false,
+            rests: false,
+            rest: Rest::default(),
+            asked: Brief::default(),
+            needs_groups: false,
+            groups_at: Instant::ZERO,
+            profile: None,
+            refresh_at: now,
             has_ended: false,
             doubted: false,
             rtt: None,
+            last_trip: None,
             buffer: None,
             capabilities: None,
             card: None,
@@ -148,6 +182,7 @@ impl Peer {
             probe_wait: PROBE_FIRST,
             probed_at: Instant::ZERO,
             ping_at: now,
+            has_beaten: false,
             pinged: 0,
         }
     }
@@ -256,53 +291,67 @@ impl Peer {
         self.met && now.since(self.mutual_at) < limit
     }
 
-    /// Handles a heartbeat.
-    pub(super) fn handle_hello(
-        &mut self,
-        now: Instant,
-        pace: Duration,
-        hello: &Hello,
-        suspect_after: Duration,
-    ) {
-        if is_news(self.newest, now, pace, hello.number) {
+    /// Handles a heartbeat. Returns the shorter of the last two round trips, if it measures one.
+    ///
+    /// A queue delays both, and a node that was stopped only one.
+    pub(super) fn handle_hello(&mut self, now: Instant, timing: &Timing, hello: &Hello) -> Option<Duration> {
+        if is_news(self.newest, now, timing.pace(), hello.number) {
             self.newest = Some((hello.number, now));
         }
-        if let Some(echo) = hello.echo {
-            self.handle_echo(now, echo, hello.at, suspect_after);
-        }
         self.answer |= hello.probe;
+        // A brief heartbeat replaces this with its next frame.
+        self.asked = Brief { groups: true, profile: true };
+        let trip =
+            self.handle_echo(now, hello.echo?, hello.at).filter(|&trip| trip < timing.longest_trip())?;
+        self.rtt = Some(Rtt::update(self.rtt, trip));
+        Some(self.last_trip.replace(trip).map_or(trip, |last| last.min(trip)))
     }
 
-    /// Handles an echo; `at` is when the peer sent it, by its own clock.
-    fn handle_echo(&mut self, now: Instant, echo: Echo, at: Instant, suspect_after: Duration) {
+    /// Handles an echo, and returns its round trip; `at` is when the peer sent it, by its own clock.
+    fn handle_echo(&mut self, now: Instant, echo: Echo, at: Instant) -> Option<Duration> {
         let known = echo.number <= self.number && echo.number + (SENT_MAX as u64) > self.number;
         if echo.number <= self.before || !known {
-            return;
+            return None;
         }
+        self.flood.handle_echo(echo.number);
+        self.profile.take_if(|carriers| carriers.contains(echo.number));
         self.path = self.validation.handle_echo(echo.number).or(self.path);
         let sent_at = self.sent[slot(echo.number)];
         let held = Duration::from_micros(u64::from(echo.held_us));
         self.clock.update(RoundTrip { left: sent_at, back: now, returned: at, held });
-        let took = now.since(sent_at).saturating_sub(held);
-        // A longer round trip measures nothing: one of the two nodes was stopped meanwhile.
-        if took < suspect_after {
-            self.rtt = Some(Rtt::update(self.rtt, took));
-        }
+        self.needs_groups &= self.rest.asked_since.is_none_or(|since| sent_at < since.max(self.groups_at));
         if sent_at > self.mutual_at || !self.met {
             self.mutual_at = sent_at.max(self.mutual_at);
             self.met = true;
             self.answers = 0;
             self.probe_wait = PROBE_FIRST;
         }
+        Some(now.since(sent_at).saturating_sub(held))
     }
 
-    /// When a heartbeat is due. A peer that does not answer only gets probes, and an unwanted one only gets answers.
-    pub(super) fn hello_due(&self) -> Option<Instant> {
-        match (self.answer, self.is_in_touch()) {
-            (true, _) if self.answers < ANSWERS_MAX => Some(Instant::ZERO),
-            (true, _) | (false, true) => Some(self.hello_at),
-            (false, false) => None,
+    /// When to answer its request for a heartbeat.
+    pub(super) fn answer_due(&self) -> Option<Instant> {
+        self.answer.then_some(if self.answers < ANSWERS_MAX { Instant::ZERO } else { self.hello_at })
+    }
+
+    /// When the link from it goes down, unless something arrives.
+    pub(super) fn link_expires_at(&self, silence: Duration) -> Option<Instant> {
+        let since = if self.may_rest() { self.rest.asked_since? } else { Instant::ZERO };
+        self.link.expires_at(since, silence)
+    }
+
+    /// Keeps heartbeats and pings going for a while, so that the direct link can come up.
+    pub(super) fn test_link(&mut self, now: Instant, pace: Duration) {
+        // A link that loses much would otherwise keep both nodes awake.
+        if now.since(self.rest.testing_until) > pace * TRIES * 4 || self.rest.testing_until == Instant::ZERO {
+            self.rest.testing_until = now + pace * TRIES;
         }
+    }
+
+    /// When to probe all its addresses, because it does not answer.
+    pub(super) fn probe_due(&self, suspect_after: Duration) -> Option<Instant> {
+        let late_at = self.late_at(suspect_after / 2).filter(|_| self.wanted && self.has_ways())?;
+        Some(self.probe_at.max(late_at))
     }
 
     /// When to start using the relay, unless the peer is reached directly before.
@@ -326,7 +375,8 @@ impl Peer {
     pub(super) fn ping_due(&self) -> Option<Instant> {
         let pings = self.is_in_touch() && !self.is_direct() && self.has_ways();
         let links_at = self.flood.at().filter(|_| !self.takes_links());
-        pings.then(|| links_at.map_or(self.ping_at, |at| at.min(self.ping_at)))
+        let ping_at = (self.has_beaten || !self.may_rest()).then_some(self.ping_at);
+        links_at.into_iter().chain(ping_at).min().filter(|_| pings)
     }
 
     /// Returns the next pings, and which of the peer's addresses to send them to.
@@ -335,6 +385,7 @@ impl Peer {
     /// address among several would get too few pings to prove that it works again.
     pub(super) fn ping(&mut self, now: Instant, pace: Duration) -> Vec<(SocketAddr, Ping)> {
         self.ping_at = now + pace;
+        self.has_beaten = false;
         self.pinged = (self.pinged + 1) % self.ways().count().max(1);
         let heard_at = self.path.filter(|_| self.link.is_heard(now, pace * PINGED_FOR));
         let is_next =
@@ -349,6 +400,7 @@ impl Peer {
         self.hello_at = now + pace;
         self.answers += u32::from(self.answer);
         self.answer = false;
+        self.has_beaten = true;
         self.next_hello(now, probe)
     }
 
@@ -359,12 +411,12 @@ impl Peer {
 
     /// Begins a round of probes. Returns its addresses, and a heartbeat for its route.
     ///
-    /// If the wait for this probe is over, the next one waits twice as long.
-    pub(super) fn probe(&mut self, now: Instant) -> (Vec<(SocketAddr, u8)>, Hello) {
+    /// If the wait for this probe is over, the next one waits longer.
+    pub(super) fn probe(&mut self, now: Instant, timing: &Timing) -> (Vec<(SocketAddr, u8)>, Hello) {
         self.probed_at = now;
         if self.probe_at <= now {
-            self.probe_at = now + self.probe_wait;
-            self.probe_wait = (self.probe_wait * 2).min(PROBE_LAST);
+            self.probe_at = now + timing.repeat_after(self.probe_wait);
+            self.probe_wait = longer(self.probe_wait, PROBE_LAST, timing.rests);
         }
         (self.ways().collect(), self.next_hello(now, true))
     }
@@ -388,11 +440,16 @@ impl Peer {
     fn next_number(&mut self, now: Instant) -> u64 {
         self.number += 1;
         self.sent[slot(self.number)] = now;
+        self.flood.carriers.set(self.number, false);
+        if let Some(carriers) = &mut self.profile {
+            carriers.set(self.number, false);
+        }
         self.number
     }
 
     /// Probes the peer soon, because a datagram of it has arrived.
     pub(super) fn handle_sign_of_life(&mut self, now: Instant, pace: Duration) {
+        self.probe_wait = self.probe_wait.min(PROBE_LAST);
         if now.since(self.probed_at) >= pace {
             self.probe_at = now.min(self.probe_at);
         }
@@ -400,6 +457,7 @@ impl Peer {
 
     /// Probes the peer at once, and then frequently.
     pub(super) fn probe_soon(&mut self, now: Instant) {
+        self.wake(now);
         self.hello_at = now;
         self.probe_at = now;
         self.probe_wait = PROBE_FIRST;

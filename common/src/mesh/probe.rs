@@ -55,8 +55,8 @@ impl Mesh {
             let is_due = heartbeat && peer.met && !peer.wanted && Links::frame_max(0) <= room;
             return self.links.withdrawal().filter(|_| is_due).into_iter().collect();
         }
-        if heartbeat {
-            peer.flood.heartbeat(&self.links, node);
+        if heartbeat && peer.is_brief {
+            return peer.flood.take_until_echo(now, &self.links, room, peer.number);
         }
         match heartbeat || peer.flood.at().is_some_and(|at| at <= now) {
             true => peer.flood.take(now, &self.links, room),
@@ -70,12 +70,12 @@ impl Mesh {
         let Some((&node, peer)) = self.peers.iter_mut().find(|(_, peer)| due(peer)) else { return false };
         let mut sets = Vec::new();
         if !peer.takes_links() {
-            if peer.ping_at <= now {
+            if peer.ping_at <= now && !peer.may_rest() {
                 peer.flood.heartbeat(&self.links, node);
             }
             sets = peer.flood.take(now, &self.links, ROOM);
         }
-        for (to, ping) in peer.ping(now, self.pace) {
+        for (to, ping) in peer.ping(now, self.timing.pace()) {
             let sets = sets.iter().cloned().map(Frame::Links);
             let frames = std::iter::once(Frame::Ping(ping)).chain(sets).collect();
             self.probes.push_back(Probe { node, to, frames });
@@ -85,13 +85,12 @@ impl Mesh {
 
     /// Probes the next peer that does not answer, at all its addresses and along its route.
     fn probe_next(&mut self, now: Instant) {
-        let quiet = self.suspect_after / 2;
+        let suspect_after = self.timing.suspect_after();
         let due = |peer: &Peer| {
-            let probe = peer.wanted && peer.probe_at <= now && !peer.is_mutual(now, quiet);
-            probe && peer.has_ways() || peer.links_due().is_some_and(|at| at <= now)
+            [peer.probe_due(suspect_after), peer.links_due()].into_iter().flatten().any(|at| at <= now)
         };
         let Some((&node, peer)) = self.peers.iter_mut().find(|(_, peer)| due(peer)) else { return };
-        let (ways, hello) = peer.probe(now);
+        let (ways, hello) = peer.probe(now, &self.timing);
         peer.flood.heartbeat(&self.links, node);
         let sets = peer.flood.take(now, &self.links, ROOM);
         for (to, way) in ways {

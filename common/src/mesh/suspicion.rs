@@ -9,9 +9,9 @@ use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 
 impl Mesh {
-    /// The suspicion time.
+    /// The suspicion time. At a node that rests, slow round trips stretch it.
     pub fn suspect_after(&self) -> Duration {
-        self.suspect_after
+        self.timing.suspect_after()
     }
 
     /// Suspects the peers without proof for so long, and doubts them as relays earlier. Returns whether any peer's
@@ -19,24 +19,30 @@ impl Mesh {
     pub(super) fn suspect_silent(&mut self, now: Instant) -> bool {
         let mut has_changed = false;
         for (&node, peer) in &mut self.peers {
-            if peer.doubt_at(self.doubt_after).is_some_and(|at| at <= now) {
+            if peer.doubt_at(self.timing.doubt_after()).is_some_and(|at| at <= now) {
                 peer.doubted = true;
                 peer.doubt_way();
                 if peer.outside_way().is_some() {
-                    peer.flood.add_all(now, self.pace / 4, &self.links);
+                    peer.flood.add_all(
+                        now,
+                        self.timing.flood_gap(),
+                        &self.links,
+                        peer.is_brief.then_some(node),
+                    );
                 }
                 has_changed = true;
             }
-            if peer.suspect_at(self.suspect_after).is_some_and(|at| at <= now) {
+            if let Some(at) = peer.suspect_at(self.timing.suspect_after()).filter(|&at| at <= now) {
                 log::debug!(
                     "suspecting {node}: no proof of contact for {:?}; {}",
-                    self.suspect_after,
+                    self.timing.suspect_after(),
                     match peer.heard_at {
                         Some(at) => format!("its last datagram came {:?} ago", now.since(at)),
                         None => "none of its datagrams has arrived".to_owned(),
                     }
                 );
                 peer.suspected = true;
+                peer.suspected_at = at;
                 peer.prefers_outside = true;
                 peer.probe_soon(now);
                 self.events.push(MeshEvent::Suspected(node));
@@ -66,25 +72,34 @@ impl Mesh {
         let peer = self.peers.get(&node).filter(|peer| peer.suspected)?;
         let in_touch = self.peers.iter().filter(|(_, peer)| peer.is_in_touch());
         let is_near = in_touch.map(|(&other, _)| other).any(|other| self.links.are_mutual(other, node));
-        is_near.then(|| peer.unproven_since() + self.suspect_after * 3 / 2)
+        is_near.then(|| peer.suspected_at + self.timing.suspect_after() / 2)
     }
 }
 
 impl Peer {
-    /// Since when proof has been missing that both reach each other.
-    pub(super) fn unproven_since(&self) -> Instant {
-        self.mutual_at.max(self.wanted_at)
+    /// Since when proof has been missing that both reach each other, or `None` while it rests.
+    pub(super) fn unproven_since(&self) -> Option<Instant> {
+        self.alert_since().map(|since| self.mutual_at.max(since))
+    }
+
+    /// When the last proof that both reach each other is older than `limit`, or `None` while it rests.
+    pub(super) fn late_at(&self, limit: Duration) -> Option<Instant> {
+        match (self.met, self.may_rest()) {
+            (false, _) => Some(Instant::ZERO),
+            (true, false) => Some(self.mutual_at + limit),
+            (true, true) => self.unproven_since().map(|since| since + limit),
+        }
     }
 
     /// When it becomes suspected, unless there is proof before.
     pub(super) fn suspect_at(&self, suspect_after: Duration) -> Option<Instant> {
         let is_watched = self.wanted && !self.suspected;
-        is_watched.then(|| self.unproven_since() + suspect_after)
+        self.unproven_since().filter(|_| is_watched).map(|since| since + suspect_after)
     }
 
     /// When it becomes a doubtful relay, unless there is proof before.
     pub(super) fn doubt_at(&self, doubt_after: Duration) -> Option<Instant> {
         let is_trusted = self.is_in_touch() && !self.doubted;
-        is_trusted.then(|| self.unproven_since() + doubt_after)
+        self.unproven_since().filter(|_| is_trusted).map(|since| since + doubt_after)
     }
 }

@@ -153,7 +153,8 @@ impl MeshNet {
                 peer = Some(to);
                 continue;
             };
-            let hello = mesh.poll_hello(now, to);
+            let hello =
+                mesh.is_heartbeat_due(now, to, false).then(|| mesh.heartbeat(now, to, false).unwrap().hello);
             let links = mesh.poll_links(now, to, hello.is_some(), 1_000);
             let frames: Vec<_> =
                 hello.map(Frame::Hello).into_iter().chain(links.into_iter().map(Frame::Links)).collect();

@@ -3,6 +3,8 @@
 //! Every member gets it. The data's sender gets it soon, because it waits for it. The others get it later, because
 //! they only learn from it which fragments are stable and who could repair. It is added to any datagram that leaves
 //! earlier.
+//!
+//! A member that reads brief heartbeats gets no datagram just for such news, unless the group is busy.
 
 use std::time::Duration;
 
@@ -16,6 +18,9 @@ const AT_ONCE_AFTER: usize = WINDOW_SLOTS / 4;
 /// Number of fragments from all peers after which the others get the news sooner.
 const BUSY_AFTER: usize = 32;
 
+/// The same for members that read brief heartbeats.
+const BRIEF_BUSY_AFTER: usize = WINDOW_SLOTS / 2;
+
 #[derive(Clone, Debug, Default)]
 struct Due {
     /// When the vector is sent even if nothing else is due.
@@ -24,6 +29,8 @@ struct Due {
     piggybacks: bool,
     /// Fragments from this peer since the last acknowledgement.
     fragments: usize,
+    /// Its fragments that the application has taken since then.
+    delivered: u64,
 }
 
 /// The schedule, by rank.
@@ -31,6 +38,8 @@ struct Due {
 pub(super) struct AckSchedule {
     me: Rank,
     dues: Vec<Due>,
+    /// How long the news of a delivery may wait, for each member that reads brief heartbeats.
+    delays: Vec<Option<Duration>>,
     /// Whether every member has a deadline already, so that further news change nothing.
     all_due: bool,
     /// Fragments since all members last got the shorter deadline.
@@ -39,7 +48,17 @@ pub(super) struct AckSchedule {
 
 impl AckSchedule {
     pub(super) fn new(me: Rank, members: usize) -> AckSchedule {
-        AckSchedule { me, dues: vec![Due::default(); members], all_due: false, fragments: 0 }
+        AckSchedule {
+            me,
+            dues: vec![Due::default(); members],
+            delays: vec![None; members],
+            all_due: false,
+            fragments: 0,
+        }
+    }
+
+    pub(super) fn confirm_within(&mut self, rank: Rank, delay: Duration) {
+        self.delays[rank] = Some(delay);
     }
 
     /// Handles a new fragment. `gap` says whether it opens or closes a gap.
@@ -51,12 +70,18 @@ impl AckSchedule {
         if gap || due.fragments >= AT_ONCE_AFTER {
             due.at = Some(now);
         }
-        self.fragments = (self.fragments + 1) % BUSY_AFTER;
-        if !self.all_due || self.fragments == 0 || gap {
-            let delay = if self.fragments == 0 || gap { NEWS_DELAY } else { QUIET_DELAY };
-            (0..self.dues.len()).for_each(|rank| self.within(now, rank, delay));
-            self.all_due = true;
+        self.fragments = (self.fragments + 1) % BRIEF_BUSY_AFTER;
+        let is_busy = self.fragments.is_multiple_of(BUSY_AFTER) || gap;
+        if self.all_due && !is_busy {
+            return;
         }
+        for rank in 0..self.dues.len() {
+            match self.delays[rank] {
+                Some(_) if self.fragments > 0 => self.piggyback(rank),
+                _ => self.within(now, rank, if is_busy { NEWS_DELAY } else { QUIET_DELAY }),
+            }
+        }
+        self.all_due = true;
     }
 
     /// Handles a duplicate fragment: the peer does not know that it is held.
@@ -64,9 +89,11 @@ impl AckSchedule {
         self.soon(now, from);
     }
 
-    /// Handles that the application has taken more of this sender's messages.
-    pub(super) fn delivered(&mut self, now: Instant, sender: Rank) {
-        self.within(now, sender, NEWS_DELAY);
+    /// Handles that the application has taken this many fragments of a sender.
+    pub(super) fn delivered(&mut self, now: Instant, sender: Rank, fragments: u64) {
+        self.dues[sender].delivered += fragments;
+        let delay = self.delays[sender].filter(|_| self.dues[sender].delivered < BUSY_AFTER as u64);
+        self.within(now, sender, delay.unwrap_or(NEWS_DELAY));
     }
 
     /// Handles that the application has read more of former views, which gives every sender more room.

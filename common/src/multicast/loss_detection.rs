@@ -23,6 +23,8 @@ use crate::wire::multicast::{Newest, PacketNumber};
 
 /// Number of timeouts in a row after which the path counts as dead.
 const SILENT_AFTER: u32 = 2;
+/// Number of casts in a row that only repairs have brought, after which IP multicast counts as dead.
+const MISSES_MAX: u32 = 3;
 /// Number of packets whose time of sending is remembered.
 const PACKETS_MAX: usize = 1_024;
 /// Interval at which a suspected peer gets one fragment.
@@ -75,6 +77,15 @@ pub(super) struct Flight {
     moved_at: Instant,
     timeouts: u32,
     suspected: bool,
+    /// `Some` while casts reach the peer.
+    cast: Option<CastHealth>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct CastHealth {
+    /// Number of acknowledgements in a row that covered only repetitions, although casts had left before each.
+    misses: u32,
+    has_sent: bool,
 }
 
 impl Flight {
@@ -92,6 +103,7 @@ impl Flight {
             moved_at: now,
             timeouts: 0,
             suspected: false,
+            cast: None,
         }
     }
 
@@ -117,6 +129,24 @@ impl Flight {
             self.timeouts = 0;
         }
         self.suspected = suspected;
+    }
+
+    pub(super) fn set_cast(&mut self, is_reached: bool) {
+        self.cast = is_reached.then(|| self.cast.unwrap_or_default());
+    }
+
+    pub(super) fn is_cast(&self) -> bool {
+        self.cast.is_some()
+    }
+
+    /// Whether the peer is neither suspected nor silent.
+    pub(super) fn is_answering(&self) -> bool {
+        !self.suspected && self.timeouts < SILENT_AFTER
+    }
+
+    /// The first fragment that was never sent to this peer.
+    pub(super) fn unsent(&self) -> u64 {
+        self.unsent
     }
 
     /// Returns the next fragment to send, if one is due and there is room. `end` is the last existing one.
@@ -153,6 +183,34 @@ impl Flight {
     /// Returns a new packet number for a datagram with messages, unless it has one already.
     pub(super) fn number_packet(&mut self, now: Instant) -> Option<PacketNumber> {
         self.packets.open(now).map(PacketNumber)
+    }
+
+    pub(super) fn last_packet(&self) -> u64 {
+        self.packets.last
+    }
+
+    /// Notes that a cast with this packet number leaves.
+    pub(super) fn note_packet(&mut self, now: Instant, number: u64) {
+        self.packets.add(now, number);
+    }
+
+    /// Notes that a new fragment has left with that cast.
+    pub(super) fn sent_by_cast(&mut self, now: Instant, seq: u64, bytes: u64) {
+        self.sent(now, seq, bytes);
+        if let Some(cast) = &mut self.cast {
+            cast.has_sent = true;
+        }
+    }
+
+    /// Notes an acknowledgement of new data, which has arrived at the first attempt or only as a repetition.
+    fn judge_cast(&mut self, is_first_copy: bool) {
+        let Some(cast) = &mut self.cast else { return };
+        if is_first_copy {
+            cast.misses = 0;
+        } else {
+            cast.misses += u32::from(std::mem::take(&mut cast.has_sent));
+        }
+        self.cast.take_if(|cast| cast.misses >= MISSES_MAX);
     }
 
     /// Ends the datagram. The next frames belong to another one.
@@ -247,6 +305,7 @@ impl Flight {
         if acked > 0 {
             self.timeouts = 0;
             self.moved_at = now;
+            self.judge_cast(sample.is_some());
             self.congestion.acknowledged(now, acked, sample.map(|run| (run.at, run.stamp)));
         }
         self.find_gaps(now);
@@ -337,8 +396,8 @@ struct Packets {
     newest: u64,
     /// Whether the datagram being written has the last number.
     is_open: bool,
-    /// When the last packets were sent.
-    sent_at: VecDeque<Instant>,
+    /// The last packets, and when they were sent. Casts make the numbers jump.
+    sent_at: VecDeque<(u64, Instant)>,
 }
 
 impl Packets {
@@ -346,12 +405,16 @@ impl Packets {
         if std::mem::replace(&mut self.is_open, true) {
             return None;
         }
+        self.add(now, self.last + 1);
+        Some(self.last)
+    }
+
+    fn add(&mut self, now: Instant, number: u64) {
         if self.sent_at.len() == PACKETS_MAX {
             self.sent_at.pop_front();
         }
-        self.sent_at.push_back(now);
-        self.last += 1;
-        Some(self.last)
+        self.sent_at.push_back((number, now));
+        self.last = number;
     }
 
     /// Returns the round trip that a newer number proves.
@@ -361,10 +424,9 @@ impl Packets {
             return None;
         }
         self.newest = number;
-        let kept = usize::try_from(self.last - number).unwrap_or(usize::MAX);
-        let sent_at = self.sent_at.len().checked_sub(kept + 1).and_then(|at| self.sent_at.get(at).copied());
-        self.sent_at.drain(..self.sent_at.len().saturating_sub(kept));
-        Some(now.since(sent_at?).saturating_sub(Duration::from_micros(u64::from(held_us))))
+        let answered = self.sent_at.partition_point(|&(sent, _)| sent <= number);
+        let (_, sent_at) = self.sent_at.drain(..answered).next_back().filter(|&(sent, _)| sent == number)?;
+        Some(now.since(sent_at).saturating_sub(Duration::from_micros(u64::from(held_us))))
     }
 }
 

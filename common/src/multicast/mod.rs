@@ -16,6 +16,7 @@
 
 mod acks;
 mod blocks;
+mod cast;
 mod congestion;
 mod flow;
 mod flush;
@@ -162,6 +163,8 @@ pub struct Multicast {
     /// Delivered fragments of this view that wait behind history. A stay that ends first drops them.
     behind_history: u64,
     acks: AckSchedule,
+    /// The stable fragment that a cast has reported last.
+    cast_stable: u64,
     fetch: Option<Fetch>,
     counters: Counters,
 }
@@ -190,6 +193,7 @@ impl Multicast {
             withheld: 0,
             behind_history: 0,
             acks: AckSchedule::new(me, members),
+            cast_stable: 0,
             fetch: None,
             counters: Counters::default(),
         }
@@ -412,8 +416,10 @@ impl Multicast {
 
     /// Handles that the application has taken this sender's messages up to number `index`.
     pub fn delivered(&mut self, now: Instant, sender: Rank, index: u64) {
-        if self.windows.get_mut(sender).is_some_and(|window| window.deliver(index)) {
-            self.acks.delivered(now, sender);
+        let Some(window) = self.windows.get_mut(sender) else { return };
+        let before = window.undelivered();
+        if window.deliver(index) {
+            self.acks.delivered(now, sender, before.saturating_sub(window.undelivered()));
             let stable = self.stable(sender);
             self.windows[sender].free(stable);
         }
@@ -424,6 +430,19 @@ impl Multicast {
         if self.is_other(rank) {
             self.acks.at_once(now, rank);
         }
+    }
+
+    /// Lets the news of deliveries for a member wait this long for a datagram to ride on.
+    pub fn confirm_within(&mut self, rank: Rank, delay: Duration) {
+        self.acks.confirm_within(rank, delay);
+    }
+
+    /// Whether a member has not delivered all that this one has sent, or a fragment of it is missing here.
+    pub fn awaits(&self, rank: Rank) -> bool {
+        let window = &self.windows[rank];
+        self.stability.delivered(rank, self.me) < self.send.last()
+            || window.has_gap()
+            || window.contiguous() < self.stability.claimed(rank)
     }
 
     /// Sets the smoothed round-trip time to a member and its variation, as the mesh measures them.

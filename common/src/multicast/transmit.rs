@@ -87,21 +87,17 @@ impl Multicast {
         let carried = !out.packer.is_empty()
             || peer.request.is_some()
             || !peer.repairs.is_empty()
-            || peer.flight.next(self.send.last()).is_some();
+            || peer.flight.next_lost().is_some()
+            || !self.takes_casts(to) && peer.flight.next(self.send.last()).is_some();
         if !due && !carried {
             return false;
         }
         let shows_reading = peer.is_reading && !peer.has_shown_reading;
-        let withheld = self.withheld.saturating_add(self.behind_history + u64::from(shows_reading));
-        let of = self.windows.iter().map(|window| {
-            let ack = window.ack();
-            Ack { undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(withheld), ..ack }
-        });
         let newest = self.peers[to].newest.map(|(number, at)| Newest {
             number,
             held_us: u32::try_from(now.since(at).as_micros()).unwrap_or(u32::MAX),
         });
-        let acks = Acks { stable: self.stable(self.me), newest, of: of.collect() };
+        let acks = Acks { newest, ..self.receive_vector(u64::from(shows_reading)) };
         let written = out.push(&Frame::Acks(acks));
         if written {
             self.acks.written(to);
@@ -109,6 +105,16 @@ impl Multicast {
             (peer.has_shown_reading, peer.is_reading) = (shows_reading, peer.is_reading && !shows_reading);
         }
         due && !written
+    }
+
+    /// Returns the receive vector, with this many more fragments counted as unread.
+    pub(super) fn receive_vector(&self, unread: u64) -> Acks {
+        let withheld = self.withheld.saturating_add(self.behind_history + unread);
+        let of = self.windows.iter().map(|window| {
+            let ack = window.ack();
+            Ack { undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(withheld), ..ack }
+        });
+        Acks { stable: self.stable(self.me), newest: None, of: of.collect() }
     }
 
     fn write_request(&mut self, out: &mut Outgoing<'_>) -> bool {
@@ -125,6 +131,9 @@ impl Multicast {
     }
 
     fn write_new(&mut self, out: &mut Outgoing<'_>) -> bool {
+        if self.takes_casts(out.to) {
+            return false;
+        }
         let last = self.send.last();
         let is_full = self.write_own(out, |flight| flight.next(last));
         if !is_full {

@@ -24,7 +24,9 @@ pub struct NodeBuilder {
     bind: Option<String>,
     peers: Vec<String>,
     discover: bool,
+    multicast: bool,
     suspect_after: Option<Duration>,
+    rests: bool,
     limits: PeerLimits,
     user: Option<UserSecret>,
     look_up: LookUp,
@@ -37,7 +39,9 @@ impl NodeBuilder {
             bind: None,
             peers: Vec::new(),
             discover: false,
+            multicast: false,
             suspect_after: None,
+            rests: false,
             limits: PeerLimits::default(),
             user: None,
             look_up: ask_system,
@@ -75,12 +79,31 @@ impl NodeBuilder {
         self
     }
 
+    /// Sends each message once, by IP multicast, to all members that have this option too and prove to receive it.
+    ///
+    /// The others, and all repairs, are served one by one as usual. It uses UDP port 7469, and pays in wired networks.
+    #[must_use]
+    pub fn multicast(mut self) -> NodeBuilder {
+        self.multicast = true;
+        self
+    }
+
     /// Removes silent members from the groups after this time. By default, after two seconds.
     ///
     /// The time counts as at least 10 ms, and at most a day.
     #[must_use]
     pub fn suspect_after(mut self, time: Duration) -> NodeBuilder {
         self.suspect_after = Some(time);
+        self
+    }
+
+    /// Makes silence free: heartbeats go only to members that owe an answer, besides a keepalive every 20 s.
+    ///
+    /// A crash in a silent group then shows within a minute, and after the usual time once a member sends. On slow links,
+    /// that time grows to ten round trips, up to 30 s.
+    #[must_use]
+    pub fn rest_when_idle(mut self) -> NodeBuilder {
+        self.rests = true;
         self
     }
 
@@ -108,6 +131,15 @@ impl NodeBuilder {
         let (now, patience) = (driver.now(), patience(config.suspect_after));
         let mut endpoint = Endpoint::new(config, now);
         endpoint.set_receive_buffer(driver.usable_receive_buffer());
+        if self.multicast {
+            match driver.open_multicast() {
+                Ok(()) => endpoint.use_multicast(),
+                Err(error) => log::warn!("no IP multicast, so members are served one by one: {error}"),
+            }
+        }
+        if self.rests {
+            endpoint.rest_when_idle();
+        }
         let mut peers = NamedPeers::new(bound, Resolver::asking(self.look_up, driver.waker()));
         for peer in &self.peers {
             peers.add(now, &mut endpoint, peer)?;

@@ -41,7 +41,7 @@ pub use replica::{Replica, ReplicaError, ReplicaOptions};
 use crate::base::id::{GroupName, UserName};
 use crate::base::limits::MESSAGE_MAX;
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, Event, Opening, Stats};
+use crate::endpoint::{Endpoint, Event, Opening, Stats, Traffic};
 use crate::io::dialable;
 use crate::order::Order;
 use call::{block_on, call};
@@ -140,6 +140,16 @@ impl Node {
     /// Returns the counters since the start.
     pub fn stats(&self) -> Stats {
         self.0.shared.lock().queues.endpoint.stats()
+    }
+
+    /// Returns the bytes sent and received since the start.
+    pub fn traffic(&self) -> Traffic {
+        self.0.shared.lock().queues.endpoint.traffic()
+    }
+
+    /// Returns the members of a group that get this node's messages by [IP multicast](NodeBuilder::multicast).
+    pub fn reached_by_multicast(&self, group: GroupName) -> Vec<UserName> {
+        self.0.shared.lock().queues.endpoint.reached_by_multicast(group)
     }
 
     /// Joins a group, and returns its handle. [`GroupEvent::View`] follows with the first view.

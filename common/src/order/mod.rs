@@ -268,6 +268,15 @@ impl DeliveryOrder {
         }
     }
 
+    /// Writes the frames that go to all members of which `takes_casts` holds; returns true if some did not fit.
+    #[must_use]
+    pub fn write_cast(&mut self, out: &mut Outgoing<'_>, takes_casts: &dyn Fn(Rank) -> bool) -> bool {
+        match &mut self.rule {
+            OrderRule::Fifo(_) | OrderRule::Causal(_) => false,
+            OrderRule::Total(total) => total.write_cast(out, takes_casts),
+        }
+    }
+
     /// Cancels the deadlines for a member without a path. Nothing is lost by that.
     pub fn discard(&mut self, to: Rank) {
         if let OrderRule::Total(total) = &mut self.rule {
@@ -276,12 +285,32 @@ impl DeliveryOrder {
     }
 
     /// Prepares the frames that leave with a heartbeat to a member.
-    ///
-    /// A frame that the member has not answered within `timeout` is probably lost.
-    pub fn heartbeat(&mut self, to: Rank, timeout: Duration) {
+    pub fn heartbeat(&mut self, to: Rank) {
         if let OrderRule::Total(total) = &mut self.rule {
             total.heartbeat(to);
+        }
+    }
+
+    /// Sets the time after which a frame that a member has not answered is probably lost.
+    pub fn set_timeout(&mut self, to: Rank, timeout: Duration) {
+        if let OrderRule::Total(total) = &mut self.rule {
             total.set_timeout(to, timeout);
+        }
+    }
+
+    /// Lets confirmations for a member wait this long, and expects the same of it.
+    pub fn confirm_within(&mut self, to: Rank, delay: Duration) {
+        if let OrderRule::Total(total) = &mut self.rule {
+            total.confirm_within(to, delay);
+        }
+    }
+
+    /// Whether the order waits for something from this member.
+    pub fn awaits(&self, member: Rank) -> bool {
+        match &self.rule {
+            OrderRule::Fifo(_) => false,
+            OrderRule::Causal(causal) => causal.held().any(|held| held.waits_for.member() == member),
+            OrderRule::Total(total) => total.awaits(member),
         }
     }
 

@@ -23,6 +23,15 @@ pub struct Hello {
     pub probe: bool,
 }
 
+/// What the receiver must add to its next heartbeat.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Brief {
+    /// Its beacons and acknowledgements, because the sender waits for it.
+    pub groups: bool,
+    /// Its buffer and its card.
+    pub profile: bool,
+}
+
 /// The return of a peer's own heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Echo {

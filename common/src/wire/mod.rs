@@ -8,6 +8,7 @@
 //! that does not decode, or has bytes left over, is refused as a whole.
 
 pub mod application;
+pub mod cast;
 pub mod gossip;
 pub mod membership;
 pub mod mesh;
@@ -32,8 +33,14 @@ pub const VERSION: u8 = 3;
 /// The additions to this format that a node understands.
 ///
 /// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities =
-    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS).with(SYNC);
+pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
+    .with(BATCHES)
+    .with(CARDS)
+    .with(LONG_HISTORY)
+    .with(RECEIPTS)
+    .with(SYNC)
+    .with(QUIET)
+    .with(IP_MULTICAST);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -45,6 +52,10 @@ pub const LONG_HISTORY: Capabilities = Capabilities::numbered(3);
 pub const RECEIPTS: Capabilities = Capabilities::numbered(4);
 /// The capability of a program to compare its stored messages with those of another one.
 pub const SYNC: Capabilities = Capabilities::numbered(5);
+/// The capability to read [`Frame::Brief`] and [`Frame::Rests`], and to wait for late confirmations.
+pub const QUIET: Capabilities = Capabilities::numbered(6);
+/// The capability to read [`Frame::CastKey`]. The other frames of IP multicast go only to a node that has sent one.
+pub const IP_MULTICAST: Capabilities = Capabilities::numbered(7);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -123,6 +134,16 @@ pub enum Frame<'a> {
     /// Application: what the sender tells all its peers about itself.
     #[serde(borrow)]
     Card(application::AppDatagram<'a>),
+    /// Mesh: what the heartbeat before it asks for. It also shows that the sender needs no repetitions unasked.
+    Brief(mesh::Brief),
+    /// Mesh: the sender sends heartbeats only when it has a reason, or is asked.
+    Rests,
+    /// IP multicast: the keys of the sender's casts in this section's view.
+    CastKey(Box<cast::CastKey>),
+    /// IP multicast: a cast that asks for an answer.
+    CastProbe,
+    /// IP multicast: a probe with the keys of this number has arrived.
+    CastHeard(u32),
 }
 
 /// Encodes bytes in one piece. Serde itself encodes a slice item by item, with the same result.

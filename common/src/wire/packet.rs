@@ -27,12 +27,14 @@ pub enum DatagramKind {
     Initiate = 4,
     /// The second message of a handshake.
     Respond = 5,
+    /// Frames for all members of a view, sent by IP multicast.
+    Cast = 6,
 }
 
 impl DatagramKind {
     fn from_byte(byte: u8) -> Option<DatagramKind> {
-        use DatagramKind::{CookieReply, CookieRequest, Initiate, Plain, Respond, Sealed};
-        [Plain, Sealed, CookieRequest, CookieReply, Initiate, Respond]
+        use DatagramKind::{Cast, CookieReply, CookieRequest, Initiate, Plain, Respond, Sealed};
+        [Plain, Sealed, CookieRequest, CookieReply, Initiate, Respond, Cast]
             .into_iter()
             .find(|&kind| kind as u8 == byte)
     }
@@ -202,6 +204,14 @@ impl Packer {
         self.longest = self.longest.max(self.len);
         (self.start, self.len, self.section) = (next, Header::LEN, None);
         true
+    }
+
+    /// Pads a datagram that has frames to its full size.
+    pub fn fill(&mut self) {
+        if !self.is_empty() {
+            self.bytes[self.start + self.len..].fill(PADDING);
+            self.len = SIZE;
+        }
     }
 
     /// Adds a frame that belongs to no group. If it does not fit, adds nothing and returns false.

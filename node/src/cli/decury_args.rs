@@ -19,7 +19,7 @@ Each option can also be set in the environment, or by its long name in ~/.config
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 10] = [
+const HELP: [(&str, &str); 11] = [
     (
         "name",
         "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \
@@ -55,6 +55,11 @@ const HELP: [(&str, &str); 10] = [
         "Local UDP address. `[::]` means all addresses, IPv4 included. Port 0 means 7467, or another if that is in use",
     ),
     (
+        "suspect_after",
+        "Check all members all the time, and consider one gone after this time without a response, as in 500ms. That costs \
+         traffic even in a silent group [default: 2s once someone writes, more on slow links, and under a minute in silence]",
+    ),
+    (
         "web",
         "Also talk in your browser, and open it unless --stay is given. Only this computer can open the page, unless \
          ADDR says otherwise [default ADDR: 127.0.0.1, with the port of the last start]",
@@ -87,6 +92,7 @@ fn tracker() -> Command {
 
 impl From<DecuryArgs> for NodeArgs {
     fn from(DecuryArgs { node, web_renew }: DecuryArgs) -> NodeArgs {
-        NodeArgs { program: Program::Decury, discover: !node.no_discover, web_renew, ..node }
+        let rests = node.suspect_after.is_none();
+        NodeArgs { program: Program::Decury, discover: !node.no_discover, rests, web_renew, ..node }
     }
 }

@@ -184,10 +184,18 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_NOTIFY", value_name = "off|mentions|all", default_value = "mentions")]
     pub notify: Alerts,
 
-    /// Time without a response after which a member is considered gone: a number with us, ms or s, as in 500ms
-    #[arg(long, env = "DECURY_SUSPECT_AFTER", value_name = "DURATION", default_value = "2s",
-        value_parser = suspect_after)]
-    pub suspect_after: Duration,
+    /// Time without a response after which a member is considered gone: a number with us, ms or s, as in 500ms [default: 2s]
+    #[arg(long, env = "DECURY_SUSPECT_AFTER", value_name = "DURATION", value_parser = suspect_after)]
+    pub suspect_after: Option<Duration>,
+
+    /// Whether heartbeats go only to members that owe an answer.
+    #[arg(skip)]
+    pub rests: bool,
+
+    /// Send each message once, by IP multicast (UDP port 7469), to the members in the local network who use this option
+    /// too. It pays in wired networks
+    #[arg(long, env = "DECURY_MULTICAST")]
+    pub multicast: bool,
 
     /// Simulate a bad network: delay, lose, duplicate or cut incoming data, as in from=ann,delay=500ms,loss=0.1. The
     /// parts are from=NAME|ADDR, delay=, jitter=, loss=, dup= and cut. Can be repeated (in the environment, separated
@@ -412,7 +420,7 @@ mod tests {
         assert_eq!(args.trackers(), ["127.0.0.1:7400".parse().unwrap()]);
         assert_eq!(args.bind, "[::]:0".parse().unwrap());
         assert_eq!((args.host, args.ui, args.stay), (None, Ui::Auto, false));
-        assert_eq!(args.suspect_after, Duration::from_secs(2));
+        assert_eq!((args.suspect_after, args.rests), (None, false));
     }
 
     #[test]
@@ -459,7 +467,7 @@ mod tests {
         let joins: Vec<_> = args.join.iter().map(|join| (join.group.as_str(), join.order)).collect();
         assert_eq!(joins, [("a", None), ("b", Some(Order::Fifo))]);
         assert_eq!((args.ui, args.stay, args.history), (Ui::Json, true, 3 << 20));
-        assert_eq!(args.suspect_after, Duration::from_millis(1500));
+        assert_eq!(args.suspect_after, Some(Duration::from_millis(1500)));
         let faults: Vec<String> = args.fault.iter().map(FaultRule::to_string).collect();
         assert_eq!(faults, ["from=ann,delay=5s", "loss=0.1", "cut"]);
         let args = parse(&["--no-tracker", "--peer", "192.0.2.7:4000,[::1]:5", "--discover"]).unwrap();

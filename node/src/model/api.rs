@@ -326,6 +326,8 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The statistics.
         figures: Box<Figures>,
+        /// The bytes of all datagrams.
+        traffic: decury::Traffic,
     },
     /// The injected faults in force.
     Faults {
@@ -430,6 +432,8 @@ pub struct MemberSummary {
     pub name: UserName,
     /// The way in which this node reaches the member.
     pub reached: Reached,
+    /// Whether the member gets this node's messages by IP multicast.
+    pub has_multicast: bool,
     /// The smoothed round-trip time, once measured.
     pub rtt: Option<Duration>,
     /// The obstacle between this node and the member, if known.

@@ -3,6 +3,7 @@
 use std::io::{self, IsTerminal as _};
 
 use decury::base::id::UserName;
+use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::io::{random_bytes, random_u64};
@@ -34,7 +35,9 @@ pub(super) fn session_config(
         peers: args.peer.clone(),
         discover: network.is_discovering(),
         lists_nearby: args.program == Program::Decury && args.discover,
-        suspect_after: args.suspect_after,
+        suspect_after: args.suspect_after.unwrap_or(SUSPECT_AFTER),
+        rests: args.rests,
+        multicast: network.has_multicast(),
         limits: args.limits.into(),
         seed: random_u64()?,
         faults: args.fault.clone(),

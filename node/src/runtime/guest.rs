@@ -108,6 +108,7 @@ fn options(host: &NodeArgs, invitations: &[Invitation]) -> NodeArgs {
     args.advertise.retain(|address| address.port() == 0);
     args.peer = socket.into_iter().map(HostName::from).collect();
     args.fault.clear();
+    args.multicast = false;
     args
 }
 

@@ -33,6 +33,7 @@ pub(crate) struct MachineNetwork {
     awaits_local: bool,
     /// Local discovery, if it is wanted and the network supports it.
     local: Option<LocalNetwork>,
+    has_multicast: bool,
     resolver: Resolver,
 }
 
@@ -61,7 +62,14 @@ impl MachineNetwork {
             true => open_local(driver, bound),
             false => None,
         };
+        let multicast = args.multicast.then(|| driver.open_multicast());
+        if let Some(Err(error)) = &multicast {
+            print_status(&format!(
+                "--multicast does not work here, so each member gets its own copies: {error}"
+            ));
+        }
         Ok(MachineNetwork {
+            has_multicast: matches!(multicast, Some(Ok(()))),
             awaits_local,
             local,
             bound,
@@ -85,6 +93,11 @@ impl MachineNetwork {
     /// Whether this node announces itself in the local network.
     pub(crate) fn is_discovering(&self) -> bool {
         self.local.is_some() || self.awaits_local
+    }
+
+    /// Whether the sockets for IP multicast are open.
+    pub(crate) fn has_multicast(&self) -> bool {
+        self.has_multicast
     }
 
     /// Returns when to check the machine's addresses next.

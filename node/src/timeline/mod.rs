@@ -36,8 +36,10 @@ use reported::Reported;
 
 /// The shortest pause between two refreshes. It is longer if the store has taken longer.
 const PAUSE: Duration = Duration::from_millis(50);
-/// The longest one. Routes, round trips and held messages change without an event.
+/// The longest one after an event. Routes, round trips and held messages change without an event.
 const PAUSE_MAX: Duration = Duration::from_millis(500);
+/// The longest one when nothing has happened for a while.
+const IDLE_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// The number of a window's last messages that show which members still lack them.
 const FOLLOWED: usize = 16;
 
@@ -60,6 +62,8 @@ pub(crate) struct Timeline {
     rest: Option<(Instant, Duration)>,
     /// Whether anything has happened since the last refresh began.
     is_stale: bool,
+    /// When the last refresh began that followed an event.
+    active_at: Instant,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -159,11 +163,20 @@ impl Timeline {
         self.updates.pop_front()
     }
 
-    /// Returns when the next refresh is due.
-    pub(crate) fn due(&self) -> Option<Instant> {
-        let is_wanted = self.asked_at.is_none() && self.screens.values().any(|screen| screen.wants_update);
-        let end = |(since, pause)| since + if self.is_stale { pause } else { PAUSE_MAX };
-        is_wanted.then(|| self.rest.map_or(Instant::ZERO, end))
+    /// Returns when the next refresh is due. Without events, the pauses grow, unless a group holds a message.
+    pub(crate) fn due(&self, holds_message: impl Fn() -> bool) -> Option<Instant> {
+        if self.asked_at.is_some() || !self.screens.values().any(|screen| screen.wants_update) {
+            return None;
+        }
+        let Some((since, pause)) = self.rest else { return Some(Instant::ZERO) };
+        if self.is_stale {
+            return Some(since + pause);
+        }
+        let idle = since.since(self.active_at) / 4;
+        if idle <= PAUSE_MAX || holds_message() {
+            return Some(since + PAUSE_MAX);
+        }
+        Some(since + idle.min(IDLE_PAUSE_MAX))
     }
 
     /// Begins a refresh. Returns what the store must answer before [`Timeline::draw`] ends it.
@@ -174,7 +187,9 @@ impl Timeline {
         hidden: Vec<UserName>,
         pending: Vec<Pending>,
     ) -> Option<RowQuery> {
-        self.is_stale = false;
+        if std::mem::take(&mut self.is_stale) {
+            self.active_at = now;
+        }
         self.pending = pending;
         let changed = std::mem::take(&mut self.changed);
         let is_new_reader = self.reader.replace((me.clone(), hidden.clone())) != self.reader;

@@ -19,6 +19,12 @@ pub(super) fn table(figures: &Figures) -> String {
     text
 }
 
+/// Formats a block with the bytes of all datagrams.
+pub(super) fn traffic(traffic: decury::Traffic) -> String {
+    let [sent, received] = [traffic.bytes_sent, traffic.bytes_received].map(count);
+    format!("bytes on the network\n  {:<11}{sent:>7}  {:<11}{received:>7}", "sent", "received")
+}
+
 /// Formats the result of a run, and the reason for its end, in one line.
 pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
     let Tally { sent, received, retransmitted, latency, .. } = &figures.all;

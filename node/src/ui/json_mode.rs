@@ -232,7 +232,10 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.optional("id", id.map(|id| id.to_string())).field("text", text);
         }
         SessionEvent::Refused { code, text } => _ = object.field("code", code).field("text", text),
-        SessionEvent::Figures { figures, .. } => _ = object.flatten(Readable::from(&**figures)),
+        SessionEvent::Figures { figures, traffic, .. } => {
+            object.flatten(Readable::from(&**figures));
+            object.field("bytes_sent", traffic.bytes_sent).field("bytes_received", traffic.bytes_received);
+        }
         SessionEvent::Bye { figures, why } => {
             object.flatten(Readable::from(&**figures)).optional("why", why.as_ref());
         }
@@ -309,7 +312,10 @@ fn member(object: &mut Object<impl Write>, member: &MemberSummary) {
     object.field("name", member.name).field("reached", reached);
     object.field("rtt_us", member.rtt.map(|rtt| rtt.as_micros()));
     object.optional("why", member.obstacle.map(|obstacle| obstacle.to_string()));
-    object.flag("verified", member.is_verified).optional("host", member.host);
+    object
+        .flag("multicast", member.has_multicast)
+        .flag("verified", member.is_verified)
+        .optional("host", member.host);
 }
 
 #[cfg(test)]

@@ -43,6 +43,7 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
             Reached::Via(relay) => format!("via {}", model.short_name(relay)),
             Reached::Relay => "over the tracker".to_owned(),
         };
+        let how = if member.has_multicast { format!("{how}, multicast") } else { how };
         let how = if member.is_verified { format!("verified, {how}") } else { how };
         match member.rtt {
             Some(rtt) => format!("{name} ({how}, {:.1} ms)", rtt.as_secs_f64() * 1000.0),

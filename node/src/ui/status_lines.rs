@@ -176,7 +176,9 @@ impl StatusLines {
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
                 "no stored message contains that".to_owned()
             }
-            SessionEvent::Figures { figures, .. } => figures::table(figures),
+            SessionEvent::Figures { figures, traffic, .. } => {
+                format!("{}\n{}", figures::table(figures), figures::traffic(*traffic))
+            }
             SessionEvent::Faults { rules, .. } => faults_listed(rules),
             SessionEvent::Help { text, .. } => text.clone(),
             SessionEvent::Notice { notice, .. } => notice_line(notice, model)?,

@@ -157,6 +157,7 @@ fn is_on(options: &NodeArgs, switch: &str) -> bool {
         "host" => options.host.is_some(),
         "no-host" => options.no_host,
         "no-tracker" => options.no_tracker,
+        "multicast" => options.multicast,
         "stay" => options.stay,
         "web" => options.web.is_some(),
         "web-renew" => options.web_renew,

@@ -48,6 +48,8 @@ impl TestedNode {
             lists_nearby: false,
             discover: false,
             suspect_after: Duration::from_secs(2),
+            rests: false,
+            multicast: false,
             limits: decury::PeerLimits::default(),
             seed: 1,
             faults: Vec::new(),

@@ -115,6 +115,12 @@ impl EndpointHost {
             seed: boot.seed,
         };
         let mut endpoint = Endpoint::new(config, boot.now);
+        if boot.rests {
+            endpoint.rest_when_idle();
+        }
+        if boot.multicast {
+            endpoint.use_multicast();
+        }
         endpoint.limit_capabilities(boot.capabilities);
         endpoint.set_history_bounds(HistoryBounds { store, ..boot.bounds });
         EndpointHost {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{Incarnation, ViewId};
 use decury::wire::membership::{BulkFragment, BulkKind, BulkMessage, Holding};
 use decury::wire::multicast::{Ack, Span};
-use decury::wire::{Frame, Header, Packer, Section, Unpacker};
+use decury::wire::{DatagramKind, Frame, Header, Packer, Section, Unpacker};
 use serde::{Deserialize, Serialize};
 
 /// The kinds of frames. Pieces are distinguished by their content.
@@ -68,7 +68,9 @@ impl FrameKind {
     /// Returns the kind of a frame.
     pub fn of(frame: &Frame<'_>) -> FrameKind {
         match frame {
-            Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) => FrameKind::Hello,
+            Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) | Frame::Rests => {
+                FrameKind::Hello
+            }
             Frame::Ping(_) => FrameKind::Ping,
             Frame::Links(_) => FrameKind::Links,
             Frame::Beacon(_) => FrameKind::Beacon,
@@ -93,7 +95,12 @@ impl FrameKind {
             },
             Frame::BulkAck(_) => FrameKind::BulkAck,
             Frame::PeerInfo(_) | Frame::GroupInfo(_) | Frame::PeerHint(_) => FrameKind::Gossip,
-            Frame::Section(_) | Frame::KeyProof(_) | Frame::App(_) => FrameKind::Other,
+            Frame::Section(_)
+            | Frame::KeyProof(_)
+            | Frame::App(_)
+            | Frame::CastKey(_)
+            | Frame::CastProbe
+            | Frame::CastHeard(_) => FrameKind::Other,
         }
     }
 }
@@ -151,6 +158,11 @@ pub fn hops(bytes: &[u8]) -> u8 {
     Header::decode(bytes).map_or(0, |(_, header)| header.hops)
 }
 
+/// Whether a datagram travels by IP multicast.
+pub fn is_cast(bytes: &[u8]) -> bool {
+    matches!(Header::decode(bytes), Ok((DatagramKind::Cast, _)))
+}
+
 /// Whether a datagram carries only frames that are sent regularly.
 pub fn is_heartbeat(bytes: &[u8]) -> bool {
     let Ok((_, mut frames)) = Unpacker::new(bytes) else { return false };
@@ -160,6 +172,8 @@ pub fn is_heartbeat(bytes: &[u8]) -> bool {
             Frame::Hello(_)
                 | Frame::Buffer(_)
                 | Frame::Card(_)
+                | Frame::Brief(_)
+                | Frame::Rests
                 | Frame::Ping(_)
                 | Frame::Links(_)
                 | Frame::Beacon(_)
@@ -180,7 +194,7 @@ pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> 
     let Some(&is_sealed) = header.to.and_then(|to| first_release.get(&to)) else { return false };
     std::iter::from_fn(|| frames.next_frame().ok()?).any(|(_, frame)| match frame {
         Frame::Data(data) => data.head.is_some_and(|head| head.earlier > 0),
-        Frame::Buffer(_) | Frame::Card(_) => is_sealed,
+        Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) | Frame::Rests | Frame::CastKey(_) => is_sealed,
         _ => false,
     })
 }
@@ -225,6 +239,11 @@ fn describe_frame(frame: &Frame<'_>) -> String {
             let echo = hello.echo.map_or_else(String::new, |echo| format!("/{}", echo.number));
             format!("hello {}{echo}{}", hello.number, if hello.probe { " probe" } else { "" })
         }
+        Frame::Brief(brief) => format!(
+            "brief{}{}",
+            if brief.groups { "+groups" } else { "" },
+            if brief.profile { "+profile" } else { "" }
+        ),
         Frame::Ping(ping) => format!("ping {}{}", ping.way, if ping.slow { " slow" } else { "" }),
         Frame::Links(links) => {
             let heard = links.peers.iter().filter(|peer| peer.is_heard());

@@ -66,9 +66,11 @@ impl RunHistory {
         self.roster.note(&record);
         self.forged.observe(&record);
         match record.event {
-            HostEvent::Clock(_) | HostEvent::Started { .. } => self.programs.push(record.clone()),
+            HostEvent::Clock(_) | HostEvent::Rests | HostEvent::Started { .. } => {
+                self.programs.push(record.clone())
+            }
             HostEvent::Killed => {
-                self.programs.retain(|it| it.host != host || matches!(it.event, HostEvent::Clock(_)));
+                self.programs.retain(|it| it.host != host || !matches!(it.event, HostEvent::Started { .. }));
             }
             _ => {}
         }
@@ -108,7 +110,7 @@ impl RunHistory {
 
     /// Starts checking that no node is suspected after it has been in reach for `patience`, directly or through
     /// relays.
-    pub(crate) fn expect_reach(&mut self, patience: Duration) {
+    pub fn expect_reach(&mut self, patience: Duration) {
         self.checks.expect_reach(patience);
     }
 

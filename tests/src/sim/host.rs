@@ -31,6 +31,10 @@ pub struct Habits {
     pub is_of_first_release: bool,
     /// The number of senders in a digest, if it is so small that a young group overflows it.
     pub digest: Option<usize>,
+    /// Whether the host's programs let silent peers rest.
+    pub rests: bool,
+    /// Whether they use IP multicast.
+    pub multicast: bool,
 }
 
 impl Habits {

@@ -51,6 +51,8 @@ impl ViewDifference {
 pub enum HostEvent {
     /// The host has this clock for its whole life.
     Clock(HostClock),
+    /// The host's programs let silent peers rest.
+    Rests,
     /// The program was started.
     Started {
         /// The program's incarnation.

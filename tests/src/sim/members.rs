@@ -128,6 +128,7 @@ impl SimMembers {
                 }
             }
             HostEvent::Clock(_)
+            | HostEvent::Rests
             | HostEvent::Started { .. }
             | HostEvent::Measured { .. }
             | HostEvent::Noticed { .. }

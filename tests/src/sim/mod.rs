@@ -23,6 +23,7 @@
 
 mod adversary;
 pub mod age;
+mod cast_forger;
 pub mod checks;
 pub mod directory;
 pub mod endpoint;

@@ -193,6 +193,10 @@ pub struct Boot {
     pub capabilities: Capabilities,
     /// The sizes of its history's tables.
     pub bounds: HistoryBounds,
+    /// Whether it lets silent peers rest.
+    pub rests: bool,
+    /// Whether it uses IP multicast.
+    pub multicast: bool,
     /// Seed for the random back-offs.
     pub seed: u64,
     /// The time by the host's clock.

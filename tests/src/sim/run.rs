@@ -27,6 +27,11 @@ use super::world::{RunCost, World};
 pub const CONVERGE_WITHIN: Duration = Duration::from_secs(90);
 /// Time within which any two nodes reach each other again. An unresponsive node is probed every two seconds.
 const FIND_WITHIN: Duration = Duration::from_secs(3);
+/// The same if nodes rest. They also notice a crash within this time, although no one writes.
+const RESTING_FIND_WITHIN: Duration = Duration::from_secs(58);
+/// Time for which nodes that all rest are observed, and the bytes that each may send to each other host meanwhile.
+const RESTING_FOR: Duration = Duration::from_secs(60);
+const RESTING_BYTES: u64 = 3_000;
 /// Time within which a session that has lost its tracker signs in again. It retries after at most five seconds.
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(6);
 /// Time after that within which a message must be delivered everywhere.
@@ -151,6 +156,7 @@ impl SimRun<'_> {
         // and the tracker again.
         let has_tracker = self.tracker.is_some() && self.plan.keeps_tracker();
         let found = if has_tracker { FIND_WITHIN.max(SIGN_IN_WITHIN) } else { FIND_WITHIN };
+        let found = if self.plan.has_rest() { RESTING_FIND_WITHIN } else { found };
         self.world.run_for(self.plan.suspect_after + found);
         if self.start_peers() {
             self.world.run_for(self.plan.suspect_after + found);
@@ -163,6 +169,7 @@ impl SimRun<'_> {
         self.settle();
         self.speak();
         self.idle();
+        self.rest();
         self.stayed(views);
         self.list();
         if self.world.violation().is_none() {
@@ -241,6 +248,9 @@ impl SimRun<'_> {
             Step::Forge(duration, one_in) => world.forge(*duration, *one_in, Rng::from_seed(self.plan.seed)),
             Step::Attack(duration, one_in) => {
                 world.attack(*duration, *one_in, Rng::from_seed(self.plan.seed));
+            }
+            Step::ForgeCasts(duration, one_in) => {
+                world.forge_casts(*duration, *one_in, Rng::from_seed(self.plan.seed));
             }
             Step::Directory(duration) => {
                 let end = world.now() + *duration;
@@ -378,6 +388,25 @@ impl SimRun<'_> {
         if self.world.violation().is_none() && self.world.history.views() != views {
             let what = "views changed again after all had converged".to_owned();
             self.world.history.violate(Violation { at: self.world.now(), promise: "stability", what });
+        }
+    }
+
+    /// Checks that silence is nearly free if all nodes rest.
+    fn rest(&mut self) {
+        let is_resting = self.plan.hosts.iter().all(|habits| habits.rests && !habits.is_of_first_release);
+        if self.world.violation().is_some() || !is_resting {
+            return;
+        }
+        self.world.run_for(RESTING_FOR);
+        let before = self.world.figures().bytes;
+        self.world.run_for(RESTING_FOR);
+        let sent = self.world.figures().bytes - before;
+        let up = (0..self.plan.hosts.len()).filter(|&host| self.world.is_up(HostId(host))).count();
+        // Each former run of a host is still looked for.
+        let runs = self.plan.steps.iter().filter(|(_, step)| matches!(step, Step::Start(_))).count();
+        if sent > (up * runs) as u64 * RESTING_BYTES && self.world.violation().is_none() {
+            let what = format!("{up} resting nodes sent {sent} bytes in {RESTING_FOR:?}");
+            self.world.history.violate(Violation { at: self.world.now(), promise: "silence is free", what });
         }
     }
 

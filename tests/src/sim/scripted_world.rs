@@ -110,6 +110,27 @@ impl GroupStage {
         stage
     }
 
+    /// Creates hosts with these habits that seal their datagrams, and are not in the group yet.
+    pub fn of_habits(habits: &[Habits], order: Order) -> GroupStage {
+        let mut stage = GroupStage::empty(0, order);
+        stage.world.is_sealed = true;
+        for &habits in habits {
+            let host =
+                stage.world.add_host(habits, endpoint::starter_with_buffer(SUSPECT_AFTER, RECEIVE_BUFFER));
+            stage.world.start(host);
+        }
+        stage
+    }
+
+    /// Lets all hosts join at once, and waits until they are in one view.
+    pub fn gather(&mut self) {
+        let all: Vec<HostId> = self.world.hosts().collect();
+        for &host in &all {
+            self.join(host);
+        }
+        self.until_view(&all);
+    }
+
     /// Joins the group.
     pub fn join(&mut self, host: HostId) {
         self.world.join(host, self.group, self.order);

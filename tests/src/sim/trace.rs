@@ -123,6 +123,7 @@ impl Trace {
                     former.iter().map(|(group, former)| (*group, former.messages.len())).collect();
                 self.line(record.at, format_args!("{host} has kept so many messages: {kept:?}"));
             }
+            HostEvent::Rests => self.line(record.at, format_args!("{host} rests")),
             HostEvent::Clock(clock) => {
                 self.line(record.at, format_args!("{host} has a clock {} ppm fast", clock.ppm));
             }

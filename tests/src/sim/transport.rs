@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use decury::base::address::is_multicast_address;
 use decury::base::id::Incarnation;
-use decury::base::limits::DATAGRAM_MAX;
+use decury::base::limits::{CAST_MAX, DATAGRAM_MAX};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::endpoint::Endpoint;
@@ -11,6 +12,7 @@ use decury::machine::Transmit;
 use decury_tracker::stream_machine::StreamAction;
 
 use super::adversary::{Adversary, HostileDatagram};
+use super::cast_forger::CastForger;
 use super::checks::Violation;
 use super::forger::Forger;
 use super::history::RunHistory;
@@ -31,6 +33,8 @@ pub struct RunCost {
     pub turns: u64,
     /// Number of datagrams sent.
     pub sent: u64,
+    /// Their bytes, without the headers of UDP and IP.
+    pub bytes: u64,
     /// Number of datagrams that have arrived.
     pub arrived: u64,
 }
@@ -50,6 +54,9 @@ pub(super) struct Wire {
     pub(super) figures: RunCost,
     pub(super) forger: Option<Forger>,
     pub(super) adversary: Option<Adversary>,
+    pub(super) cast_forger: Option<CastForger>,
+    /// The hosts that listen to IP multicast.
+    pub(super) listeners: Vec<HostId>,
     /// The programs that stand for release 0.1.0, and whether their peers can know that from a handshake.
     pub(super) first_release: BTreeMap<Incarnation, bool>,
     tcp: Tcp,
@@ -59,7 +66,17 @@ impl Wire {
     pub(super) fn new(rng: Rng) -> Wire {
         let tcp = Tcp::new(rng.clone().fork());
         let (network, queue, figures) = (Network::new(rng), SimQueue::new(), RunCost::default());
-        Wire { network, queue, figures, forger: None, adversary: None, first_release: BTreeMap::new(), tcp }
+        Wire {
+            network,
+            queue,
+            figures,
+            forger: None,
+            adversary: None,
+            cast_forger: None,
+            listeners: Vec::new(),
+            first_release: BTreeMap::new(),
+            tcp,
+        }
     }
 
     /// Sends datagrams on that a rule has held back.
@@ -178,11 +195,41 @@ impl Wire {
         history: &mut RunHistory,
     ) {
         self.figures.sent += 1;
-        if bytes.len() > DATAGRAM_MAX {
+        self.figures.bytes += bytes.len() as u64;
+        let is_cast = is_multicast_address(&transmit.to);
+        if bytes.len() > if is_cast { CAST_MAX } else { DATAGRAM_MAX } {
             let what = format!("{from} sends a datagram of {} bytes", bytes.len());
             history.violate(Violation { at: now, promise: "datagrams fit", what });
         }
-        let Some(to) = HostId::at(transmit.to) else { return };
+        if !is_cast {
+            if let Some(to) = HostId::at(transmit.to) {
+                self.carry(now, (from, endpoint), to, bytes, history);
+            }
+            return;
+        }
+        let forged = self
+            .cast_forger
+            .as_mut()
+            .zip(endpoint)
+            .and_then(|(forger, sender)| forger.forge(now, sender, bytes));
+        self.network.begin_cast();
+        for to in self.listeners.clone().into_iter().filter(|&to| to != from) {
+            if let Some(bytes) = forged.clone().filter(|_| !self.network.is_cut(from, to)) {
+                self.queue.push(now, SimArrival::Datagram { from, to, bytes });
+            }
+            self.carry(now, (from, endpoint), to, bytes, history);
+        }
+    }
+
+    /// Carries a datagram to one host, past all rules and enemies.
+    fn carry(
+        &mut self,
+        now: Instant,
+        (from, endpoint): (HostId, Option<&Endpoint>),
+        to: HostId,
+        bytes: &[u8],
+        history: &mut RunHistory,
+    ) {
         let is_mixed = !self.first_release.is_empty() && !history.is_excused();
         let is_watched = is_mixed || history.trace.is_some() || self.network.inspects(from, to);
         let plain = endpoint.filter(|_| is_watched).and_then(|endpoint| endpoint.reveal(bytes));

@@ -11,6 +11,7 @@ use decury::order::Order;
 use serde::{Deserialize, Serialize};
 
 use super::adversary::Adversary;
+use super::cast_forger::CastForger;
 use super::checks::Violation;
 use super::directory::SimDirectory;
 use super::forger::Forger;
@@ -164,11 +165,17 @@ impl World {
     /// Adds a host without starting it. Its user has the host's name, `n0`, `n1`, ...
     pub fn add_host(&mut self, habits: Habits, starter: Starter) -> HostId {
         let id = HostId(self.hosts.len());
+        if habits.multicast {
+            self.wire.listeners.push(id);
+        }
         match id.to_string().parse() {
             Ok(name) => self.hosts.push(Host::new(id, name, habits, starter)),
             Err(error) => unreachable!("{id}: {error}"),
         }
         self.history.record(self.now, id, HostEvent::Clock(habits.clock));
+        if habits.rests {
+            self.history.record(self.now, id, HostEvent::Rests);
+        }
         id
     }
 
@@ -185,7 +192,19 @@ impl World {
         let incarnation = protection.incarnation();
         let (local, capabilities) = (host.habits.clock.local(now), host.habits.capabilities());
         let bounds = host.habits.bounds();
-        let boot = Boot { host: id, name, protection, capabilities, bounds, seed, now: local, disk };
+        let Habits { rests, multicast, .. } = host.habits;
+        let boot = Boot {
+            host: id,
+            name,
+            protection,
+            capabilities,
+            bounds,
+            rests,
+            multicast,
+            seed,
+            now: local,
+            disk,
+        };
         let remembers = match &boot.disk {
             Some(Disk::Node(disk)) => Some(HostEvent::Restored { former: disk.restored().former }),
             Some(Disk::Tracker(_)) | None => None,
@@ -397,11 +416,18 @@ impl World {
         self.wire.adversary = Some(Adversary::new(rng, self.now + duration, one_in));
     }
 
+    /// For a time, a member forges one in `one_in` casts with the key that it shares. All promises hold meanwhile.
+    pub fn forge_casts(&mut self, duration: Duration, one_in: u64, rng: Rng) {
+        self.note(format_args!("A MEMBER forges one in {one_in} casts for {duration:?}"));
+        self.wire.cast_forger = Some(CastForger::new(rng, self.now + duration, one_in));
+    }
+
     /// Removes all rules, loses the datagrams that they have delayed for long, and resumes all stopped hosts.
     pub fn heal(&mut self) {
         self.note(format_args!("ALL IS HEALED"));
         self.wire.forger = None;
         self.wire.adversary = None;
+        self.wire.cast_forger = None;
         self.wire.queue.cut_off(self.now + LATE);
         self.traps.clear();
         self.ends.clear();

@@ -18,6 +18,7 @@ mod cluster;
 mod first_minute;
 mod hosts;
 mod interfaces;
+mod ip_multicast;
 mod library;
 mod library_node;
 mod needs;
@@ -48,6 +49,9 @@ fn main() {
     }
     for (network, tests) in interfaces::ALL {
         trials.extend(needs.trials("interfaces", &[Need::Lab(network), ip, nft], tests));
+    }
+    for (network, tests) in ip_multicast::ALL {
+        trials.extend(needs.trials("ip_multicast", &[Need::Lab(network), ip, nft], tests));
     }
     trials.extend(needs.trials("capture", &[lan], capture::ALL));
     trials.extend(needs.trials("sockets", &[lan, ip], sockets::AT_A_HOST));

@@ -25,8 +25,8 @@ use crate::order::{Order, Ordered};
 use crate::wire::membership::{JoinRefused, JoinRequest, Refusal};
 use crate::wire::{Frame, Outgoing, Packer, Section};
 
-/// Interval at which the opening `JoinRequest` is repeated.
-const OPEN_REPEAT: Duration = Duration::from_millis(50);
+/// The first and the longest interval at which the opening `JoinRequest` is repeated.
+const OPEN_REPEAT: (Duration, Duration) = (Duration::from_millis(50), Duration::from_millis(400));
 /// Number of suspicion times for which the listener may be suspected before the speaker gives up.
 const PATIENCE: u32 = 5;
 /// Time after which a speaker with nothing more to send ends the conversation.
@@ -51,6 +51,7 @@ pub(super) struct Conversation {
     /// Whether a frame has come since the last heartbeat.
     has_heard: bool,
     open_at: Instant,
+    open_wait: Duration,
     outbox: Outbox,
     /// Count and last fragment of each message that was sent and is not confirmed.
     unconfirmed: VecDeque<(u64, u64)>,
@@ -103,6 +104,7 @@ impl Conversation {
             is_acknowledged: false,
             has_heard: false,
             open_at: now,
+            open_wait: Duration::ZERO,
             outbox: Outbox::default(),
             unconfirmed: VecDeque::new(),
             unaccepted: VecDeque::new(),
@@ -111,7 +113,7 @@ impl Conversation {
             paused: false,
             over: false,
             events: VecDeque::new(),
-            watchdog: Watchdog::new(mesh.suspect_after()),
+            watchdog: Watchdog::default(),
         })
     }
 
@@ -192,7 +194,7 @@ impl Conversation {
     pub(super) fn advance(&mut self, now: Instant, suspect_after: Duration) {
         self.live.multicast.handle_timeout(now);
         let progress = self.live.progress().filter(|_| self.suspected_since.is_none());
-        let is_stuck = self.watchdog.is_stuck(now, progress);
+        let is_stuck = self.watchdog.is_stuck(now, progress, suspect_after);
         if is_stuck || self.end_at(suspect_after).is_some_and(|wakeup| wakeup.at <= now) {
             self.close();
         }
@@ -282,19 +284,21 @@ impl Conversation {
     pub(super) fn heartbeat(&mut self, rtt: Option<Rtt>) {
         let has_heard = std::mem::take(&mut self.has_heard);
         if self.has_unconfirmed() || (has_heard && !self.is_speaker()) {
-            self.live.heartbeat(1 - self.me, rtt);
+            self.live.set_rtt(1 - self.me, rtt);
+            self.live.heartbeat(1 - self.me);
         }
     }
 
     /// Writes what is due. Returns true if more is due than fitted.
     #[must_use]
-    pub(super) fn write(&mut self, now: Instant, packer: &mut Packer) -> bool {
+    pub(super) fn write(&mut self, now: Instant, round_trip: Duration, packer: &mut Packer) -> bool {
         if self.is_opening() && self.open_at <= now {
             let member = self.view.members[SPEAKER].clone();
             if !packer.push_in(self.section, &Frame::Join(Box::new(JoinRequest { member }))) {
                 return true;
             }
-            self.open_at = now + OPEN_REPEAT;
+            self.open_wait = (self.open_wait * 2).clamp(OPEN_REPEAT.0, OPEN_REPEAT.1);
+            self.open_at = now + self.open_wait.max(round_trip);
         }
         self.live.write(&mut Outgoing { now, to: 1 - self.me, section: self.section, packer })
     }
@@ -314,7 +318,7 @@ impl Conversation {
     /// Discards what is due while the other node has no known path. It will be repeated.
     pub(super) fn discard(&mut self, now: Instant, packer: impl Fn() -> Packer) {
         if self.is_opening() && self.open_at <= now {
-            self.open_at = now + OPEN_REPEAT;
+            self.open_at = now + OPEN_REPEAT.0;
         }
         self.live.discard(now, 1 - self.me, self.section, packer);
     }

@@ -278,6 +278,7 @@ impl Conversations {
 
     /// Handles the passing of time.
     pub(super) fn advance(&mut self, now: Instant, mesh: &mut Mesh) {
+        self.suspect_after = mesh.suspect_after();
         for conversation in self.of.values_mut() {
             let peer = conversation.peer();
             if !mesh.knows(peer.id.incarnation) {
@@ -309,6 +310,11 @@ impl Conversations {
     /// Whether this node is in a conversation.
     pub(super) fn knows(&self, node: Incarnation) -> bool {
         self.of.values().any(|c| !c.is_over() && c.peer().id.incarnation == node)
+    }
+
+    /// Whether a message to this node is not confirmed.
+    pub(super) fn await_node(&self, node: Incarnation) -> bool {
+        self.of.values().any(|c| c.peer().id.incarnation == node && !c.is_over() && c.has_unconfirmed())
     }
 
     /// Returns the user behind a node in a conversation.
@@ -373,9 +379,15 @@ impl Conversations {
 
     /// Writes what is due for this node. Returns true if more is due than fitted.
     #[must_use]
-    pub(super) fn write(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
+    pub(super) fn write(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        round_trip: Duration,
+        packer: &mut Packer,
+    ) -> bool {
         self.farewells.retain_mut(|(to, conversation)| *to != node || !conversation.write_end(now, packer));
-        self.with(node).any(|conversation| conversation.write(now, packer))
+        self.with(node).any(|conversation| conversation.write(now, round_trip, packer))
     }
 
     /// Discards what is due for a node that has no known path yet. It will be repeated.

@@ -4,6 +4,9 @@
 //! decisions about this member's own messages until it confirms them. Every member also gets a `Decided` frame, which
 //! says up to where this member holds all decisions. These frames ride on datagrams that leave anyway.
 //!
+//! A member that reads brief heartbeats gets no datagram just for a confirmation until a heartbeat would be due. If it
+//! lacks a decision, its repeated proposal shows that sooner.
+//!
 //! In `safe`, deliveries wait for `Decided` frames. So these leave at once, though not twice in quick succession, and
 //! a member that misses one requests it.
 
@@ -25,6 +28,8 @@ const DECIDED_DELAY: Duration = Duration::from_millis(4);
 const NEWS_DELAY: Duration = Duration::from_millis(100);
 /// `safe`: shortest time between two `Decided` frames that each need their own datagram, for each member beyond two.
 const DECIDED_PAUSE: Duration = Duration::from_micros(250);
+/// The longest time that such a member keeps a confirmation back.
+const CONFIRMED_WITHIN: Duration = Duration::from_millis(260);
 /// Timeout until round trips have been measured.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
 /// Shortest and longest wait before a repetition.
@@ -44,6 +49,8 @@ struct AnnouncedTo {
     proposals: Repeated,
     /// Time after which an unanswered frame is probably lost.
     timeout: Duration,
+    /// How long a confirmation for the peer may wait, if the peer allows for that.
+    delay: Option<Duration>,
     /// Whether the peer needs a `Decided` frame.
     decided: bool,
     /// Whether it repeats its decisions until that frame arrives.
@@ -145,6 +152,7 @@ impl Announcer {
             decisions: Repeated::default(),
             proposals: Repeated::default(),
             timeout: FIRST_TIMEOUT,
+            delay: None,
             decided: false,
             is_waiting: false,
             decided_at: None,
@@ -170,6 +178,16 @@ impl Announcer {
     pub(super) fn confirmed(&mut self, member: Rank, upto: u64) {
         if let Some(peer) = self.peers.get_mut(member) {
             peer.decisions.confirm(upto);
+        }
+    }
+
+    /// Handles that `member` has repeated its proposal for the message `index`, whose decision it must lack.
+    pub(super) fn repeat_decisions(&mut self, member: Rank, index: u64) {
+        if let Some(peer) = self.peers.get_mut(member)
+            && peer.delay.is_some()
+            && index <= peer.decisions.passed
+        {
+            peer.decisions.rewind();
         }
     }
 
@@ -207,6 +225,11 @@ impl Announcer {
 }
 
 impl AnnouncedTo {
+    fn note_decisions(&mut self, now: Instant, upto: u64) {
+        let late = self.delay.map_or(Duration::ZERO, |_| CONFIRMED_WITHIN);
+        self.decisions.written(now, upto, self.timeout + late);
+    }
+
     fn write(&mut self, mine: &Stream, theirs: &Stream, out: &mut Outgoing<'_>) -> bool {
         let now = out.now;
         let timeout = self.timeout;
@@ -214,7 +237,7 @@ impl AnnouncedTo {
         let first = self.decisions.next(now);
         let ranges = mine.finals.from(first).map(|run| run.to_wire());
         let decisions = |ranges| Frame::Decisions(Decisions { ranges });
-        if !write_ranges(ranges, decisions, out, |upto| self.decisions.written(now, upto, timeout)) {
+        if !write_ranges(ranges, decisions, out, |upto| self.note_decisions(now, upto)) {
             return true;
         }
         let first = self.proposals.next(now);
@@ -260,6 +283,32 @@ impl Total {
         self.write_decided(out)
     }
 
+    /// Writes new decisions for all members of which `takes_casts` holds; returns true if some did not fit.
+    pub(in crate::order) fn write_cast(
+        &mut self,
+        out: &mut Outgoing<'_>,
+        takes_casts: &dyn Fn(Rank) -> bool,
+    ) -> bool {
+        let (now, peers) = (out.now, &mut self.announcer.peers);
+        // A member that gets a repetition gets the new decisions with it.
+        let takes = |rank: Rank, peer: &AnnouncedTo| {
+            takes_casts(rank) && peer.decisions.passed == peer.decisions.sent
+        };
+        let takers = peers.iter().enumerate().filter(|&(rank, peer)| takes(rank, peer));
+        let Some(sent) = takers.map(|(_, peer)| peer.decisions.sent).min().filter(|_| !self.frozen) else {
+            return false;
+        };
+        let ranges = self.streams[self.me].finals.from(sent + 1).map(|run| run.to_wire());
+        let decisions = |ranges| Frame::Decisions(Decisions { ranges });
+        !write_ranges(ranges, decisions, out, |upto| {
+            for (rank, peer) in peers.iter_mut().enumerate() {
+                if takes(rank, peer) && peer.decisions.sent < upto {
+                    peer.note_decisions(now, upto);
+                }
+            }
+        })
+    }
+
     /// Writes a `Decided` frame if the member needs one; returns true if it did not fit.
     fn write_decided(&mut self, out: &mut Outgoing<'_>) -> bool {
         let (now, to) = (out.now, out.to);
@@ -270,12 +319,13 @@ impl Total {
             peer.decided_at = None;
             return false;
         }
-        let latest = match pause {
-            Some(pause) => peer.decided_sent_at.map_or(now, |sent| now.max(sent + pause)),
-            None => now + if peer.is_waiting { DECIDED_DELAY } else { NEWS_DELAY },
+        let latest = match (pause, peer.delay) {
+            (Some(pause), _) => Some(peer.decided_sent_at.map_or(now, |sent| now.max(sent + pause))),
+            (None, Some(delay)) => peer.is_waiting.then_some(now + delay),
+            (None, None) => Some(now + if peer.is_waiting { DECIDED_DELAY } else { NEWS_DELAY }),
         };
-        let at = peer.decided_at.insert(peer.decided_at.map_or(latest, |at| at.min(latest)));
-        if out.packer.is_empty() && now < *at && !ask {
+        peer.decided_at = peer.decided_at.into_iter().chain(latest).min();
+        if out.packer.is_empty() && peer.decided_at.is_none_or(|at| now < at) && !ask {
             return false;
         }
         let upto = self.streams.iter().map(|stream| stream.decided_by(self.me)).collect();
@@ -305,6 +355,19 @@ impl Total {
         if let Some(peer) = self.announcer.peers.get_mut(to) {
             peer.decided = true;
         }
+    }
+
+    pub(in crate::order) fn confirm_within(&mut self, to: Rank, delay: Duration) {
+        if let Some(peer) = self.announcer.peers.get_mut(to).filter(|_| !self.uniform) {
+            peer.delay = Some(delay);
+        }
+    }
+
+    /// Whether the head of the queue waits for this member, or it has not confirmed a decision.
+    pub(in crate::order) fn awaits(&self, member: Rank) -> bool {
+        let decisions = &self.announcer.peers[member].decisions;
+        decisions.confirmed < decisions.sent
+            || self.first_held().is_some_and(|held| held.waits_for.member() == member)
     }
 
     pub(in crate::order) fn set_timeout(&mut self, rank: Rank, timeout: Duration) {

@@ -190,6 +190,7 @@ impl Total {
                 continue;
             }
             self.see(range.counter);
+            self.announcer.repeat_decisions(from, range.first);
             let range = Agreed { rank: from as u8, ..*range };
             if let Some(runs) = self.proposed.get_mut(from) {
                 runs.take(&range, sent);

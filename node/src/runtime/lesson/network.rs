@@ -78,6 +78,8 @@ impl Node {
             discover: false,
             lists_nearby: false,
             suspect_after: SUSPECT_AFTER,
+            rests: false,
+            multicast: false,
             limits: Default::default(),
             seed: index as u64,
             faults: Vec::new(),

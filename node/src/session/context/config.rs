@@ -40,6 +40,10 @@ pub struct SessionConfig {
     pub lists_nearby: bool,
     /// Time without a message after which a member is suspected.
     pub suspect_after: Duration,
+    /// Whether heartbeats go only to members that owe an answer.
+    pub rests: bool,
+    /// Whether to use IP multicast.
+    pub multicast: bool,
     /// How much of this node one network or one user can take.
     pub limits: PeerLimits,
     /// The seed of all random back-offs.

@@ -116,6 +116,12 @@ impl Core {
             seed: config.seed,
         };
         let mut endpoint = Endpoint::new(endpoint, now);
+        if config.rests {
+            endpoint.rest_when_idle();
+        }
+        if config.multicast {
+            endpoint.use_multicast();
+        }
         endpoint.count_history_by(group_codec::is_line);
         endpoint.expect_user(config.name, restored.user.key());
         let (certificate, protection) = match &config.protection {

@@ -169,7 +169,7 @@ impl KeptGroup {
         self.absent.values_mut().chain(returned).for_each(|absent| absent.push(message.clone()));
         self.save_backlogs(core, group);
         self.recent.push_back(message);
-        let noticed_within = 3 * core.config.suspect_after;
+        let noticed_within = 3 * core.endpoint.suspect_after();
         while self.recent.len() > RECENT_MAX
             || self.recent.front().is_some_and(|first| at.since(first.at) > noticed_within)
         {

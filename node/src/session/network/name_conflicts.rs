@@ -31,7 +31,7 @@ impl NameConflicts {
         let mut found = core.endpoint.name_conflicts();
         found.retain(|&(_, user)| !has_several_computers(core, user));
         self.0.retain(|conflict, _| found.contains(conflict));
-        let report_at = now + core.config.suspect_after + REPORT_AFTER;
+        let report_at = now + core.endpoint.suspect_after() + REPORT_AFTER;
         for conflict in found {
             self.0.entry(conflict).or_insert(Some(report_at));
         }

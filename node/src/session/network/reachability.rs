@@ -225,7 +225,7 @@ impl Reachability {
         }
         let Some(answered_at) = absent.answered_at else {
             absent.answered_at = Some(now);
-            absent.ask_at = Some(now.max(absent.since + core.config.suspect_after + GRACE));
+            absent.ask_at = Some(now.max(absent.since + core.endpoint.suspect_after() + GRACE));
             return;
         };
         let is_running = has_answered(found, absent.asked_at.since(answered_at));
@@ -259,6 +259,7 @@ impl Reachability {
                 Some(MemberSummary {
                     name,
                     reached: Reached::No,
+                    has_multicast: false,
                     rtt: None,
                     obstacle,
                     is_verified: false,

@@ -135,9 +135,11 @@ pub(crate) fn own_members(
         let member = view.as_ref()?.members.iter().find(|member| member.name == name)?;
         core.host_name(member.id.incarnation)
     };
+    let by_multicast = core.endpoint.reached_by_multicast(group);
     let summary = |MemberStatus { name, reached, rtt, .. }: MemberStatus| MemberSummary {
         name,
         reached,
+        has_multicast: by_multicast.contains(&name),
         rtt,
         obstacle: None,
         is_verified: users.is_verified(name),
@@ -148,6 +150,7 @@ pub(crate) fn own_members(
     let through_device = |name| MemberSummary {
         name,
         reached,
+        has_multicast: false,
         rtt: None,
         obstacle: None,
         is_verified: users.is_verified(name),
@@ -177,7 +180,15 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
     let summary = |name| {
         let is_me = name == core.config.name;
         let (reached, rtt) = if is_me { (Reached::Me, None) } else { core.endpoint.reached(name) };
-        MemberSummary { name, reached, rtt, obstacle: None, is_verified: false, host: None }
+        MemberSummary {
+            name,
+            reached,
+            has_multicast: false,
+            rtt,
+            obstacle: None,
+            is_verified: false,
+            host: None,
+        }
     };
     let members = names.into_iter().map(summary).collect();
     core.emit(SessionEvent::Members { re, group, members, away: Vec::new() });

@@ -17,6 +17,8 @@ use crate::session::keeper::Keeper;
 const WATCHED_MAX: usize = 16;
 /// Time between two looks at the members. Most messages are everywhere before the first one.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The same while an `!info` waits.
+const ANSWERS_EVERY: Duration = Duration::from_millis(20);
 
 /// The latest messages that some members do not have yet.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +27,8 @@ pub(crate) struct Progress {
     watched: VecDeque<WatchedMessage>,
     look_at: Option<Instant>,
     asked: VecDeque<AskedInfo>,
+    /// An `!info` that waits for the answers of resting members.
+    awaited: Option<(Option<u64>, GroupName, MessageId)>,
 }
 
 /// An `!info` about a message of an earlier view, with what is known without the store.
@@ -47,7 +51,8 @@ impl Progress {
     /// Turns the reports on or off.
     pub(crate) fn switch(&mut self, core: &mut Core, re: Option<u64>, is_on: bool) {
         if is_on != self.is_on {
-            *self = Progress { is_on, asked: std::mem::take(&mut self.asked), ..Progress::default() };
+            self.is_on = is_on;
+            self.watched.clear();
         }
         core.notice(re, Notice::Progress { is_on });
     }
@@ -79,6 +84,24 @@ impl Progress {
         }) else {
             return core.emit(SessionEvent::Info { re, id, members: Vec::new() });
         };
+        if lacks_news(core, group, id) {
+            core.endpoint.ask_for_spread(now, group);
+            if core.endpoint.is_asking_for_spread(group) {
+                self.awaited = Some((re, group, id));
+                self.look_at = Some(now + ANSWERS_EVERY);
+                return;
+            }
+        }
+        self.answer_info(core, keeper, now, (re, group, id));
+    }
+
+    fn answer_info(
+        &mut self,
+        core: &mut Core,
+        keeper: &Keeper,
+        now: Instant,
+        (re, group, id): (Option<u64>, GroupName, MessageId),
+    ) {
         let mut members = spread(core, keeper, group, id);
         if core.endpoint.is_past(group, id) {
             self.asked.push_back(AskedInfo { re, id, members });
@@ -106,23 +129,37 @@ impl Progress {
 
     /// Whether another `!info` may wait for the store.
     pub(crate) fn has_room(&self) -> bool {
-        self.asked.is_empty()
+        self.asked.is_empty() && self.awaited.is_none()
     }
 
     /// Reports what has changed since the last look.
     pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
         self.watched.retain_mut(|message| message.look(core, keeper));
-        self.look_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
+        for message in &self.watched {
+            if lacks_news(core, message.group, message.id) {
+                core.endpoint.ask_for_spread(now, message.group);
+            }
+        }
+        if let Some(info) = self.awaited.take_if(|(_, group, _)| !core.endpoint.is_asking_for_spread(*group))
+        {
+            self.answer_info(core, keeper, now, info);
+            core.push(Effect::RetryLines);
+        }
+        let watch_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
+        self.look_at = self.awaited.map(|_| now + ANSWERS_EVERY).or(watch_at);
     }
 }
 
 impl Part for Progress {
     fn is_idle(&self, _: &Core) -> bool {
-        self.asked.is_empty()
+        self.has_room()
     }
 
     fn give_up(&mut self, core: &mut Core, _: Instant) {
         for AskedInfo { re, .. } in std::mem::take(&mut self.asked) {
+            core.abandoned(re);
+        }
+        if let Some((re, ..)) = self.awaited.take() {
             core.abandoned(re);
         }
     }
@@ -154,4 +191,11 @@ impl WatchedMessage {
 /// Returns how far a message has come at the other members, and then for those who are away.
 fn spread(core: &Core, keeper: &Keeper, group: GroupName, id: MessageId) -> Vec<(UserName, Spread)> {
     core.endpoint.spread(group, id).into_iter().chain(keeper.spread(group, id)).collect()
+}
+
+/// Whether a member may have another user's message without having said so. Resting members tell only the sender.
+fn lacks_news(core: &Core, group: GroupName, id: MessageId) -> bool {
+    let is_open = |(_, state): &(UserName, Spread)| *state != Spread::Delivered;
+    id.sender.incarnation != core.endpoint.incarnation()
+        && core.endpoint.spread(group, id).iter().any(is_open)
 }

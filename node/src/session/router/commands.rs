@@ -132,7 +132,11 @@ impl Session {
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
             Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
             Command::Device(command) => self.pairing.execute(core, now, re, command),
-            Command::Figures => core.emit(SessionEvent::Figures { re, figures: core.figures(now) }),
+            Command::Figures => core.emit(SessionEvent::Figures {
+                re,
+                figures: core.figures(now),
+                traffic: core.endpoint.traffic(),
+            }),
             Command::Fault { change } => self.faults.change(core, now, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
             Command::Refuse { code, text } | Command::RefuseJoin { code, text } => core.error(re, code, text),

@@ -25,6 +25,7 @@ impl Session {
 
     /// Handles a datagram from the UDP socket or from the tracker, unless a fault keeps it.
     pub(super) fn handle_arrival(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
+        let from = self.core.endpoint.cast_source(bytes).unwrap_or(from);
         let users = self.faults.users_at(&self.core, from);
         if self.faults.handle_datagram(now, from, &users, bytes) {
             self.receive(now, from, bytes);

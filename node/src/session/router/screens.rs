@@ -36,7 +36,9 @@ impl Session {
 
     /// The screens keep their last scene while the session leaves its groups.
     pub(super) fn screens_timeout(&self) -> Option<Wakeup> {
-        let at = self.core.timeline.due().filter(|_| !self.core.phase.is_over())?;
+        let holds = |(group, _)| !self.core.endpoint.held(group).is_empty();
+        let holds_message = || self.groups.memberships().any(holds);
+        let at = self.core.timeline.due(holds_message).filter(|_| !self.core.phase.is_over())?;
         Some(Wakeup { at, reason: "session: refresh the screens" })
     }
 

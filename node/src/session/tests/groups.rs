@@ -28,6 +28,24 @@ fn members_of_a_group_exchange_messages() {
 }
 
 #[test]
+fn info_asks_resting_members_about_another_users_message() {
+    let mut world = SessionWorld::deserted();
+    world.trackers.clear();
+    world.rests = true;
+    world.is_sealed = true;
+    for name in ["ann", "bob", "cid"] {
+        let node = world.add(name, true);
+        world.peers.push(super::world::address(node));
+        world.join(node, "!j lobby");
+    }
+    world.pass(70 * SECOND);
+    let SessionEvent::Sent { id, .. } = world.answer(0, "hello") else { panic!() };
+    world.pass(SECOND);
+    let SessionEvent::Info { members, .. } = world.answer(1, &format!("!info {id}")) else { panic!() };
+    assert_eq!(members, [("cid".parse().unwrap(), Spread::Delivered)]);
+}
+
+#[test]
 fn info_shows_how_far_a_message_has_come() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     world.join(0, "!j lobby");
@@ -150,6 +168,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
     }
     let SessionEvent::Members { members, .. } = world.answer(1, "!lm lobby") else { panic!() };
     let ann = MemberSummary {
+        has_multicast: false,
         name: "ann".parse().unwrap(),
         reached: Reached::No,
         rtt: None,

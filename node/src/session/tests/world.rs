@@ -51,6 +51,8 @@ pub(super) struct SessionWorld {
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
     pub(super) is_sealed: bool,
+    /// Whether new sessions let silent peers rest.
+    pub(super) rests: bool,
     /// Whether the users of new nodes keep their keys, and so have accounts.
     pub(super) has_accounts: bool,
 }
@@ -169,6 +171,7 @@ impl SessionWorld {
             blocked: BTreeSet::new(),
             barred: BTreeSet::new(),
             is_sealed: false,
+            rests: false,
             has_accounts: false,
         }
     }
@@ -243,6 +246,8 @@ impl SessionWorld {
             discover: self.discover,
             lists_nearby: self.lists_nearby,
             suspect_after: Duration::from_secs(2),
+            rests: self.rests,
+            multicast: false,
             limits: decury::PeerLimits::default(),
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),

@@ -145,8 +145,10 @@ fn figures_are_the_same_when_asked_for_and_at_the_end() {
         r#""at":7,{{re}}{tally},"datagrams":9,"ran_us":5000000,"per_group":{{"lobby":{{{tally}}}}},"private":{{{none}}}"#
     );
     let figures = Box::new(figures);
-    let asked = line(&SessionEvent::Figures { re: Some(4), figures: figures.clone() });
-    assert_eq!(asked, format!("{{\"event\":\"stats\",{}}}\n", rest.replace("{re}", r#""re":4,"#)));
+    let asked =
+        line(&SessionEvent::Figures { re: Some(4), figures: figures.clone(), traffic: Default::default() });
+    let bytes = r#""bytes_sent":0,"bytes_received":0"#;
+    assert_eq!(asked, format!("{{\"event\":\"stats\",{},{bytes}}}\n", rest.replace("{re}", r#""re":4,"#)));
     let last = line(&SessionEvent::Bye { figures, why: None });
     assert_eq!(last, format!("{{\"event\":\"bye\",{}}}\n", rest.replace("{re}", "")));
 }
@@ -158,6 +160,7 @@ fn every_other_event_has_exactly_its_fields() {
     let (udp, tracker) = (name("10.0.0.1:5000"), name("127.0.0.1:7400"));
     let summary = GroupSummary::open(group, Order::Fifo, 2);
     let reached = |name, reached, rtt| MemberSummary {
+        has_multicast: false,
         name,
         reached,
         rtt,

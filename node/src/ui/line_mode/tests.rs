@@ -370,6 +370,7 @@ fn an_invitation_has_a_line_of_its_own_and_a_code_at_a_terminal() {
 fn lists_and_notices_are_shown_one_item_a_line() {
     let summary = GroupSummary::open(name("lobby"), Order::Fifo, 2);
     let member = |of, reached, rtt| MemberSummary {
+        has_multicast: false,
         name: name(of),
         reached,
         rtt,

@@ -47,7 +47,7 @@ impl DeliveryLog {
         let order = match run.via {
             Via::Nats => BenchOrder::Fifo,
             Via::Replica => BenchOrder::Safe,
-            Via::Json | Via::Lib | Via::Batches | Via::Other => run.order,
+            Via::Json | Via::Lib | Via::Group | Via::Batches | Via::Other => run.order,
         };
         DeliveryLog {
             me,
@@ -167,7 +167,20 @@ mod tests {
     fn run(order: BenchOrder) -> BenchRun {
         let (members, size, seconds, pace) = (3, 64, 1, 100);
         let (via, senders, mode) = (Via::Json, Senders::All, Mode::Burst);
-        BenchRun { via, window: None, loss: None, members, order, size, senders, mode, seconds, pace }
+        BenchRun {
+            via,
+            window: None,
+            loss: None,
+            rate: None,
+            multicast: false,
+            members,
+            order,
+            size,
+            senders,
+            mode,
+            seconds,
+            pace,
+        }
     }
 
     /// A message's sender, its sequence number, and its clock's entries for other members.

@@ -124,5 +124,6 @@ pub(crate) fn figures(
         datagrams,
         retransmitted,
         peak_kib,
+        wire: None,
     })
 }

@@ -9,7 +9,7 @@ use super::options::BenchRun;
 
 /// The columns' names and widths.
 pub(crate) const HEAD: &str = "via     members order   bytes senders mode   deliveries/s   p50 us   p99 us   max us  \
-    cpu us  datagrams  repeated   MiB";
+    cpu us  datagrams  repeated   MiB  packets   bytes";
 
 /// The figures of a run without errors.
 #[derive(Clone, Debug, Serialize)]
@@ -35,6 +35,18 @@ pub(crate) struct BenchFigures {
     pub(crate) retransmitted: u64,
     /// Peak memory of any node.
     pub(crate) peak_kib: u64,
+    /// The cost on the wire, if the members have hosts of their own.
+    #[serde(flatten)]
+    pub(crate) wire: Option<WireCost>,
+}
+
+/// The cost of messages by the kernel's counters. Datagrams that leave together count as one, except with `--loss`.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct WireCost {
+    /// Packets of all members for each message.
+    pub(crate) packets_per_message: f64,
+    /// Bytes that the senders send for each byte of text.
+    pub(crate) bytes_per_byte: f64,
 }
 
 /// Latencies in microseconds.
@@ -69,6 +81,10 @@ impl fmt::Display for BenchFigures {
         }
         let mib = self.peak_kib as f64 / 1024.0;
         let (cpu, datagrams, repeated) = (self.cpu_us_per_delivery, self.datagrams, self.retransmitted);
-        write!(f, " {cpu:7.2} {datagrams:10} {repeated:9} {mib:5.1}")
+        write!(f, " {cpu:7.2} {datagrams:10} {repeated:9} {mib:5.1}")?;
+        match self.wire {
+            Some(wire) => write!(f, " {:8.1} {:7.2}", wire.packets_per_message, wire.bytes_per_byte),
+            None => write!(f, " {:>8} {:>7}", "-", "-"),
+        }
     }
 }

@@ -43,6 +43,42 @@ fn shell(script: &str) -> Result<(), String> {
     is_done.then_some(()).ok_or_else(|| format!("`{script}` has failed"))
 }
 
+/// The properties of a host's link.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Link {
+    /// With this, each datagram travels alone, and this percentage of them is dropped.
+    pub(crate) loss: Option<f64>,
+    /// The rate at which the host can send, in kbit/s.
+    pub(crate) rate: Option<f64>,
+}
+
+/// What a host has sent, by the kernel's counters. The bytes include the headers of Ethernet, IP and UDP.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Sent {
+    pub(crate) bytes: u64,
+    pub(crate) packets: u64,
+}
+
+/// Returns the command that limits a device to this many kbit/s, with a queue of half a second.
+fn shaping(device: &str, rate: f64) -> String {
+    let (bits, burst) = ((rate * 1_000.0) as u64, 3_000.max((rate * 1.25) as u64));
+    format!("tc qdisc replace dev {device} root tbf rate {bits}bit burst {burst} latency 500ms; ")
+}
+
+/// Gives the link of servers a rate, or none.
+pub(crate) fn shape_hub(rate: Option<f64>) -> Result<(), String> {
+    rate.map_or(Ok(()), |rate| shell(&shaping("hub", rate)))
+}
+
+/// Returns what these hosts have sent since they had sent `before`.
+pub(crate) fn sent_by(hosts: &[Host], before: Sent) -> Sent {
+    let all: Vec<Sent> = hosts.iter().map(Host::sent).collect();
+    Sent {
+        bytes: all.iter().map(|sent| sent.bytes).sum::<u64>() - before.bytes,
+        packets: all.iter().map(|sent| sent.packets).sum::<u64>() - before.packets,
+    }
+}
+
 /// A member's process on its host. The host ends with it.
 pub(crate) struct Host {
     pub(crate) process: BenchProcess,
@@ -52,10 +88,13 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    /// Runs a program on a new host. With `loss`, each datagram travels alone, and this percentage of them is dropped.
-    pub(crate) fn start(member: usize, program: &[String], loss: Option<f64>) -> Result<Host, String> {
+    /// Runs a program on a new host.
+    pub(crate) fn start(member: usize, program: &[String], link: Link) -> Result<Host, String> {
         let mut script = format!("echo; read _; ip address add {}/24 dev eth0; ", address(member));
-        if let Some(share) = loss.map(|percent| (percent * 100.0) as u64) {
+        if let Some(rate) = link.rate {
+            script += &shaping("eth0", rate);
+        }
+        if let Some(share) = link.loss.map(|percent| (percent * 100.0) as u64) {
             script += &format!(
                 "ip link set eth0 gso_max_segs 1; nft 'add table ip t; add chain ip t c {{ type filter hook prerouting \
                  priority 0; }}; add rule ip t c numgen random mod 10000 < {share} drop'; "
@@ -83,6 +122,20 @@ impl Host {
     /// Writes a line to the process.
     pub(crate) fn say(&mut self, line: &str) -> Result<(), String> {
         writeln!(self.input, "{line}").map_err(|error| format!("m{} takes no input: {error}", self.member))
+    }
+
+    /// Returns the lines that the process has written so far.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+        self.lines.try_iter()
+    }
+
+    /// Returns what the host has sent so far.
+    pub(crate) fn sent(&self) -> Sent {
+        let table =
+            std::fs::read_to_string(format!("/proc/{}/net/dev", self.process.id())).unwrap_or_default();
+        let row = table.lines().find_map(|line| line.trim_start().strip_prefix("eth0:")).unwrap_or_default();
+        let column = |place| row.split_whitespace().nth(place).and_then(|it| it.parse().ok()).unwrap_or(0);
+        Sent { bytes: column(8), packets: column(9) }
     }
 
     /// Returns the next line of the process.

@@ -7,8 +7,8 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use super::conductor::{PATIENCE, figures};
-use super::figures::BenchFigures;
-use super::hosts::{self, HUB, Host};
+use super::figures::{BenchFigures, WireCost};
+use super::hosts::{self, HUB, Host, Link, Sent};
 use super::member::wall_clock;
 use super::options::{BenchRun, Via};
 use super::process::BenchProcess;
@@ -19,6 +19,7 @@ const LEAD: Duration = Duration::from_millis(200);
 
 /// Executes a run. `other` is the program for [`Via::Other`]. The error says what went wrong.
 pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, String> {
+    hosts::shape_hub(run.rate)?;
     let mut nats = Command::new("nats-server");
     nats.args(["--addr", HUB]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     let server = (run.via == Via::Nats).then(|| BenchProcess::start(&mut nats)).transpose()?;
@@ -30,7 +31,11 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
             }
             None => format!("{}\nmember\n{me}\n{settings}", hosts::this_program()?),
         };
-        Host::start(me, &program.lines().map(str::to_owned).collect::<Vec<_>>(), run.loss)
+        Host::start(
+            me,
+            &program.lines().map(str::to_owned).collect::<Vec<_>>(),
+            Link { loss: run.loss, rate: run.rate },
+        )
     };
     let mut members = (0..run.members).map(start).collect::<Result<Vec<_>, _>>()?;
     members.iter().try_for_each(|member| member.line(2 * PATIENCE).map(drop))?;
@@ -38,6 +43,10 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
     let cpu_of = |members: &[Host]| -> Duration {
         members.iter().map(|it| &it.process).chain(server.iter().map(|it| &it.0)).map(BenchProcess::cpu).sum()
     };
+    let (before, senders_before) = (
+        hosts::sent_by(&members, Sent::default()),
+        hosts::sent_by(&members[..run.senders()], Sent::default()),
+    );
     let (cpu, start) = (cpu_of(&members), (wall_clock() + LEAD).as_micros().to_string());
     members.iter_mut().try_for_each(|member| member.say(&start))?;
     let output = |member: &Host| {
@@ -47,5 +56,13 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
     let outputs = members.iter().map(output).collect::<Result<Vec<_>, _>>()?;
     let sent: Vec<u64> = outputs.iter().map(|output| output.bye.sent).collect();
     let peak_kib = members.iter().map(|member| member.process.peak_kib()).max().unwrap_or(0);
-    figures(run, &sent, outputs, cpu_of(&members).saturating_sub(cpu), peak_kib)
+    let messages = sent.iter().sum::<u64>().max(1) as f64;
+    let wire = WireCost {
+        packets_per_message: hosts::sent_by(&members, before).packets as f64 / messages,
+        bytes_per_byte: hosts::sent_by(&members[..run.senders()], senders_before).bytes as f64
+            / messages
+            / run.size as f64,
+    };
+    let figures = figures(run, &sent, outputs, cpu_of(&members).saturating_sub(cpu), peak_kib)?;
+    Ok(BenchFigures { wire: Some(wire), ..figures })
 }

@@ -22,6 +22,7 @@ mod sync;
 mod talk;
 mod tracker_load;
 mod waiting_letters;
+mod wire;
 mod witness;
 mod workload;
 
@@ -54,6 +55,9 @@ fn main() -> ExitCode {
         }
         &Some(Measure::Sync { messages }) => {
             Programs::find().and_then(|programs| sync::measure(&programs, messages)).map(|()| 0)
+        }
+        Some(Measure::Wire(options)) => {
+            Programs::find().and_then(|programs| wire::measure(&programs, options)).map(|()| 0)
         }
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),

@@ -45,12 +45,18 @@ pub(crate) struct BenchArgs {
     /// The kinds of members
     #[arg(long, value_delimiter = ',', default_value = "json")]
     via: Vec<Via>,
-    /// With --via lib or replica: the number of messages that each sender has under way
+    /// With --via lib, replica or nats: the number of messages that each sender has under way
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     window: Option<u64>,
     /// Except with --via json: send each datagram alone, and drop this percentage of them
     #[arg(long, value_name = "PERCENT")]
     loss: Option<f64>,
+    /// Except with --via json: the rate of each host's link and of a server's, in kbit/s
+    #[arg(long, value_name = "KBIT")]
+    rate: Option<f64>,
+    /// With the library: use IP multicast
+    #[arg(long)]
+    multicast: bool,
     /// With --via json: the directory of node and tracker [default: that of this program]
     #[arg(long, value_name = "DIR")]
     pub(crate) programs: Option<PathBuf>,
@@ -73,6 +79,8 @@ pub(crate) enum Measure {
     Start(StartBench),
     /// The speed of a file between two nodes, and the latency of messages meanwhile
     File(FileBench),
+    /// What `decury` sends in silence, and how its lines arrive on thin links
+    Wire(WireBench),
     /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
     Flood,
     /// The bytes with which two stores compare themselves, and the speed of sync beside that of live delivery
@@ -93,6 +101,26 @@ pub(crate) enum Measure {
     /// One member of a transfer
     #[command(hide = true)]
     Holder { me: usize, bytes: u64 },
+}
+
+/// The options for measuring `decury` on the wire.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct WireBench {
+    /// Number of members in the group, 2 to 10
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(2..=MEMBERS_MAX as u64))]
+    pub(crate) members: u64,
+    /// The rate of each host's link, in kbit/s
+    #[arg(long, value_name = "KBIT")]
+    pub(crate) rate: Option<f64>,
+    /// Number of lines, one every two seconds; with 0, the group is silent for 45 s
+    #[arg(long, default_value_t = 0)]
+    pub(crate) lines: u32,
+    /// The pause between the first full view and the measurement
+    #[arg(long, default_value = "10s", value_parser = parse_duration)]
+    pub(crate) pause: Duration,
+    /// Further arguments for each `decury`
+    #[arg(last = true)]
+    pub(crate) arguments: Vec<String>,
 }
 
 /// The options for measuring a file.
@@ -186,6 +214,8 @@ pub(crate) enum Via {
     Json,
     /// The library's `Node::send` and `Node::next_event`
     Lib,
+    /// The library's `Group::send` and `Group::next`
+    Group,
     /// The library's `Group::send_all` and `Group::next_batch`
     Batches,
     /// The commands of a `Replica`, whatever the order
@@ -202,6 +232,8 @@ pub(crate) struct BenchRun {
     pub(crate) via: Via,
     pub(crate) window: Option<u64>,
     pub(crate) loss: Option<f64>,
+    pub(crate) rate: Option<f64>,
+    pub(crate) multicast: bool,
     pub(crate) members: usize,
     pub(crate) order: BenchOrder,
     pub(crate) size: usize,
@@ -228,6 +260,8 @@ impl BenchArgs {
                                 via,
                                 window,
                                 loss,
+                                rate: self.rate,
+                                multicast: self.multicast,
                                 members,
                                 order,
                                 size,

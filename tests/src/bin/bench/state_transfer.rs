@@ -48,7 +48,7 @@ pub(crate) fn measure(bytes: u64) -> Result<(), String> {
         Host::start(
             me,
             &[hosts::this_program()?, "holder".to_owned(), me.to_string(), bytes.to_string()],
-            None,
+            hosts::Link::default(),
         )
     };
     let mut members = vec![start(0)?, start(1)?];
@@ -78,7 +78,7 @@ pub(crate) fn hold(me: usize, bytes: u64) -> Outcome<()> {
     let initial = Blocks((0..blocks).map(|block| vec![block as u8 | 1; BLOCK]).collect());
     let options = ReplicaOptions::new(["m0", "m1"]).give_up_after(PATIENCE);
     let (replica, next_line) =
-        (Replica::start(&start_node(me)?, "bench", options, initial)?, || io::stdin().lines().next());
+        (Replica::start(&start_node(me, false)?, "bench", options, initial)?, || io::stdin().lines().next());
     replica.read(|_| ()).wait()?;
     println!("ready");
     if me < 2 {

@@ -4,7 +4,7 @@
 //! drift far more than real ones, and more than the reported error allows for. So the check adds this drift to the
 //! error.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::MessageId;
@@ -19,10 +19,13 @@ use crate::sim::members::SimMembers;
 
 /// Longest time that an estimate of an offset is used.
 const ESTIMATE_KEPT: Duration = Duration::from_secs(10);
+/// The same at a host that rests.
+const RESTING_ESTIMATE_KEPT: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LatencyCheck {
     clocks: BTreeMap<HostId, HostClock>,
+    resting: BTreeSet<HostId>,
     /// When each message was sent, and by which host.
     sent: BTreeMap<MessageId, (Instant, HostId)>,
 }
@@ -34,7 +37,8 @@ impl LatencyCheck {
         };
         let took = at.since(sent);
         let parts = |host| self.clocks.get(host).map_or(0, |clock: &HostClock| clock.ppm.unsigned_abs());
-        let drift = (took + ESTIMATE_KEPT) * (parts(&host) + parts(&from)) / 1_000_000;
+        let kept = if self.resting.contains(&host) { RESTING_ESTIMATE_KEPT } else { ESTIMATE_KEPT };
+        let drift = (took + kept) * (parts(&host) + parts(&from)) / 1_000_000;
         let Latency { time, clock_error } = measured;
         let error = clock_error + drift;
         if time.abs_diff(took) > error {
@@ -57,6 +61,7 @@ impl Check for LatencyCheck {
     fn observe(&mut self, record: &HistoryRecord, _before: &SimMembers) -> Verdict {
         match &record.event {
             HostEvent::Clock(clock) => _ = self.clocks.insert(record.host, *clock),
+            HostEvent::Rests => _ = self.resting.insert(record.host),
             HostEvent::Sent { id, .. } | HostEvent::PrivateSent { id, .. } => {
                 self.sent.insert(*id, (record.at, record.host));
             }

@@ -3,7 +3,7 @@
 //! This covers members that have been in one strongly connected part of the graph of good links for long enough, with
 //! only members of the same view in between. A link counts if it has had no fault at all for that long, and a host if
 //! its program has run undisturbed for that long. So the promise covers only links that are good or cut, not bad
-//! ones.
+//! ones. A resting member learns of a dead link only when it asks, so many of them at once are an excuse for a while.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,11 +17,19 @@ use crate::sim::host_event::{HistoryRecord, HostEvent, Noticed};
 use crate::sim::host_id::HostId;
 use crate::sim::members::{SimMember, SimMembers, Stay};
 
+/// Number of links, each in one direction, that may fail together among resting members.
+const UNNOTICED_MAX: usize = 4;
+/// Time within which keepalives have tried all links.
+const NOTICED_AFTER: Duration = Duration::from_secs(30);
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReachCheck {
     /// How long is long enough. Until this is set, nothing is checked.
     patience: Option<Duration>,
     disturbed: BTreeSet<(HostId, HostId)>,
+    /// When each link has last begun to fail.
+    failed_at: BTreeMap<(HostId, HostId), Instant>,
+    resting: BTreeSet<HostId>,
     /// Since when each link has been good, if it was not always so.
     good_since: BTreeMap<(HostId, HostId), Instant>,
     /// Since when each host's program has been running.
@@ -54,6 +62,7 @@ impl ReachCheck {
     fn disturb(&mut self, at: Instant, links: &BTreeSet<(HostId, HostId)>) {
         let healed = self.disturbed.difference(links).map(|link| (*link, at));
         self.good_since.extend(healed);
+        self.failed_at.extend(links.difference(&self.disturbed).map(|link| (*link, at)));
         self.disturbed = links.clone();
     }
 
@@ -78,6 +87,12 @@ impl ReachCheck {
             doubt.is_alone && theirs.is_some_and(|view| view.members.iter().all(|one| one.id != doubt.member))
         };
         self.doubts.drain(..).find(|doubt| !is_left_behind(doubt)).map_or(Ok(()), |doubt| Err(doubt.what))
+    }
+
+    /// Returns the number of links between these hosts that have failed recently.
+    fn unnoticed(&self, at: Instant, hosts: &BTreeSet<HostId>) -> usize {
+        let recent = self.failed_at.iter().filter(|(_, failed_at)| at.since(**failed_at) < NOTICED_AFTER);
+        recent.filter(|((from, to), _)| hosts.contains(from) && hosts.contains(to)).count()
     }
 
     /// Returns a doubt if the member has had this peer in reach for long enough.
@@ -105,6 +120,9 @@ impl ReachCheck {
             !self.disturbed.contains(&(from, to)) && is_old(since)
         };
         let all: BTreeSet<HostId> = hosts.into_values().collect();
+        if !all.is_disjoint(&self.resting) && self.unnoticed(at, &all) > UNNOTICED_MAX {
+            return None;
+        }
         let what = format!("{here} suspects {there}, though for {patience:?} both have been in reach");
         let is_in_reach = leads(&all, here, there, good) && leads(&all, there, here, good);
         is_in_reach.then_some(Doubt { at, member, peer, is_alone: false, what })
@@ -152,6 +170,7 @@ impl Check for ReachCheck {
             HostEvent::Disturbed(links) => self.disturb(record.at, links),
             HostEvent::Started { .. } => _ = self.runs_since.insert(record.host, record.at),
             HostEvent::Stopped(until) => _ = self.runs_since.insert(record.host, *until),
+            HostEvent::Rests => _ = self.resting.insert(record.host),
             HostEvent::Killed => _ = self.runs_since.remove(&record.host),
             HostEvent::View { member, view, .. } => self.view(record.at, *member, view),
             HostEvent::Noticed { member, notice: Noticed::Suspected(peer), .. } => {

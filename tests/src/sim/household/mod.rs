@@ -135,7 +135,7 @@ impl HouseholdRun<'_> {
         for _ in setup.hosts() {
             let (setup, diary) = (setup.clone(), diary.clone());
             let starter = move |boot| Box::new(MemberHost::new(boot, setup.clone(), diary.clone())) as _;
-            world.add_host(Habits::default(), Rc::new(starter));
+            world.add_host(Habits { rests: seed % 2 == 1, ..Habits::default() }, Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(rng.below(4) as u32, 100))));
         HouseholdRun { world, rng, setup, diary, serial: 0 }

@@ -29,6 +29,8 @@ struct Active {
     held: Vec<HeldDatagram>,
     /// When a narrow line will have carried everything that waits.
     free_at: Instant,
+    /// The fate of the current cast on that line, which carries it once for all receivers.
+    cast: Option<Fate>,
 }
 
 /// A datagram that a rule holds back.
@@ -64,7 +66,7 @@ impl Network {
     pub fn add(&mut self, rule: NetworkRule) -> RuleId {
         self.made += 1;
         let id = RuleId(self.made);
-        self.rules.push(Active { id, rule, hits: 0, held: Vec::new(), free_at: Instant::ZERO });
+        self.rules.push(Active { id, rule, hits: 0, held: Vec::new(), free_at: Instant::ZERO, cast: None });
         id
     }
 
@@ -121,6 +123,13 @@ impl Network {
         })
     }
 
+    /// Notes that the next casts are copies of a new one.
+    pub(crate) fn begin_cast(&mut self) {
+        for active in &mut self.rules {
+            active.cast = None;
+        }
+    }
+
     /// Decides the fate of a datagram. Rules may remove frames from it.
     ///
     /// `plain` is the content of a sealed datagram. A rule that selects one of its frames takes the whole datagram.
@@ -159,6 +168,21 @@ impl Network {
                     hit
                 }
                 Effect::Fault(fault) => fault.apply(bytes.len(), &mut self.rng, &mut fate),
+                Effect::Narrow { carries, queue } if frames::is_cast(bytes) => {
+                    let shared = active.cast.get_or_insert_with(|| {
+                        let mut fate = Fate::default();
+                        squeeze(now, (*carries, *queue), bytes.len(), &mut active.free_at, &mut fate);
+                        fate
+                    });
+                    fate.delay += shared.delay;
+                    fate.lost = shared.lost;
+                    true
+                }
+                Effect::NoMulticast => {
+                    let is_cast = frames::is_cast(bytes);
+                    fate.lost = is_cast.then_some("no multicast");
+                    is_cast
+                }
                 Effect::Narrow { carries, queue } => {
                     let line = (*carries, *queue);
                     squeeze(now, line, bytes.len(), &mut active.free_at, &mut fate)

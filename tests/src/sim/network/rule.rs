@@ -98,6 +98,8 @@ pub enum Effect {
     },
     /// Relayed datagrams are lost.
     NoRelay,
+    /// IP multicast is lost.
+    NoMulticast,
     /// An action applies to certain frames.
     Frames {
         /// The frames.
@@ -204,6 +206,7 @@ impl Effect {
         match self {
             Effect::Fault(fault) => matches!(fault, Fault::Duplicate(..) | Fault::Late(..)),
             Effect::Frames { action, .. } => *action == FrameAction::Watch,
+            Effect::NoMulticast => true,
             Effect::Narrow { .. } | Effect::NoRelay => false,
         }
     }

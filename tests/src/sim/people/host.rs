@@ -72,6 +72,8 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
         lists_nearby: false,
         discover: false,
         suspect_after: setup.suspect_after,
+        rests: boot.rests,
+        multicast: boot.multicast,
         limits: decury::PeerLimits::default(),
         seed: boot.seed,
         faults: Vec::new(),

@@ -6,6 +6,7 @@
 
 mod faults;
 mod pinned;
+mod wire;
 
 use std::fmt;
 use std::time::Duration;
@@ -116,6 +117,8 @@ pub enum Step {
     Forge(Duration, u64),
     /// For a time, an adversary without keys adds a datagram after one in so many.
     Attack(Duration, u64),
+    /// For a time, a member forges one in so many casts.
+    ForgeCasts(Duration, u64),
     /// Lets the directory answer no requests for a time.
     Directory(Duration),
 }
@@ -252,6 +255,9 @@ impl Plan {
             false => {}
         }
         self.draw_releases(&mut own(0x7265_6c65_6173_6500));
+        self.draw_multicast(&mut own(0x6361_7374_0000_0000));
+        self.draw_thin_links(&mut own(0x7468_696e_0000_0000));
+        self.draw_rest(&mut own(0x7265_7374_0000_0000));
     }
 
     /// Creates a plan without steps. Add them with [`Plan::at`].

@@ -336,6 +336,8 @@ pub(super) fn config(
         lists_nearby: false,
         discover: false,
         suspect_after,
+        rests: boot.rests,
+        multicast: boot.multicast,
         limits: decury::PeerLimits::default(),
         seed: boot.seed,
         faults: Vec::new(),

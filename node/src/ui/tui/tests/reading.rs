@@ -230,6 +230,7 @@ fn every_row_of_a_wrapped_link_leads_to_its_whole_address() {
 fn a_visitor_is_shown_with_the_host() {
     let mut stage = Stage::after(0);
     let members = vec![crate::model::MemberSummary {
+        has_multicast: false,
         name: user("cleo"),
         reached: decury::endpoint::Reached::Direct,
         rtt: None,

@@ -12,8 +12,9 @@ use crate::witness::Bye;
 const CALL_BYTES: usize = 32 * 1024;
 
 /// Starts a member's node, which finds the others through the first one.
-pub(crate) fn start_node(me: usize) -> Result<Node, decury::Error> {
+pub(crate) fn start_node(me: usize, multicast: bool) -> Result<Node, decury::Error> {
     let node = Node::builder(&format!("m{me}")).bind("0.0.0.0:7401");
+    let node = if multicast { node.multicast() } else { node };
     if me == 0 { node } else { node.peer(&format!("{}:7401", address(0))) }.start()
 }
 
@@ -29,7 +30,7 @@ fn read_clock(clock: &VectorClock, counts: &mut Counts) {
 
 /// Uses [`Node::send`] and [`Node::next_event`].
 pub(super) fn one_by_one(me: usize, run: &BenchRun) -> Outcome<()> {
-    let node = start_node(me)?;
+    let node = start_node(me, run.multicast)?;
     let group = node.join("bench", run.order.kind())?;
     while !matches!(node.next_event()?, Event::Joined { view, .. } | Event::View { view, .. } if view.members.len() == run.members)
     {
@@ -71,9 +72,37 @@ pub(super) fn one_by_one(me: usize, run: &BenchRun) -> Outcome<()> {
     end(sink, bye(&node, sent))
 }
 
+/// Uses `send` and `next` of a group.
+pub(super) fn in_a_group(me: usize, run: &BenchRun) -> Outcome<()> {
+    let node = start_node(me, run.multicast)?;
+    let group = node.open("bench", run.order.kind())?;
+    while !matches!(group.next().wait()?, GroupEvent::View(view) if view.members.len() == run.members) {}
+    let ((source, mut sink), sender, mut counts) = (begin(me, run)?, group.clone(), Counts::default());
+    let send = move |source: &mut Source| {
+        while let Some(message) = source.next() {
+            sender.send(message).wait()?;
+        }
+        Ok(())
+    };
+    let sent = source.beside(send, || {
+        while sink.open > 0 {
+            match group.next().wait()? {
+                GroupEvent::Message(message) => {
+                    read_clock(&message.clock, &mut counts);
+                    sink.take(&message.payload, Some(message.id.count), Some((&counts, message.position)))?;
+                }
+                event @ (GroupEvent::View(_) | GroupEvent::Suspected(_)) => Err(format!("{event:?}"))?,
+                _ => {}
+            }
+        }
+        Ok(())
+    })?;
+    end(sink, bye(&node, sent))
+}
+
 /// Uses `send_all` and `next_batch` of a group.
 pub(super) fn in_batches(me: usize, run: &BenchRun) -> Outcome<()> {
-    let node = start_node(me)?;
+    let node = start_node(me, run.multicast)?;
     let group = node.open("bench", run.order.kind())?;
     while !matches!(group.next().wait()?, GroupEvent::View(view) if view.members.len() == run.members) {}
     let ((source, mut sink), sender, size) = (begin(me, run)?, group.clone(), run.size);

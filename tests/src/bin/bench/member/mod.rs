@@ -32,6 +32,7 @@ pub(crate) fn wall_clock() -> Duration {
 pub(crate) fn live(me: usize, run: &BenchRun) {
     let lived = match run.via {
         Via::Lib => decury::one_by_one(me, run),
+        Via::Group => decury::in_a_group(me, run),
         Via::Batches => decury::in_batches(me, run),
         Via::Replica => replica::live(me, run),
         Via::Nats => nats::live(me, run),

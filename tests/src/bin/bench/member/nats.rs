@@ -29,7 +29,7 @@ pub(super) fn live(me: usize, run: &BenchRun) -> Outcome<()> {
 
     let ((source, mut sink), returned) = (begin(me, run)?, Arc::new(AtomicU64::new(0)));
     let (publish, is_paced) = (format!("PUB b {}\r\n", run.size), run.mode == Mode::Paced);
-    let (seen, window) = (returned.clone(), AHEAD / run.size as u64);
+    let (seen, window) = (returned.clone(), run.window.unwrap_or(AHEAD / run.size as u64));
     let send = move |source: &mut Source| {
         while let Some(message) = source.next() {
             [publish.as_bytes(), message, b"\r\n"].iter().try_for_each(|part| output.write_all(part))?;

@@ -47,7 +47,8 @@ impl StateMachine for Checker {
 pub(super) fn live(me: usize, run: &BenchRun) -> Outcome<()> {
     let lock = || SINK.lock().map_err(|error| error.to_string());
     *lock()? = Some(Ok(Sink::new(me, run)));
-    let (node, voters) = (start_node(me)?, (0..run.members).map(|member| format!("m{member}")));
+    let (node, voters) =
+        (start_node(me, run.multicast)?, (0..run.members).map(|member| format!("m{member}")));
     let replica = Replica::start(&node, "bench", ReplicaOptions::new(voters), Checker(Vec::new()))?;
     replica.read(|_| ()).wait()?;
     let ((mut source, sink), mut open) = (begin(me, run)?, VecDeque::new());

@@ -10,7 +10,7 @@ use decury::base::version::Capabilities;
 use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::machine::Machine as _;
-use decury::wire::{BATCHES, CARDS, LONG_HISTORY, RECEIPTS};
+use decury::wire::{BATCHES, CARDS, LONG_HISTORY, QUIET, RECEIPTS};
 use decury_node::model::SessionEvent;
 use decury_node::session::{Session, SessionConfig};
 use decury_node::store::Database;
@@ -18,7 +18,7 @@ use decury_node::store::Database;
 use super::{Outcome, stores};
 
 const WITHOUT_SYNC: Capabilities =
-    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS);
+    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS).with(QUIET);
 /// The length of a meeting, and the time that a datagram takes.
 const MEETING: Duration = Duration::from_secs(10);
 const DELAY: Duration = Duration::from_millis(1);
@@ -46,6 +46,8 @@ fn start(node: usize, path: &Path) -> Outcome<(Session, Database)> {
         discover: false,
         lists_nearby: false,
         suspect_after: Duration::from_secs(2),
+        rests: false,
+        multicast: false,
         limits: Default::default(),
         seed: node as u64,
         faults: Vec::new(),
@@ -65,7 +67,7 @@ pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
     if fetched != lacking {
         return Err(format!("sync has brought {fetched} messages instead of {lacking}").into());
     }
-    Ok(with.saturating_sub(without))
+    Ok(with.checked_sub(without).ok_or("the two meetings differ in more than sync")?)
 }
 
 /// Returns the bytes of all datagrams, and the number of messages that sync has brought.

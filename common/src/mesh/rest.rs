@@ -1,0 +1,150 @@
+//! Rest: a peer is late only if it owes an answer.
+//!
+//! A node that rests sends a peer no regular heartbeats. It *asks* with one when it has waited for the peer for a while,
+//! when it has news, and as a keepalive. The suspicion time runs from the beginning of the wait.
+
+use std::time::Duration;
+
+use super::Mesh;
+use super::peer::Peer;
+use crate::base::id::Incarnation;
+use crate::base::time::Instant;
+
+/// The time between two keepalives. Routers forget a silent UDP flow after 30 s at the earliest.
+const KEEPALIVE: Duration = Duration::from_secs(20);
+/// How much longer the node with the higher id waits. The other one's keepalive then serves both.
+const KEEPALIVE_LATER: Duration = Duration::from_secs(4);
+/// Number of heartbeats in which a resting node tries to reach a peer directly.
+pub(super) const TRIES: u32 = 16;
+
+/// What a resting node expects of one peer.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Rest {
+    /// Since when this node has waited for the peer without a break.
+    pub(super) awaited_since: Option<Instant>,
+    /// Since when a question has been without an answer, and when the last one left.
+    pub(super) asked_since: Option<Instant>,
+    pub(super) asked_at: Instant,
+    /// Since when another node has missed the peer, if that has caused the question.
+    missed_since: Option<Instant>,
+    /// Until when to ask even if the peer answers, so that a link can prove itself.
+    pub(super) testing_until: Instant,
+    pub(super) keepalive_at: Instant,
+}
+
+impl Peer {
+    /// Whether it gets heartbeats only when there is a reason.
+    pub(super) fn may_rest(&self) -> bool {
+        self.is_restful && self.is_in_touch()
+    }
+
+    /// Since when it has owed an answer, or `None` while it rests.
+    pub(super) fn alert_since(&self) -> Option<Instant> {
+        let Rest { awaited_since, asked_since, missed_since, .. } = self.rest;
+        match self.may_rest() {
+            true => [awaited_since, asked_since, missed_since].into_iter().flatten().min(),
+            false => Some(self.wanted_at),
+        }
+    }
+
+    /// When the next question is due for a peer that may rest.
+    pub(super) fn question_at(&self, pace: Duration) -> Instant {
+        let Rest { awaited_since, asked_since, asked_at, testing_until, keepalive_at, .. } = self.rest;
+        let again = asked_at + pace;
+        if let Some(at) = self.flood.at().filter(|_| self.takes_links()) {
+            return at.min(again);
+        }
+        if asked_since.is_some() || self.has_news() || self.link.is_slow() || again < testing_until {
+            return again;
+        }
+        awaited_since.map_or(keepalive_at, |since| again.max(since + pace))
+    }
+
+    /// Asks it at once.
+    pub(super) fn wake(&mut self, now: Instant) {
+        if self.may_rest() {
+            self.rest.asked_since.get_or_insert(now);
+        }
+    }
+
+    /// Asks it at once, because another node has missed it for this long.
+    ///
+    /// That counts for the suspicion time. It does not count for the link, which that node may need as its way around.
+    pub(super) fn wake_missed(&mut self, now: Instant, missed_for: Duration) {
+        if self.may_rest() && self.rest.asked_since.is_none() {
+            let since = now.as_micros().saturating_sub(missed_for.as_micros() as u64);
+            self.rest.missed_since = Some(Instant::from_micros(since));
+            self.wake(now);
+        }
+    }
+
+    /// Ends the questions once the last ones are answered, and the direct link has either worked or gone down.
+    pub(super) fn note_proof(&mut self, now: Instant, is_lower: bool) {
+        let is_answered = |since| self.mutual_at >= since && self.link.is_settled_since(since);
+        if self.rest.asked_since.is_none_or(is_answered) {
+            self.rest.asked_since = None;
+            self.rest.missed_since = None;
+            self.rest.keepalive_at =
+                now + KEEPALIVE + if is_lower { Duration::ZERO } else { KEEPALIVE_LATER };
+        }
+    }
+}
+
+impl Mesh {
+    /// Lets peers rest that can. Call this before the first datagram.
+    pub fn rest_when_idle(&mut self) {
+        self.timing.rests = true;
+    }
+
+    /// Whether this node lets peers rest.
+    pub fn rests(&self) -> bool {
+        self.timing.rests
+    }
+
+    /// Whether this node and a peer both rest.
+    pub fn rests_with(&self, node: Incarnation) -> bool {
+        self.rests() && self.peers.get(&node).is_some_and(|peer| peer.rests)
+    }
+
+    /// Notes that a peer sends no regular heartbeats.
+    pub fn handle_rests(&mut self, node: Incarnation) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.rests = true;
+        }
+    }
+
+    /// Sets whether a group or conversation waits for this peer.
+    pub fn set_awaited(&mut self, now: Instant, node: Incarnation, is_awaited: bool) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.rest.awaited_since = is_awaited.then(|| peer.rest.awaited_since.unwrap_or(now));
+        }
+    }
+
+    /// Asks all resting peers, because links may have changed unnoticed.
+    pub fn wake_all(&mut self, now: Instant) {
+        for peer in self.peers.values_mut() {
+            peer.wake(now);
+        }
+    }
+
+    /// Asks a resting peer for its state in all groups.
+    pub fn ask_for_groups(&mut self, now: Instant, node: Incarnation) {
+        if let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.may_rest()) {
+            peer.wake(now);
+            peer.needs_groups = true;
+        }
+    }
+
+    /// Whether a resting peer has not answered that yet.
+    pub fn is_asking(&self, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.may_rest() && peer.needs_groups)
+    }
+
+    /// Whether an answer is so late that the peer may have forgotten its session. `None` unless it may rest.
+    pub fn is_overdue(&self, now: Instant, node: Incarnation) -> Option<bool> {
+        let peer =
+            self.peers.get(&node).filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.wanted)?;
+        let limit = self.suspect_after() * 3 / 4;
+        Some(peer.wanted && peer.unproven_since().is_some_and(|since| now.since(since) >= limit))
+    }
+}

@@ -1,0 +1,57 @@
+//! `--multicast` with real sockets.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::harness::RunningNode;
+use crate::hosts::TestLab;
+use crate::networks::Tests;
+use crate::partition::all_talk;
+use crate::process::PATIENCE;
+
+/// All tests in this file, by their kind of connection.
+pub(crate) const ALL: &[(&str, Tests)] = &[
+    ("lan", &[("ipv4_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("lan"))]),
+    ("ipv6", &[("ipv6_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("ipv6"))]),
+];
+
+/// Lets a node write until its `!lm` says that multicast reaches exactly these members.
+fn writes_until_it_reaches(node: &mut RunningNode, expected: &[&str]) {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        node.types("anyone?");
+        let line = node.types("!lm");
+        let answer = node.answer(line);
+        let members = answer["members"].as_array().unwrap().iter();
+        let mut reached: Vec<&str> =
+            members.filter(|it| it["multicast"] == true).map(|it| it["name"].as_str().unwrap()).collect();
+        reached.sort_unstable();
+        if reached == expected {
+            return;
+        }
+        assert!(Instant::now() < deadline, "multicast does not reach exactly {expected:?}: {answer}");
+        thread::sleep(Duration::from_millis(50));
+    }
+}
+
+fn is_used_while_it_arrives(network: &str) {
+    let (lab, names) = (TestLab::with(4, network), ["ann", "bob", "cid", "dan"]);
+    let [mut ann, mut bob, mut cid, mut dan] = names.map(|name| {
+        let arguments = ["--name", name, "--join", "lobby:total", "--suspect-after", "5s", "--multicast"];
+        lab.decury(name, &arguments[..arguments.len() - usize::from(name == "dan")])
+    });
+    for node in [&ann, &bob, &cid, &dan] {
+        node.sees("lobby", &names);
+    }
+    let views = ann.views("lobby");
+    writes_until_it_reaches(&mut ann, &["bob", "cid"]);
+    all_talk(&mut [&mut ann, &mut bob, &mut cid, &mut dan], "at once");
+
+    lab.filter("cid", "input", "udp dport 7469");
+    writes_until_it_reaches(&mut ann, &["bob"]);
+    all_talk(&mut [&mut ann, &mut bob, &mut cid, &mut dan], "one by one");
+
+    lab.unfilter("cid");
+    writes_until_it_reaches(&mut ann, &["bob", "cid"]);
+    assert_eq!(ann.views("lobby"), views, "views changed");
+}

@@ -1,0 +1,149 @@
+//! Hosts that rest: what silence costs, how soon a crash shows, and thin links.
+
+use std::time::Duration;
+
+use decury::order::Order;
+use decury_tests::sim::frames::FrameKind;
+use decury_tests::sim::host::Habits;
+use decury_tests::sim::network::{Effect, Hosts, NetworkRule};
+use decury_tests::sim::scripted_world::GroupStage;
+
+use crate::{ALL_ORDERS, N, millis, seconds};
+
+/// Bytes of the headers of Ethernet, IPv6 and UDP.
+const HEADERS: u64 = 62;
+
+fn resting(members: usize, order: Order) -> GroupStage {
+    GroupStage::of_habits(&vec![Habits { rests: true, ..Habits::default() }; members], order)
+}
+
+fn silent(members: usize, order: Order) -> GroupStage {
+    let mut stage = resting(members, order);
+    stage.gather();
+    stage.pass(seconds(65));
+    stage
+}
+
+/// Returns the bytes a second that each member sends in this time.
+fn cost(stage: &mut GroupStage, time: Duration) -> u64 {
+    let before = stage.world.figures();
+    stage.pass(time);
+    let after = stage.world.figures();
+    (after.bytes - before.bytes + HEADERS * (after.sent - before.sent))
+        / time.as_secs()
+        / stage.world.hosts().count() as u64
+}
+
+#[test]
+fn ten_silent_members_send_little() {
+    let cost_of_rest = cost(&mut silent(10, Order::Total), seconds(600));
+    assert!(cost_of_rest <= 200, "{cost_of_rest} bytes a second");
+
+    let mut watchful = GroupStage::of_habits(&[Habits::default(); 10], Order::Total);
+    watchful.gather();
+    watchful.pass(seconds(2));
+    let cost = cost(&mut watchful, seconds(8));
+    assert!(cost <= 11_000, "{cost} bytes a second");
+}
+
+#[test]
+fn a_line_starts_no_heartbeats_among_the_others() {
+    for order in [Order::Fifo, Order::Causal, Order::Total] {
+        let mut stage = silent(10, order);
+        let rule = stage.watch(FrameKind::Hello, Hosts::ALL, Hosts::ALL);
+        for _ in 0..19 {
+            stage.says(N[3]);
+            stage.pass(seconds(1));
+        }
+        let (heartbeats, keepalives) = (stage.world.hits(rule), 10 * 9);
+        assert!(heartbeats <= keepalives, "{order}: {heartbeats}");
+        stage.ends_well();
+    }
+}
+
+#[test]
+fn a_crash_shows_within_a_minute_and_at_once_when_someone_writes() {
+    for order in ALL_ORDERS {
+        for (writes, within) in [(false, seconds(30)), (true, millis(2_300))] {
+            let mut stage = silent(5, order);
+            let killed_at = stage.world.now();
+            stage.kill(N[4]);
+            if writes {
+                let last = *stage.members(N[0]).iter().rfind(|host| **host != N[4]).unwrap();
+                stage.says(last);
+            }
+            stage.until_view(&N[..4]);
+            let took = stage.world.now().since(killed_at);
+            assert!(took <= within, "{order}: {took:?}");
+            stage.ends_well();
+        }
+    }
+}
+
+#[test]
+fn a_link_that_has_died_in_silence_is_avoided_without_a_view_change() {
+    let mut stage = silent(4, Order::Total);
+    let views = stage.views(N[0]);
+    stage.cut_both(N[0], N[1]);
+    let line = stage.says(N[0]).unwrap();
+    stage.until_delivered(N[1], line);
+    stage.pass(seconds(60));
+    assert_eq!((stage.views(N[0]), stage.suspicions()), (views, 0));
+    let cost = cost(&mut stage, seconds(300));
+    assert!(cost <= 200, "{cost} bytes a second");
+    stage.ends_well();
+}
+
+#[test]
+fn a_member_that_does_not_rest_notices_crashes_as_always() {
+    let rests = Habits { rests: true, ..Habits::default() };
+    let mut stage = GroupStage::of_habits(&[rests, rests, Habits::default()], Order::Causal);
+    stage.gather();
+    stage.pass(seconds(30));
+    let killed_at = stage.world.now();
+    stage.kill(N[1]);
+    stage.until_view(&[N[0], N[2]]);
+    assert!(stage.world.now().since(killed_at) <= millis(2_300));
+    stage.ends_well();
+}
+
+/// Forms a group, and lets its members write a line every two seconds. Returns the median time until all have one.
+fn talk(mut stage: GroupStage) -> Duration {
+    stage.gather();
+    stage.pass(seconds(20));
+    let (all, views) = (Vec::from_iter(stage.world.hosts()), stage.views(N[0]));
+    let mut times = Vec::new();
+    for &author in all.iter().cycle().take(15) {
+        let Some(line) = stage.sends(author, 150) else { panic!("{author:?} cannot send") };
+        let began = stage.world.now();
+        stage.until("all have the line", |stage| all.iter().all(|&host| stage.has_delivered(host, line)));
+        times.push(stage.world.now().since(began));
+        stage.pass(seconds(2).saturating_sub(stage.world.now().since(began)));
+    }
+    assert_eq!(stage.views(N[0]), views, "no view change");
+    stage.ends_well();
+    times.sort();
+    times[times.len() / 2]
+}
+
+#[test]
+fn groups_form_and_talk_on_thin_links() {
+    // These lines carry no headers, so they have less than 64, 32 and 9.6 kbit/s.
+    for (members, carries) in [(10, 6), (5, 3), (3, 1)] {
+        let mut stage = resting(members, Order::Causal);
+        for &host in &N[..members] {
+            let effect = Effect::Narrow { carries, queue: 3_000 + 500 * carries };
+            stage.world.add_rule(NetworkRule { from: host.into(), to: Hosts::ALL, effect });
+        }
+        let median = talk(stage);
+        assert!(median < seconds(3), "{members} members: {median:?}");
+    }
+}
+
+#[test]
+fn a_group_forms_with_a_round_trip_of_a_second_and_a_half() {
+    let mut stage = resting(5, Order::Causal);
+    stage.world.network().set_latency(millis(750), millis(760));
+    stage.world.history.expect_reach(seconds(30));
+    assert!(talk(stage) < seconds(1));
+}
