@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::casting::Casting;
+use super::cast_keys::Casting;
 use super::deliveries::Deliveries;
 use super::history::proofs::{MessageProof, MessageProofs};
 use super::history::store::StoredBatch;

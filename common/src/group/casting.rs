@@ -7,13 +7,14 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::cast_keys::{Casting, Step, place};
 use super::{ActiveView, Group, Received};
 use crate::base::address::multicast_address;
 use crate::base::id::{Incarnation, Rank, UserName};
 use crate::base::time::Instant;
 use crate::channel::{CastOpener, CastSealer};
 use crate::identity::SecretRng;
-use crate::machine::{Transmit, Wakeup};
+use crate::machine::Transmit;
 use crate::mesh::Mesh;
 use crate::wire::{Frame, Header, IP_MULTICAST, Outgoing, Packer, Section};
 
@@ -25,86 +26,6 @@ const KEYS_AHEAD: Duration = Duration::from_millis(10);
 const WAIT: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
 /// Number of attempts that are made even if this member sends nothing.
 const FIRST_ATTEMPTS: u32 = 5;
-
-/// This member's part in the IP multicast of one view.
-#[derive(Clone, Debug)]
-pub(super) struct Casting {
-    me: Rank,
-    rng: SecretRng,
-    sealer: CastSealer,
-    keyed_at: Instant,
-    /// The members by rank. This member's own entry is unused.
-    members: Vec<CastMember>,
-    step: Step,
-    attempts: u32,
-    /// The last fragment that this member had sent at the last attempt, and when it last sent one.
-    sent_at_attempt: u64,
-    sent: u64,
-}
-
-#[derive(Clone, Debug, Default)]
-struct CastMember {
-    /// The keys of its casts. Only a member that uses IP multicast sends them.
-    opener: Option<CastOpener>,
-    is_key_due: bool,
-    is_answer_due: bool,
-}
-
-/// The next step of an attempt to reach more members.
-#[derive(Clone, Copy, Debug)]
-enum Step {
-    /// No attempt is planned, and none begins before this time.
-    Pause(Instant),
-    SendKeys(Instant),
-    Probe(Instant),
-}
-
-/// Returns the place of a receiver's tag in the casts of a sender.
-fn place(receiver: Rank, sender: Rank) -> usize {
-    receiver - usize::from(receiver > sender)
-}
-
-impl Casting {
-    pub(super) fn new(now: Instant, me: Rank, members: usize, mut rng: SecretRng) -> Option<Casting> {
-        let sealer = CastSealer::new(u32::from_le_bytes(rng.bytes()), members - 1, &mut rng)?;
-        let members = vec![CastMember::default(); members];
-        let step = Step::SendKeys(now);
-        Some(Casting {
-            me,
-            rng,
-            sealer,
-            keyed_at: now,
-            members,
-            step,
-            attempts: 0,
-            sent_at_attempt: 0,
-            sent: 0,
-        })
-    }
-
-    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
-        match self.step {
-            Step::Pause(_) => None,
-            Step::SendKeys(at) | Step::Probe(at) => Some(Wakeup { at, reason: "group: try IP multicast" }),
-        }
-    }
-
-    /// Writes the keys and the answer that are due for a member. Returns true if they did not fit.
-    pub(super) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
-        let member = &mut self.members[out.to];
-        if member.is_key_due {
-            if !out.push(&Frame::CastKey(Box::new(self.sealer.key(place(out.to, self.me))))) {
-                return true;
-            }
-            member.is_key_due = false;
-        }
-        if let Some(opener) = member.opener.as_ref().filter(|_| member.is_answer_due) {
-            member.is_answer_due = !out.push(&Frame::CastHeard(opener.id()));
-            return member.is_answer_due;
-        }
-        false
-    }
-}
 
 impl ActiveView {
     pub(super) fn handle_cast_frame(&mut self, now: Instant, from: Rank, received: &Received<'_>) {

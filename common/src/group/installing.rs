@@ -1,6 +1,6 @@
 //! The step from one view to the next, as the application sees it.
 
-use super::casting::Casting;
+use super::cast_keys::Casting;
 use super::deliveries::Beginning;
 use super::history::catch_up::Sources;
 use super::{ActiveView, Cause, Delivery, Departure, Event, Group};

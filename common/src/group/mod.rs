@@ -7,6 +7,7 @@
 mod active_view;
 mod audit;
 mod batch;
+mod cast_keys;
 mod casting;
 mod deliveries;
 mod event;

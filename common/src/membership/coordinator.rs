@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::attempt::{Attempt, participant};
 use super::roster::Applicant;
-use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View, cut, listed};
+use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View, cut, listed, standoff};
 use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, ViewId};
 use crate::base::limits::MEMBERS_MAX;
@@ -72,6 +72,9 @@ impl Membership {
         let me = self.me.id.incarnation;
         let leads_view = self.view_leader(cx) == Some(me);
         let over_all = self.foreign_leader(cx, &view);
+        if std::mem::replace(&mut self.standoff.leader, over_all) != over_all {
+            self.end_standoff(cx.now, cx.mesh);
+        }
         if let Some(leader) = over_all {
             self.ask_for_merge(cx, leader);
         }
@@ -161,7 +164,10 @@ impl Membership {
     /// The leader takes in only complete views, and may not know all members.
     fn ask_for_merge(&mut self, cx: &Context<'_>, leader: Incarnation) {
         if cx.now >= self.request_at {
-            self.request_at = cx.now + cx.mesh.repeat_after(REQUEST_REPEAT);
+            let is_patient = self.standoff.has_begun(cx.now, cx.mesh) && cx.mesh.rests_with(leader);
+            let pause =
+                if is_patient { standoff::REQUEST_REPEAT } else { cx.mesh.repeat_after(REQUEST_REPEAT) };
+            self.request_at = cx.now + pause;
             let view = self.view.clone();
             for member in view.iter().flat_map(|view| &view.members) {
                 self.post(leader, Frame::Join(Box::new(JoinRequest { member: member.clone() })));

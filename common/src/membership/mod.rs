@@ -33,6 +33,7 @@ mod leader;
 mod merge_plan;
 mod participant;
 mod roster;
+mod standoff;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,6 +65,7 @@ use full_view::Overflow;
 use hesitation::Hesitation;
 use key_holders::KeyHolders;
 use roster::{BeaconNews, Roster};
+use standoff::Standoff;
 
 /// Joins, leaves and suspicions within this time are combined into one change.
 const SETTLE: Duration = Duration::from_millis(5);
@@ -190,6 +192,7 @@ pub struct Membership {
     needs_renewal: bool,
     joining_since: Instant,
     request_at: Instant,
+    standoff: Standoff,
     ready_at: Instant,
     /// Since when there has been a reason for a change without any attempt.
     reason_since: Option<Instant>,
@@ -240,6 +243,7 @@ impl Membership {
             needs_renewal: false,
             joining_since: now,
             request_at: now,
+            standoff: Standoff::default(),
             ready_at: now,
             reason_since: None,
             patience,
@@ -372,13 +376,23 @@ impl Membership {
     pub fn awaits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
         let Some(view) = &self.view else { return true };
         let is_changing = self.change.is_some() || self.attempt.is_some() || self.reason_since.is_some();
-        if is_changing || self.bulk.is_sending_to(node) || self.roster.applicants(now, mesh).next().is_some()
-        {
+        let is_standoff = self.standoff.has_begun(now, mesh);
+        let has_applicant = self.roster.applicants(now, mesh).any(|it| it.view.is_none() || !is_standoff);
+        if is_changing || has_applicant || self.bulk.is_sending_to(node) {
             return true;
         }
-        self.roster
-            .node(node)
-            .is_none_or(|known| known.view != Some(view.id) || known.beacon.frozen || known.beacon.leaving)
+        self.roster.node(node).is_none_or(|known| {
+            let stays_apart = is_standoff && known.view.is_some() && view.rank_of_node(node).is_none();
+            (known.view != Some(view.id) && !stays_apart) || known.beacon.frozen || known.beacon.leaving
+        })
+    }
+
+    /// Notes that a view in reach has changed, so that a merge may be possible now.
+    fn end_standoff(&mut self, now: Instant, mesh: &Mesh) {
+        if self.standoff.has_begun(now, mesh) {
+            self.request_at = now;
+        }
+        self.standoff.news_at = now;
     }
 
     /// Adds a beacon to the heartbeat that is about to leave for this node.
@@ -403,6 +417,9 @@ impl Membership {
         let news = self.roster.handle_beacon(cx.now, view, beacon);
         if news == BeaconNews::First && !cx.mesh.suspects(from) {
             self.beacons.insert(from);
+        }
+        if news != BeaconNews::None {
+            self.end_standoff(cx.now, cx.mesh);
         }
         news != BeaconNews::None
     }

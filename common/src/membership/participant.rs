@@ -316,6 +316,7 @@ impl Membership {
         self.silent.clear();
         self.failed_fetches = 0;
         self.overflow.begin(former.as_deref());
+        self.end_standoff(cx.now, cx.mesh);
         for kind in [BulkKind::Prepare, BulkKind::Promise, BulkKind::Cut] {
             self.bulk.cancel(kind);
         }

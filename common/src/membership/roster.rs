@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Membership;
-use super::merge_plan;
 use super::view::View;
+use super::{merge_plan, standoff};
 use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::{CANDIDATES_MAX, MEMBERS_MAX};
@@ -56,8 +56,13 @@ pub(super) struct Applicant {
 }
 
 impl Applicant {
-    fn is_fresh(&self, now: Instant, mesh: &Mesh) -> bool {
-        now.since(self.at) < APPLICANT_KEPT.max(mesh.repeat_after(Duration::ZERO) * 4)
+    fn is_fresh(&self, now: Instant, mesh: &Mesh, nodes: &BTreeMap<Incarnation, RosterNode>) -> bool {
+        let node = self.member.id.incarnation;
+        let is_in_its_view =
+            self.view.is_some() && nodes.get(&node).is_some_and(|known| known.view == self.view);
+        let kept =
+            if is_in_its_view && mesh.rests_with(node) { standoff::REQUEST_KEPT } else { APPLICANT_KEPT };
+        now.since(self.at) < kept.max(mesh.repeat_after(Duration::ZERO) * 4)
     }
 }
 
@@ -219,7 +224,7 @@ impl Roster {
 
     /// Nodes in reach that ask to join or merge.
     pub(super) fn applicants(&self, now: Instant, mesh: &Mesh) -> impl Iterator<Item = &Applicant> {
-        let fresh = move |a: &&Applicant| a.is_fresh(now, mesh);
+        let fresh = move |a: &&Applicant| a.is_fresh(now, mesh, &self.nodes);
         self.applicants.values().filter(fresh).filter(move |a| mesh.reaches(now, a.member.id.incarnation))
     }
 
@@ -344,7 +349,7 @@ impl Roster {
 
     /// Drops expired entries.
     pub(super) fn tidy(&mut self, now: Instant, mesh: &Mesh) {
-        self.applicants.retain(|_, a| a.is_fresh(now, mesh));
+        self.applicants.retain(|_, a| a.is_fresh(now, mesh, &self.nodes));
         self.nodes.retain(|&node, _| mesh.has_heard(node) && !mesh.suspects(node));
         self.merges
             .retain(|_, merges| now.since(merges.merged_at.unwrap_or(merges.not_before)) < MERGE_FORGOTTEN);

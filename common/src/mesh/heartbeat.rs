@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::Mesh;
+use super::carriers::Carriers;
 use super::peer::Peer;
 use super::timing::Timing;
 use crate::base::id::Incarnation;
@@ -33,21 +34,6 @@ pub struct Heartbeat {
     pub has_profile: bool,
     /// Whether this node's state in the groups goes with it.
     pub has_groups: bool,
-}
-
-/// The recent heartbeats that have carried the present version of some news, by their numbers.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Carriers(u128);
-
-impl Carriers {
-    pub(super) fn set(&mut self, number: u64, has_carried: bool) {
-        let place = number % u64::from(u128::BITS);
-        self.0 = self.0 & !(1 << place) | u128::from(has_carried) << place;
-    }
-
-    pub(super) fn contains(self, number: u64) -> bool {
-        self.0 >> (number % u64::from(u128::BITS)) & 1 == 1
-    }
 }
 
 impl Peer {

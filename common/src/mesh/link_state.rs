@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
-use super::heartbeat::Carriers;
+use super::carriers::Carriers;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Links, Neighbour};

@@ -16,6 +16,7 @@
 //! again, only travel directly.
 
 mod audit;
+mod carriers;
 mod clock_offset;
 mod departed;
 mod heartbeat;
@@ -322,7 +323,7 @@ impl Mesh {
         self.timing.note_trip(now, Duration::ZERO);
         let mut has_lost_link = false;
         for (&node, peer) in &mut self.peers {
-            if peer.link_expires_at(self.timing.silence()).is_some_and(|at| at <= now) {
+            if peer.link_expires_at(&self.timing).is_some_and(|at| at <= now) {
                 peer.link.go_down();
                 peer.note_proof(now, self.me < node);
                 has_lost_link |= peer.is_in_touch();
@@ -506,7 +507,7 @@ impl Mesh {
     /// Returns the next deadline.
     pub fn poll_timeout(&self) -> Option<Wakeup> {
         let (pace, suspect_after) = (self.timing.pace(), self.timing.suspect_after());
-        let (silence, doubt_after) = (self.timing.silence(), self.timing.doubt_after());
+        let doubt_after = self.timing.doubt_after();
         self.peers.values().fold(None, |earliest, peer| {
             let hello = peer.hello_due(pace).filter(|_| self.next_hop_to(peer).is_some());
             let hello = hello.map(|at| Wakeup { at, reason: "mesh: heartbeat" });
@@ -519,7 +520,8 @@ impl Mesh {
                 false => peer.links_due(),
             };
             let state = state.map(|at| Wakeup { at, reason: "mesh: send the state of links" });
-            let link = peer.link_expires_at(silence).map(|at| Wakeup { at, reason: "mesh: link timeout" });
+            let link =
+                peer.link_expires_at(&self.timing).map(|at| Wakeup { at, reason: "mesh: link timeout" });
             let detour = peer.detour_due().map(|at| Wakeup { at, reason: "mesh: use a relay" });
             let doubt = peer.doubt_at(doubt_after).map(|at| Wakeup { at, reason: "mesh: relay timeout" });
             [hello, suspect, probe, ping, state, link, detour, doubt]
@@ -605,6 +607,16 @@ impl Mesh {
             peer.detour = hop.filter(|hop| hop != node);
             let is_lost = peer.was_heard && hears_me.is_none();
             let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
+            let involves_rest = peer.is_restful || peer.rests;
+            peer.is_heard_elsewhere =
+                involves_rest && peer.doubted && graph.first_relay(*node, self.me, &may_relay).is_some();
+            // A resting peer may take much longer than this node to notice that it no longer hears it.
+            let relay = match is_direct && peer.is_heard_elsewhere && !peer.link.is_up() {
+                true => graph
+                    .first_relay(self.me, *node, &is_sure)
+                    .or_else(|| graph.first_relay(self.me, *node, &may_relay)),
+                false => relay,
+            };
             if relay != peer.relay && peer.wanted && !peer.is_in_touch() {
                 peer.probe_soon(now);
             }

@@ -3,12 +3,11 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::carriers::Carriers;
 use super::clock_offset::{ClockFilter, RoundTrip};
-use super::heartbeat::Carriers;
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::LinkFlood;
 use super::path_validation::PathValidation;
-use super::rest::{Rest, TRIES};
 use super::rtt::Rtt;
 use super::timing::Timing;
 use crate::base::address::{Addresses, outside_node};
@@ -30,6 +29,23 @@ const PROBE_FIRST: Duration = Duration::from_millis(50);
 const PINGED_FOR: u32 = 16;
 /// Number of heartbeats without proof after which another source address is tested, and between two such tests.
 const TEST_AFTER: u32 = 3;
+/// Number of heartbeats in which a resting node tries to reach a peer directly.
+const TRIES: u32 = 16;
+
+/// What a resting node expects of one peer.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Rest {
+    /// Since when this node has waited for the peer without a break.
+    pub(super) awaited_since: Option<Instant>,
+    /// Since when a question has been without an answer, and when the last one left.
+    pub(super) asked_since: Option<Instant>,
+    pub(super) asked_at: Instant,
+    /// Since when another node has missed the peer, if that has caused the question.
+    pub(super) missed_since: Option<Instant>,
+    /// Until when to ask even if the peer answers, so that a link can prove itself.
+    pub(super) testing_until: Instant,
+    pub(super) keepalive_at: Instant,
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
@@ -93,6 +109,8 @@ pub(super) struct Peer {
     pub(super) has_ended: bool,
     /// Whether there has been no proof for so long that other relays are preferred.
     pub(super) doubted: bool,
+    /// Whether it is doubted, and a relay claims to hear it. This matters only if either node rests.
+    pub(super) is_heard_elsewhere: bool,
     pub(super) rtt: Option<Rtt>,
     last_trip: Option<Duration>,
     /// The size of its receive buffer, if it reports that.
@@ -165,6 +183,7 @@ impl Peer {
             refresh_at: now,
             has_ended: false,
             doubted: false,
+            is_heard_elsewhere: false,
             rtt: None,
             last_trip: None,
             buffer: None,
@@ -335,7 +354,9 @@ impl Peer {
     }
 
     /// When the link from it goes down, unless something arrives.
-    pub(super) fn link_expires_at(&self, silence: Duration) -> Option<Instant> {
+    pub(super) fn link_expires_at(&self, timing: &Timing) -> Option<Instant> {
+        // A peer that does not rest has a fixed suspicion time, and must learn within that of a dead link.
+        let silence = if self.rests { timing.silence() } else { timing.usual_silence() };
         let since = if self.may_rest() { self.rest.asked_since? } else { Instant::ZERO };
         self.link.expires_at(since, silence)
     }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::Mesh;
-use super::peer::Peer;
+use super::peer::{Peer, Rest};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 
@@ -14,23 +14,6 @@ use crate::base::time::Instant;
 const KEEPALIVE: Duration = Duration::from_secs(20);
 /// How much longer the node with the higher id waits. The other one's keepalive then serves both.
 const KEEPALIVE_LATER: Duration = Duration::from_secs(4);
-/// Number of heartbeats in which a resting node tries to reach a peer directly.
-pub(super) const TRIES: u32 = 16;
-
-/// What a resting node expects of one peer.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Rest {
-    /// Since when this node has waited for the peer without a break.
-    pub(super) awaited_since: Option<Instant>,
-    /// Since when a question has been without an answer, and when the last one left.
-    pub(super) asked_since: Option<Instant>,
-    pub(super) asked_at: Instant,
-    /// Since when another node has missed the peer, if that has caused the question.
-    missed_since: Option<Instant>,
-    /// Until when to ask even if the peer answers, so that a link can prove itself.
-    pub(super) testing_until: Instant,
-    pub(super) keepalive_at: Instant,
-}
 
 impl Peer {
     /// Whether it gets heartbeats only when there is a reason.

@@ -44,8 +44,18 @@ impl<'a> Graph<'a> {
         to: Incarnation,
         may_relay: &dyn Fn(Incarnation) -> bool,
     ) -> Option<Incarnation> {
-        let steadily = self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay);
-        steadily.or_else(|| self.first_hop_by(Neighbour::is_heard, from, to, may_relay))
+        let steadily = self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, true);
+        steadily.or_else(|| self.first_hop_by(Neighbour::is_heard, from, to, may_relay, true))
+    }
+
+    /// Returns the first hop of a path that avoids the direct link.
+    pub(super) fn first_relay(
+        &self,
+        from: Incarnation,
+        to: Incarnation,
+        may_relay: &dyn Fn(Incarnation) -> bool,
+    ) -> Option<Incarnation> {
+        self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, false)
     }
 
     /// Searches backward from the end. Each path carries the set of nodes that know all of it.
@@ -55,12 +65,16 @@ impl<'a> Graph<'a> {
         from: Incarnation,
         to: Incarnation,
         may_relay: &dyn Fn(Incarnation) -> bool,
+        may_be_direct: bool,
     ) -> Option<Incarnation> {
         let mut ways: BTreeMap<Incarnation, Vec<BTreeSet<Incarnation>>> = BTreeMap::new();
         let mut reached = VecDeque::from([(to, self.wanted_by.get(&to)?.clone())]);
         while let Some((node, knowers)) = reached.pop_front() {
             let peers = self.sets.get(&node).into_iter().flat_map(|links| &links.peers);
             for before in peers.filter(|peer| counts(peer)).map(|peer| peer.node) {
+                if before == from && node == to && !may_be_direct {
+                    continue;
+                }
                 if before == from {
                     return Some(node);
                 }

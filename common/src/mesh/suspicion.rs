@@ -92,9 +92,17 @@ impl Peer {
     }
 
     /// When it becomes suspected, unless there is proof before.
+    ///
+    /// Resting nodes find dead links only by trying them, one after the other. So a peer gets more time while a relay
+    /// still claims to hear it. After a crash, all have withdrawn that claim within the suspicion time.
     pub(super) fn suspect_at(&self, suspect_after: Duration) -> Option<Instant> {
         let is_watched = self.wanted && !self.suspected;
-        self.unproven_since().filter(|_| is_watched).map(|since| since + suspect_after)
+        let limit = if self.may_rest() && self.is_heard_elsewhere && self.relay.is_some() {
+            suspect_after * 2
+        } else {
+            suspect_after
+        };
+        self.unproven_since().filter(|_| is_watched).map(|since| since + limit)
     }
 
     /// When it becomes a doubtful relay, unless there is proof before.

@@ -72,6 +72,11 @@ impl Timing {
         self.suspect_after() * 5 / 16
     }
 
+    /// The same without the effect of slow round trips.
+    pub(super) fn usual_silence(&self) -> Duration {
+        self.configured * 5 / 16
+    }
+
     /// Time without proof after which other peers are preferred as relays.
     ///
     /// The news of a dead link usually spreads faster. But between some of the nodes that need it, there may be none

@@ -92,7 +92,10 @@ impl Multicast {
         if !due && !carried {
             return false;
         }
-        let shows_reading = peer.is_reading && !peer.has_shown_reading;
+        // Without anything unread, no sender waits, and a resting one would have to ask for the true count.
+        let has_unread =
+            || self.withheld > 0 || self.behind_history > 0 || self.backlog > 0 || self.undelivered() > 0;
+        let shows_reading = peer.is_reading && !peer.has_shown_reading && has_unread();
         let newest = self.peers[to].newest.map(|(number, at)| Newest {
             number,
             held_us: u32::try_from(now.since(at).as_micros()).unwrap_or(u32::MAX),

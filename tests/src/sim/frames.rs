@@ -58,6 +58,8 @@ pub enum FrameKind {
     Decided,
     /// [`Frame::BulkAck`].
     BulkAck,
+    /// [`Frame::Rests`], which travels with heartbeats and with gossip.
+    Rests,
     /// [`Frame::PeerInfo`], [`Frame::GroupInfo`], [`Frame::PeerHint`].
     Gossip,
     /// Any other frame.
@@ -68,9 +70,8 @@ impl FrameKind {
     /// Returns the kind of a frame.
     pub fn of(frame: &Frame<'_>) -> FrameKind {
         match frame {
-            Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) | Frame::Rests => {
-                FrameKind::Hello
-            }
+            Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) => FrameKind::Hello,
+            Frame::Rests => FrameKind::Rests,
             Frame::Ping(_) => FrameKind::Ping,
             Frame::Links(_) => FrameKind::Links,
             Frame::Beacon(_) => FrameKind::Beacon,

@@ -103,7 +103,8 @@ impl Progress {
         (re, group, id): (Option<u64>, GroupName, MessageId),
     ) {
         let mut members = spread(core, keeper, group, id);
-        if core.endpoint.is_past(group, id) {
+        // Members beside another computer of the user confirm through that, and so only to the store.
+        if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
             self.asked.push_back(AskedInfo { re, id, members });
             return core.journal.request(StoreTask::Receipts(group, id));
         }

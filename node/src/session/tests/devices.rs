@@ -39,6 +39,37 @@ fn members(world: &SessionWorld, node: usize) -> usize {
 }
 
 #[test]
+fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
+    let mut world = camp();
+    world.rests = true;
+    let [ann, bob, _] = [ANN, BOB, CID].map(|node| {
+        stop(&mut world, node);
+        come_back(&mut world, node, None)
+    });
+    let laptop = second(&mut world, ann);
+    world.pass(60 * SECOND);
+    let sent = |world: &SessionWorld| {
+        [ann, bob, laptop].map(|node| world.nodes[node].session.endpoint().traffic().bytes_sent)
+    };
+    let before = sent(&world);
+    world.pass(300 * SECOND);
+    for (before, after) in before.into_iter().zip(sent(&world)) {
+        assert!((after - before) / 300 <= 150, "{} bytes a second", (after - before) / 300);
+    }
+    assert_eq!(members(&world, laptop), 1);
+    let SessionEvent::Sent { id, .. } = world.answer(laptop, "hello") else { panic!() };
+    world.pass(5 * SECOND);
+    let SessionEvent::Info { members: states, .. } = world.answer(laptop, &format!("!info {id}")) else {
+        panic!()
+    };
+    assert!(states.contains(&("bob".parse().unwrap(), decury::endpoint::Spread::Delivered)), "{states:?}");
+
+    stop(&mut world, ann);
+    world.pass(5 * SECOND);
+    assert_eq!(members(&world, laptop), 3);
+}
+
+#[test]
 fn a_new_computer_gets_the_whole_person() {
     let mut world = camp();
     write(&mut world, BOB, numbers(150).chain(["!p ann psst".to_owned()]));

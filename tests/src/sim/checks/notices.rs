@@ -31,6 +31,8 @@ const SETTLED_AFTER: Duration = Duration::from_secs(5);
 ///
 /// It is half a second, counted again when the group comes to wait for another message.
 const WAIT_WITHIN: Duration = Duration::from_millis(1_700);
+/// Time for which a resting member takes a stopped host or a bad link for a slow network, and reports waits later.
+const SLOWNESS_FADES: Duration = Duration::from_secs(120);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct NoticeCheck {
@@ -64,6 +66,7 @@ pub(super) struct NoticeCheck {
     disturbed_at: Instant,
     /// Until when any host is stopped or reads nothing.
     stopped_until: Instant,
+    resting: BTreeSet<HostId>,
     /// Time of the last record.
     now: Instant,
 }
@@ -145,6 +148,12 @@ impl NoticeCheck {
         roster.seat(member).is_some_and(|seat| seat.stay == Stay::Over) && !self.leavers.contains(&member)
     }
 
+    fn may_seem_slow(&self, member: MemberId, at: Instant, roster: &SimMembers) -> bool {
+        let trouble_at = self.stopped_until.max(self.disturbed_at);
+        let rests = roster.seat(member).is_some_and(|seat| self.resting.contains(&seat.host));
+        rests && trouble_at > Instant::ZERO && at.since(trouble_at) < SLOWNESS_FADES
+    }
+
     /// Handles a message sent by a member. It starts a wait if a dead member of the view is needed to order it.
     fn sends(&mut self, member: MemberId, at: Instant, roster: &SimMembers) {
         let Some(view) = current(roster, member) else { return };
@@ -154,6 +163,7 @@ impl NoticeCheck {
             && !is_told
             && !self.is_disturbed
             && at >= self.stopped_until
+            && !self.may_seem_slow(member, at, roster)
             && view.members.iter().any(|&ViewMember { id, .. }| self.is_dead(id, roster))
         {
             self.waits.entry(member).or_insert(at);
@@ -258,6 +268,7 @@ impl Check for NoticeCheck {
                 (self.is_disturbed, self.disturbed_at) = (!links.is_empty(), record.at);
                 self.waits.clear();
             }
+            HostEvent::Rests => _ = self.resting.insert(record.host),
             HostEvent::Sent { id, .. } => self.sends(id.sender, record.at, before),
             HostEvent::Delivered { member, delivery, .. } if delivery.id.sender == *member => {
                 if self.waits.get(member).is_some_and(|since| record.at.since(*since) > WAIT_WITHIN) {

@@ -1,0 +1,16 @@
+//! Which heartbeats have carried some news, so that an echo of one shows that the news has arrived.
+
+/// The recent heartbeats that have carried the present version of some news, by their numbers.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Carriers(u128);
+
+impl Carriers {
+    pub(super) fn set(&mut self, number: u64, has_carried: bool) {
+        let place = number % u64::from(u128::BITS);
+        self.0 = self.0 & !(1 << place) | u128::from(has_carried) << place;
+    }
+
+    pub(super) fn contains(self, number: u64) -> bool {
+        self.0 >> (number % u64::from(u128::BITS)) & 1 == 1
+    }
+}
