@@ -186,11 +186,11 @@ impl FileCache {
         None
     }
 
-    /// Continues the transfer. It ends once all nodes in reach have been tried.
+    /// Continues the transfer. It ends once all nodes in reach lack the file, or have been silent for long.
     pub(super) fn pump(&mut self, core: &mut Core, now: Instant, is_its_turn: bool) -> Vec<FileTask> {
         let Some((incoming, file)) = self.incoming() else { return Vec::new() };
         let mut tasks = incoming.pump(core, now, file, is_its_turn);
-        if incoming.lacks_source() {
+        if incoming.lacks_source() && !incoming.may_be_busy(now) {
             tasks.extend(self.give_up());
         }
         tasks

@@ -15,6 +15,8 @@ use crate::model::FileOffer;
 
 /// Bytes to pass to the disk at a time.
 const WRITE_BYTES: usize = 256 * 1024;
+/// The time after which fewer are passed, so that a slow transfer shows its progress.
+const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// Bytes that may wait for the disk. Beyond that, no further pieces are requested.
 const UNWRITTEN_MAX: u64 = 4 * 1024 * 1024;
 /// Time without any piece after which another node is asked.
@@ -37,6 +39,7 @@ pub(super) struct Download {
     /// Bytes that the disk has got, and those of them that it has confirmed.
     written: u64,
     confirmed: u64,
+    written_at: Instant,
     /// The first piece that no request has named.
     unrequested: u32,
     /// The unanswered requests, in the order of sending.
@@ -70,6 +73,7 @@ impl Download {
             ready: BytesMut::new(),
             written,
             confirmed: written,
+            written_at: now,
             unrequested: next,
             requests: VecDeque::new(),
             pace: Pace::new(now),
@@ -137,11 +141,13 @@ impl Download {
     }
 
     /// Returns the next part of the file for the disk, and its position.
-    pub(super) fn poll_write(&mut self) -> Option<(u64, Bytes)> {
+    pub(super) fn poll_write(&mut self, now: Instant) -> Option<(u64, Bytes)> {
         let is_last = self.written + self.ready.len() as u64 == self.offer.bytes;
-        if self.ready.is_empty() || (self.ready.len() < WRITE_BYTES && !is_last) {
+        let is_due = is_last || self.ready.len() >= WRITE_BYTES || now >= self.written_at + WRITE_WITHIN;
+        if self.ready.is_empty() || !is_due {
             return None;
         }
+        self.written_at = now;
         let at = self.written;
         self.written += self.ready.len() as u64;
         Some((at, self.ready.split().freeze()))
@@ -247,7 +253,7 @@ mod tests {
                 download.handle_piece(now, number, piece);
                 download.handle_piece(now, number, piece);
             }
-            while let Some((at, bytes)) = download.poll_write() {
+            while let Some((at, bytes)) = download.poll_write(now) {
                 assert_eq!(at, written.len() as u64);
                 written.extend_from_slice(&bytes);
                 download.handle_written(written.len() as u64);
@@ -300,6 +306,15 @@ mod tests {
         download.handle_piece(Instant::ZERO, outside, &[0; PIECE]);
         download.handle_piece(Instant::ZERO, 0, &[0; PIECE - 1]);
         assert!(download.early.is_empty() && download.ready.is_empty());
+    }
+
+    #[test]
+    fn a_slow_download_reaches_the_disk_piece_by_piece() {
+        let mut download = Download::new(Instant::ZERO, offer(100 * PIECE), 0);
+        download.poll_request(Instant::ZERO).unwrap();
+        download.handle_piece(Instant::ZERO, 0, &[0; PIECE]);
+        assert_eq!(download.poll_write(Instant::ZERO), None);
+        assert_eq!(download.poll_write(Instant::ZERO + WRITE_WITHIN), Some((0, vec![0; PIECE].into())));
     }
 
     #[test]

@@ -15,6 +15,8 @@ use crate::session::context::Core;
 
 /// Interval at which a download without a source looks for one.
 const SEEK_EVERY: Duration = Duration::from_secs(1);
+/// Time for which a node that does not answer may only be behind a full link.
+const BUSY_FOR: Duration = Duration::from_secs(120);
 
 /// A file on its way to this node.
 #[derive(Clone, Debug)]
@@ -29,6 +31,8 @@ pub(super) struct IncomingFile {
     is_hopeless: bool,
     /// Whether all nodes in reach have been tried since the last piece.
     lacks_source: bool,
+    /// When a node first failed to answer since the last piece.
+    unanswered_since: Option<Instant>,
     /// Whether the disk copies it from the cache.
     pub(super) is_copying: bool,
     /// When to look for a source, if there is none.
@@ -51,6 +55,7 @@ impl IncomingFile {
             tried: Vec::new(),
             is_hopeless: false,
             lacks_source: false,
+            unanswered_since: None,
             is_copying: false,
             seek_at: now,
             is_paused: false,
@@ -84,6 +89,7 @@ impl IncomingFile {
             self.download.pause(now);
         }
         if self.download.seeks_source(now) {
+            self.unanswered_since.get_or_insert(now);
             self.give_up_source();
         }
         if self.source.is_none() && now >= self.seek_at {
@@ -96,17 +102,23 @@ impl IncomingFile {
             }
         }
         let number = file.number;
-        let parts = std::iter::from_fn(|| self.download.poll_write());
+        let parts = std::iter::from_fn(|| self.download.poll_write(now));
         parts.map(|(at, bytes)| FileTask::Write { number, at, bytes }).collect()
     }
 
     pub(super) fn handle_piece(&mut self, now: Instant, number: u32, bytes: &[u8]) {
         self.lacks_source = false;
+        self.unanswered_since = None;
         self.download.handle_piece(now, number, bytes);
     }
 
     pub(super) fn lacks_source(&self) -> bool {
         self.lacks_source
+    }
+
+    /// Whether a node that has not answered may still have the file.
+    pub(super) fn may_be_busy(&self, now: Instant) -> bool {
+        self.unanswered_since.is_some_and(|since| now < since + BUSY_FOR)
     }
 
     /// Handles that a node does not have the file.
