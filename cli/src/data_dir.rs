@@ -69,6 +69,12 @@ impl DataDir {
     }
 }
 
+/// Whether a running program has locked this directory.
+pub fn is_taken(path: &Path) -> bool {
+    File::open(path.join("lock"))
+        .is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
 /// Whether the value of `--data` asks to keep nothing.
 pub fn is_memory(path: &Path) -> bool {
     // Release 0.1 took another spelling for the name of a directory.

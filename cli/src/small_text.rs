@@ -65,7 +65,8 @@ fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, BOM | '\u{200b}' | '\u{1a}')
 }
 
-fn characters(bytes: &[u8]) -> Result<String, TextError> {
+/// Decodes UTF-8 or UTF-16, and changes nothing else.
+pub fn characters(bytes: &[u8]) -> Result<String, TextError> {
     let encoding = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).unwrap_or(match bytes {
         // UTF-16 without a mark, if it begins with an ASCII character.
         [1..=127, 0, ..] => UTF_16LE,

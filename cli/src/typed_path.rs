@@ -40,13 +40,21 @@ pub fn absolute(typed: impl AsRef<OsStr>) -> io::Result<PathBuf> {
 
 /// Returns the path that a text means. The file need not exist.
 pub fn read(typed: impl AsRef<OsStr>) -> Result<PathBuf, BadPath> {
+    read_with(typed.as_ref(), &exists)
+}
+
+/// Returns the path that a text means to a program with another working directory.
+pub fn read_in(directory: &Path, typed: impl AsRef<OsStr>) -> Result<PathBuf, BadPath> {
+    Ok(directory.join(read_with(typed.as_ref(), &|path| exists(&directory.join(path)))?))
+}
+
+fn read_with(typed: &OsStr, exists: &dyn Fn(&Path) -> bool) -> Result<PathBuf, BadPath> {
     let variable = |name: &str| match name {
         "HOME" => std::env::home_dir(),
         name => std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from),
     };
-    let typed = typed.as_ref();
     match typed.to_str() {
-        Some(text) => Surroundings { variable: &variable, exists: &exists }.read(text),
+        Some(text) => Surroundings { variable: &variable, exists }.read(text),
         None => match (Path::new(typed).strip_prefix("~"), variable("HOME")) {
             (Ok(rest), Some(home)) => Ok(home.join(rest)),
             _ => Ok(typed.into()),

@@ -2,12 +2,17 @@
 //!
 //! [`session`] is the engine, sans-IO, and [`model`] has the data that goes in and out. [`timeline`] works out what people
 //! see, and [`ui`] parses lines and formats events. The feature `io` adds the program's own parts: options (`cli`), the
-//! user's key (`identity`), the `store`, the page for browsers (`web`), and the start and the main loop (`runtime`).
+//! user's key (`identity`), the `store`, its `backup`, the page for browsers (`web`), the socket for the user's other
+//! processes (`local`), and the start and the main loop (`runtime`).
 
+#[cfg(feature = "io")]
+pub mod backup;
 #[cfg(feature = "io")]
 pub mod cli;
 #[cfg(feature = "io")]
 pub mod identity;
+#[cfg(feature = "io")]
+mod local;
 pub mod model;
 #[cfg(feature = "io")]
 pub mod runtime;

@@ -38,10 +38,11 @@ pub(crate) fn decury() -> DocumentedProgram {
     let command = shown(&decury_node::cli::DecuryArgs::command()).mut_subcommand("tracker", |_| tracker);
     let node = node();
     let remembered = entries(&[
-        ("~/.local/state/decury/%name", "The name of the last start."),
+        ("~/.local/state/decury/%name", "The name of the last start by a person."),
+        ("~/.local/state/decury/USER/%log", "The errors of the latest node in the background."),
         (
             "~/.local/state/decury/USER/settings.json",
-            "The remembered trackers, and the page's port and secret.",
+            "The remembered trackers and notifications, and the page's port and secret.",
         ),
     ]);
     DocumentedProgram {
@@ -54,10 +55,13 @@ pub(crate) fn decury() -> DocumentedProgram {
             ("decury", "Talk with the people in the local network."),
             ("decury --web", "The same in the browser."),
             ("decury 'decury:...'", "Join the group of an invitation, which the command !invite shows."),
+            ("decury start", "Keep running in the background; decury then opens the screen."),
+            ("df -h | decury send ops", "Post the output of a command in the group ops."),
             ("decury tracker --listen 0.0.0.0:7400", "Help people in different networks to meet."),
             ("decury lesson", "See in the browser how messages find their order."),
         ]),
-        see_also: "decury-identity(1), decury-lesson(1), decury-tracker(1)",
+        see_also: "decury-start(1), decury-stop(1), decury-status(1), decury-send(1), decury-tail(1), \
+                   decury-backup(1), decury-restore(1), decury-identity(1), decury-lesson(1), decury-tracker(1)",
         command,
         ..node
     }
@@ -73,6 +77,7 @@ fn node() -> DocumentedProgram {
             ),
             ("1", "Could not start or continue; a line on stderr says why."),
             WRONG_USAGE,
+            ("3", "For send: no one has the message yet, and it is sent later. For status: no node runs."),
         ]),
         environment: environment(&command, &[LOG, NO_COLOR, TERM]),
         files: entries(&[

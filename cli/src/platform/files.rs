@@ -71,7 +71,7 @@ mod system {
     }
 
     /// Makes a file's name durable.
-    pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
+    pub fn sync_name(path: &Path) -> io::Result<()> {
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
         File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
     }
@@ -122,7 +122,7 @@ mod system {
     }
 
     /// A directory cannot be synced. NTFS has a journal for names.
-    pub(crate) fn sync_name(_: &Path) -> io::Result<()> {
+    pub fn sync_name(_: &Path) -> io::Result<()> {
         Ok(())
     }
 

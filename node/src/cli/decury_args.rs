@@ -5,11 +5,39 @@ use clap::{Arg, Command, Parser};
 use super::NodeArgs;
 use crate::model::Program;
 
+/// The answer to `-h`, which fits one screen.
+pub(super) const SHORT_HELP: &str = "\
+Chat in groups of up to ten people, from computer to computer.
+
+  decury                   talk with the people in your local network
+  decury --web             the same in your browser
+  decury 'decury:...'      join with an invitation, or add a computer
+
+  decury start | stop      keep it running in the background, or end it
+  decury status            see whether it runs, who is here and what is unread
+  decury send GROUP TEXT   post from a script; also to @USER, or with --file
+  decury tail -f GROUP     print a conversation, and follow it
+  decury backup FILE       save your key, messages and settings
+  decury restore FILE      bring them back
+  decury identity          show your key, or export it
+  decury tracker           help people in different networks to meet
+  decury lesson            see how messages find their order
+
+Options, which stand before a command:
+  --name USER              your name; it is remembered
+  --join GROUP             join a group, or create it
+  --tracker ADDR           meet people in other networks there
+
+decury --help has all options. While it runs, F1 or !help shows the commands.
+";
+
 const AFTER_HELP: &str = "\
 Examples:
   decury                talk with the people in your local network
   decury --web          the same in your browser
   decury 'decury:...'   join with an invitation (!invite), or add a computer (!device)
+  decury start          keep it running in the background; decury then opens its screen
+  decury send ops hi    post a line from a script
   decury tracker        help people in different networks to meet
   decury lesson         see how messages find their order
 
@@ -19,7 +47,12 @@ Each option can also be set in the environment, or by its long name in ~/.config
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 11] = [
+const HELP: [(&str, &str); 12] = [
+    (
+        "notify",
+        "Messages for which the bell rings and the desktop notifies: none, private ones and those that name you, or all \
+         [default: your last choice with !notify, or mentions]",
+    ),
     (
         "name",
         "Your user name: 1 to 50 letters (a to z), digits, '.', '_' or '-'. With other letters, as in José, it is the name \

@@ -4,10 +4,12 @@ mod decury_args;
 pub mod limit_args;
 mod own_name;
 pub(crate) mod remembered;
+mod task_args;
 mod values;
 mod version;
 
 use std::ffi::OsString;
+use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -20,6 +22,7 @@ use decury_cli::data_dir;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
+use crate::backup::BackupCommand;
 use crate::identity::IdentityCommand;
 use crate::model::DeviceCode;
 use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
@@ -28,6 +31,8 @@ use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
 use limit_args::PeerLimitArgs;
 pub use own_name::{OwnName, ask_name};
+use task_args::Parts;
+pub use task_args::{Background, TaskCommand};
 use values::{
     InvitationParser, NoInvitation, address, address_and_port, history, peer, suspect_after, tracker,
 };
@@ -88,6 +93,14 @@ pub struct NodeArgs {
     /// Whether `host` comes from a former start.
     #[arg(skip)]
     pub is_host_remembered: bool,
+
+    /// The arguments before the subcommand, for a node that this process starts.
+    #[arg(skip)]
+    pub options: Vec<OsString>,
+
+    /// How long this node runs, if another process has started it.
+    #[arg(long, hide = true)]
+    pub background: Option<Background>,
 
     /// The code with which this computer becomes another one of its user.
     #[arg(skip)]
@@ -180,9 +193,9 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_UI", value_name = "auto|line|tui|json", default_value = "auto")]
     pub ui: Ui,
 
-    /// Messages for which the terminal's bell rings: none, private ones and those that name you, or all
-    #[arg(long, env = "DECURY_NOTIFY", value_name = "off|mentions|all", default_value = "mentions")]
-    pub notify: Alerts,
+    /// Messages for which the terminal's bell rings: none, private ones and those that name you, or all [default: mentions]
+    #[arg(long, env = "DECURY_NOTIFY", value_name = "off|mentions|all")]
+    pub notify: Option<Alerts>,
 
     /// Time without a response after which a member is considered gone: a number with us, ms or s, as in 500ms [default: 2s]
     #[arg(long, env = "DECURY_SUSPECT_AFTER", value_name = "DURATION", value_parser = suspect_after)]
@@ -248,6 +261,12 @@ pub struct NodeArgs {
 /// Another task than talking.
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum NodeCommand {
+    /// A task for the running node.
+    #[command(flatten)]
+    Task(TaskCommand),
+    /// A task with all data of the user.
+    #[command(flatten)]
+    Backup(BackupCommand),
     /// Show your key, or take it to another computer
     #[command(arg_required_else_help = false)]
     Identity {
@@ -318,8 +337,17 @@ impl NodeArgs {
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
     pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
-        let mut arguments = values::with_whole_invitation(arguments);
+        let Parts { options, subcommand, starts } = Parts::of(arguments);
+        if program == Program::Decury && options.iter().any(|option| option == "-h") {
+            _ = io::stdout().write_all(decury_args::SHORT_HELP.as_bytes());
+            std::process::exit(0);
+        }
+        if let Some(meant) = options.get(1).and_then(|word| task_args::meant_subcommand(word)) {
+            decury_cli::end(&decury_cli::refused(format!("there is no such command; did you mean {meant}?")));
+        }
+        let mut arguments = values::with_whole_invitation(options.clone());
         let device = values::take_device_code(&mut arguments);
+        arguments.extend(subcommand);
         let mut args: NodeArgs = match program {
             Program::Node => decury_cli::parse(arguments, CONFIG_FILE),
             Program::Decury => decury_cli::parse::<DecuryArgs>(arguments, CONFIG_FILE).into(),
@@ -327,7 +355,11 @@ impl NodeArgs {
         if args.data.as_deref().is_some_and(data_dir::is_memory) {
             args.data = Some(":memory:".into());
         }
-        NodeArgs { device, ..args }
+        if starts {
+            args.command.get_or_insert(NodeCommand::Task(TaskCommand::Start));
+        }
+        args.stay |= args.background.is_some();
+        NodeArgs { device, options: options.into_iter().skip(1).collect(), ..args }
     }
 
     /// Returns the size of the file cache.

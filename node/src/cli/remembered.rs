@@ -2,7 +2,7 @@
 //!
 //! They are small files beside the store, because the name leads to the store, and a second start cannot open that.
 
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -16,14 +16,12 @@ use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
 use crate::cli::NodeArgs;
-use crate::model::{HostName, Program, TRACKER_PORT};
+use crate::model::{AlertRules, HostName, Program, TRACKER_PORT};
 use crate::status::print_status;
+use crate::store::data_dir::SETTINGS;
 
 /// The file with the name of the last start. It may lie among the users' directories, and no user's name has a `%`.
 const NAME: &str = "%name";
-const SETTINGS: &str = "settings.json";
-/// The file with the address of the page, while a node serves one.
-const PAGE: &str = "page";
 /// The largest of these files, in bytes.
 const FILE_MAX: u64 = 64 * 1024;
 
@@ -40,6 +38,7 @@ pub(crate) struct Remembered {
     host_token: Option<String>,
     pub(crate) web_port: Option<u16>,
     web_secret: Option<String>,
+    pub(crate) notify: AlertRules,
 }
 
 impl Remembered {
@@ -115,22 +114,9 @@ impl Remembered {
         secret
     }
 
-    /// Saves what has changed, and the address of this run's page. A failure gets a line: the node works without them.
-    pub(crate) fn save(&self, args: &NodeArgs, directory: &Path, name: UserName, page: Option<&str>) {
-        let settings = serde_json::to_string_pretty(self).unwrap_or_default();
-        let files = [
-            (name_file(args), Some(name.as_str())),
-            (Some(directory.join(SETTINGS)), Some(&settings)),
-            (Some(directory.join(PAGE)), page),
-        ];
-        for (path, text) in files.into_iter().filter_map(|(path, text)| path.zip(text)) {
-            if let Err(error) = write(&path, text) {
-                return print_status(&format!(
-                    "cannot save {}: {error}; the next start may differ",
-                    path.display()
-                ));
-            }
-        }
+    /// Saves what has changed.
+    pub(crate) fn save(&self, directory: &Path) {
+        write(&directory.join(SETTINGS), &serde_json::to_string_pretty(self).unwrap_or_default());
     }
 }
 
@@ -146,17 +132,12 @@ pub(crate) fn name(args: &NodeArgs) -> Option<UserName> {
     UserName::unmarked_from(&read(&name_file(args).filter(|_| args.program == Program::Decury)?)?).ok()
 }
 
-/// Returns the address of the page of the node that runs in this directory.
-pub(crate) fn page(directory: &Path) -> Option<String> {
-    read(&directory.join(PAGE))
-}
-
-/// Forgets the page of a former run.
-pub(crate) fn forget_page(directory: &Path) {
-    if let Err(error) = std::fs::remove_file(directory.join(PAGE))
-        && error.kind() != ErrorKind::NotFound
-    {
-        log::warn!("cannot remove the address of the former page: {error}");
+/// Remembers the name for the next start. A script's run never replaces that of a person.
+pub(crate) fn keep_name(args: &NodeArgs, user: UserName) {
+    let is_person =
+        io::stdin().is_terminal() && io::stdout().is_terminal() || args.web.is_some() && !args.stay;
+    if let Some(path) = name_file(args).filter(|path| is_person || !path.exists()) {
+        write(&path, user.as_str());
     }
 }
 
@@ -169,9 +150,11 @@ fn read(path: &Path) -> Option<String> {
     small_text::read(path, FILE_MAX).ok().map(|text| trim(&text).to_owned())
 }
 
-fn write(path: &Path, text: &str) -> io::Result<()> {
-    match read(path).as_deref() == Some(text) {
-        true => Ok(()),
-        false => private_file::replace(path, |file, _| writeln!(file, "{text}")),
+/// A failure gets a line: the node works without these files.
+fn write(path: &Path, text: &str) {
+    if read(path).as_deref() != Some(text)
+        && let Err(error) = private_file::replace(path, |file, _| writeln!(file, "{text}"))
+    {
+        print_status(&format!("cannot save {}: {error}; the next start may differ", path.display()));
     }
 }

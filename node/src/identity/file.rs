@@ -80,7 +80,7 @@ impl SealedIdentity {
 }
 
 /// Returns the cipher that belongs to a pass phrase and a salt.
-fn cipher(phrase: &str, salt: &[u8]) -> LessSafeKey {
+pub(crate) fn cipher(phrase: &str, salt: &[u8]) -> LessSafeKey {
     let mut key = [0; 32];
     let made = Params::new(COST.0, COST.1, 1, Some(key.len())).and_then(|cost| {
         Argon2::new(Algorithm::Argon2id, Version::V0x13, cost).hash_password_into(

@@ -1,12 +1,17 @@
-//! Which messages the terminal's bell rings for.
+//! The messages for which the terminal's bell rings, and the desktop shows a notification.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use super::chat::Chat;
+
 /// The messages of others for which the bell rings.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Alerts {
     /// None.
     Off,
@@ -15,6 +20,31 @@ pub enum Alerts {
     Mentions,
     /// All messages.
     All,
+}
+
+/// The user's choices for all conversations.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AlertRules {
+    usual: Alerts,
+    /// The conversations that differ from that.
+    exceptions: BTreeMap<Chat, Alerts>,
+}
+
+impl AlertRules {
+    /// Returns the choice for a conversation.
+    pub fn of(&self, chat: Chat) -> Alerts {
+        self.exceptions.get(&chat).copied().unwrap_or(self.usual)
+    }
+
+    /// Changes the choice for one conversation, or for all that have none of their own.
+    pub fn set(&mut self, chat: Option<Chat>, alerts: Alerts) {
+        match chat {
+            None => self.usual = alerts,
+            Some(chat) if alerts == self.usual => _ = self.exceptions.remove(&chat),
+            Some(chat) => _ = self.exceptions.insert(chat, alerts),
+        }
+    }
 }
 
 /// A word that is not one of [`Alerts`].

@@ -1,6 +1,6 @@
 //! The input line that an event answers.
 
-use super::SessionEvent;
+use super::{Notice, SessionEvent};
 
 /// Borrows an event's field `re` in the way in which the event is borrowed.
 macro_rules! re_of {
@@ -57,5 +57,30 @@ impl SessionEvent {
     /// Returns the place for that number, if this event can answer a line.
     pub fn re_mut(&mut self) -> Option<&mut Option<u64>> {
         re_of!(self)
+    }
+
+    /// Whether this event concerns only the front end that asked for it.
+    pub fn is_answer(&self) -> bool {
+        match self {
+            // Pages have no current group: each of their lines names its group.
+            SessionEvent::Current { .. }
+            | SessionEvent::Talking { .. }
+            | SessionEvent::Entrance { .. }
+            | SessionEvent::Files { .. }
+            | SessionEvent::Groups { .. }
+            | SessionEvent::Users { .. }
+            | SessionEvent::Members { .. }
+            | SessionEvent::Held { .. }
+            | SessionEvent::Info { .. }
+            | SessionEvent::Invite { .. }
+            | SessionEvent::History { .. }
+            | SessionEvent::Found { .. }
+            | SessionEvent::Figures { .. }
+            | SessionEvent::Help { .. } => true,
+            SessionEvent::Error { re, id, .. } => re.is_some() && id.is_none(),
+            SessionEvent::Notice { notice: Notice::People(_) | Notice::Alerts { .. }, .. } => false,
+            SessionEvent::Faults { re, .. } | SessionEvent::Notice { re, .. } => re.is_some(),
+            _ => false,
+        }
     }
 }

@@ -135,6 +135,8 @@ pub enum Command {
     Notify {
         /// The messages.
         of: Alerts,
+        /// The conversation. `None` means all that have no choice of their own.
+        chat: Option<Chat>,
     },
     /// Offer a file.
     SendFile {

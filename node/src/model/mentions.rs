@@ -8,7 +8,7 @@ use unicode_normalization::char::is_combining_mark;
 
 use super::markup::words::{is_latin, is_unspaced};
 use super::markup::{self, Style};
-use crate::model::{Alerts, DisplayName, Names, SessionEvent, Text};
+use crate::model::{AlertRules, Alerts, Chat, DisplayName, Names, SessionEvent, Text};
 
 /// This node's user, under the names by which others address them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,14 +37,16 @@ impl Me {
 }
 
 /// Whether a terminal's bell rings for an event.
-pub(crate) fn rings(alerts: Alerts, me: &Me, event: &SessionEvent) -> bool {
+pub(crate) fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
     match event {
-        SessionEvent::Private { .. } => alerts != Alerts::Off,
-        SessionEvent::Message { message: Message { from, caught_up: false, .. }, text, .. } => match alerts {
-            Alerts::Off => false,
-            Alerts::Mentions => me.is_mentioned(*from, text),
-            Alerts::All => !me.is(*from),
-        },
+        SessionEvent::Private { from, .. } => rules.of(Chat::User(*from)) != Alerts::Off,
+        SessionEvent::Message { message: Message { group, from, caught_up: false, .. }, text, .. } => {
+            match rules.of(Chat::Group(*group)) {
+                Alerts::Off => false,
+                Alerts::Mentions => me.is_mentioned(*from, text),
+                Alerts::All => !me.is(*from),
+            }
+        }
         _ => false,
     }
 }

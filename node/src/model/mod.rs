@@ -20,6 +20,8 @@ pub mod group_facts;
 mod host_name;
 pub(crate) mod invitation;
 pub mod journal_record;
+#[cfg(feature = "io")]
+pub(crate) mod line_number;
 pub mod markup;
 pub mod mentions;
 mod name_pattern;
@@ -45,7 +47,7 @@ pub mod times;
 pub mod visit;
 
 pub use account_notice::AccountNotice;
-pub use alerts::{Alerts, BadAlerts};
+pub use alerts::{AlertRules, Alerts, BadAlerts};
 pub use amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use chat::Chat;

@@ -11,6 +11,7 @@ use decury::order::Order;
 
 use super::account_notice::AccountNotice;
 use super::alerts::Alerts;
+use super::chat::Chat;
 use super::device_notice::DeviceNotice;
 use super::host_name::HostName;
 use super::journal_record::{HistoryExcess, StoreTrouble};
@@ -279,6 +280,8 @@ pub enum Notice {
     Alerts {
         /// The messages.
         of: Alerts,
+        /// The conversation, if the choice is for one alone.
+        chat: Option<Chat>,
     },
     /// From now on, the front ends learn how far each message comes, or no longer.
     Progress {

@@ -9,7 +9,6 @@ use tempfile::TempDir;
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
-use crate::cli::remembered;
 use crate::store::data_dir::default_path;
 
 /// A place in which no system can create a directory.
@@ -30,7 +29,6 @@ impl DataLocation {
             Some(path) => DataDir::open(path),
             None => default_path(name).and_then(|path| DataDir::open(&path)),
         };
-        let opened = opened.inspect(|directory| remembered::forget_page(directory.path()));
         opened.map(DataLocation::Directory).map_err(|error| match error {
             DataError::Taken(path) => RunError::DataTaken(path),
             other => RunError::Data(other),
@@ -76,12 +74,4 @@ fn temporary_dir() -> Option<TempDir> {
         made.inspect_err(|error| log::warn!("no directory for uploads and visitors: {error}")).ok()?;
     private_file::repair(directory.path());
     Some(directory)
-}
-
-impl Drop for DataLocation {
-    fn drop(&mut self) {
-        if let Some(path) = self.path() {
-            remembered::forget_page(path);
-        }
-    }
 }

@@ -22,9 +22,12 @@ pub(crate) enum RunError {
          --data"
     )]
     DataTaken(PathBuf),
-    /// `decury` runs already, without the page that the user wants, or with a page at this address.
-    #[error("{0} is running already on this computer; {advice}", advice = advice(.1.as_deref()))]
-    Running(UserName, Option<String>),
+    /// `decury` runs already, and the options ask for more than a screen.
+    #[error(
+        "{0} is running already on this computer; use decury at a terminal, decury --web, decury send or decury tail, or \
+         end it with decury stop"
+    )]
+    Running(UserName),
     /// The data directory cannot be used.
     #[error(transparent)]
     Data(DataError),
@@ -64,12 +67,4 @@ pub(crate) enum RunError {
     /// A system call failed that usually succeeds.
     #[error("system error: {0}")]
     System(#[from] io::Error),
-}
-
-fn advice(page: Option<&str>) -> String {
-    match page {
-        Some(page) => format!("talk at {page}, or start another user with --name"),
-        None => "talk in its terminal. For the page or other options, quit there with !q and start again"
-            .to_owned(),
-    }
 }

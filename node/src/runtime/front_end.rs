@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::DirEntry;
 use std::io::{self, BufWriter, IsTerminal as _, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use decury::base::id::GroupName;
@@ -13,8 +13,9 @@ use decury_cli::typed_path;
 use jiff::tz::TimeZone;
 
 use super::local_time;
-use crate::cli::{NodeArgs, Ui};
-use crate::model::{Chat, Command, HistoryPart, HostName, Program, Restored};
+use crate::cli::{Background, NodeArgs, Ui};
+use crate::local::Surroundings;
+use crate::model::{AlertRules, Chat, Command, HistoryPart, HostName, Program, Restored, SessionEvent};
 use crate::status::{self, print_status};
 use crate::ui::json_mode::JsonMode;
 use crate::ui::line_mode::{LineMode, LineSettings};
@@ -24,8 +25,8 @@ use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::terminal::screen::{Caller, Screen, ScreenWriter};
 use crate::ui::terminal::terminal_modes::Terminal;
 use crate::ui::threads::{InputThread, OutputThread};
-use crate::ui::tui;
 use crate::ui::tui::threads::FullScreen;
+use crate::ui::{FrontEnd, tui};
 use crate::user_files::download_dir;
 
 /// Bytes of output to buffer before writing. The rest is written as soon as no more output is waiting.
@@ -59,6 +60,7 @@ pub(crate) enum TakenTerminal {
 pub(crate) struct Beginning<'a> {
     pub(crate) ui: Ui,
     pub(crate) trackers: Vec<HostName>,
+    pub(crate) alerts: AlertRules,
     pub(crate) data: Option<&'a Path>,
     pub(crate) restored: &'a Restored,
     /// Whether the node looks for peers.
@@ -74,6 +76,7 @@ pub(crate) fn choose(args: &NodeArgs) -> Ui {
     let (columns, rows) = tui::SIZE_MIN;
     let fits = |size: (u16, u16)| size.0 >= columns && size.1 >= rows;
     let why = match args.ui {
+        _ if args.background.is_some() => return Ui::Json,
         Ui::Auto if stays_in_background(args) => return Ui::Line,
         Ui::Auto if args.program == Program::Node || !terminal::can_draw() => return Ui::Line,
         Ui::Tui if !terminal::can_draw() => "a terminal that can move its cursor".to_owned(),
@@ -101,28 +104,64 @@ pub(crate) fn last_lines(Beginning { ui, restored, group, .. }: &Beginning<'_>) 
     is_needed.then(|| Command::History { chats: vec![chat], last: LAST_LINES, part: HistoryPart::Latest })
 }
 
+fn screen_settings(args: &NodeArgs, beginning: &Beginning<'_>) -> tui::Settings {
+    let colours = terminal::has_colours();
+    let lines = LineSettings {
+        program: args.program,
+        interactive: terminal::is_interactive(),
+        colours,
+        dims: colours && io::stderr().is_terminal(),
+        alerts: beginning.alerts.clone(),
+        trackers: beginning.trackers.clone(),
+        seeks_peers: beginning.seeks_peers,
+        time: local_time::shown,
+        clock: local_time::clock,
+    };
+    tui::Settings {
+        lines,
+        zone: TimeZone::system(),
+        directory: PathBuf::new(),
+        list,
+        downloads: download_dir,
+    }
+}
+
+/// Returns what the clients of the local socket begin with.
+pub(crate) fn surroundings(args: &NodeArgs, beginning: &Beginning<'_>) -> Surroundings {
+    let mut model = Model::restore(beginning.restored);
+    model.expect(None, beginning.group);
+    Surroundings {
+        model,
+        screen: screen_settings(args, beginning),
+        join_links: beginning.join_links.clone(),
+        opened: None,
+        recall: beginning.data.map(|data| data.join(RECALL)),
+        is_transient: args.background == Some(Background::Transient),
+        is_store_in_trouble: false,
+    }
+}
+
+/// The front end of a node in the background.
+struct Unseen;
+
+impl FrontEnd for Unseen {
+    fn show(&mut self, _: u64, _: &SessionEvent) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 pub(crate) fn start(
     driver: &Driver,
     args: &NodeArgs,
     beginning: &Beginning<'_>,
 ) -> io::Result<FrontEndHandles> {
-    let Beginning { ui, data, restored, seeks_peers, group, .. } = *beginning;
-    let (interactive, colours) = (terminal::is_interactive(), terminal::has_colours());
-    let dims = colours && io::stderr().is_terminal();
-    let settings = LineSettings {
-        program: args.program,
-        interactive,
-        colours,
-        dims,
-        alerts: args.notify,
-        trackers: beginning.trackers.clone(),
-        seeks_peers,
-        time: local_time::shown,
-        clock: local_time::clock,
-    };
+    let Beginning { ui, data, restored, group, .. } = *beginning;
+    let settings = screen_settings(args, beginning);
     if ui == Ui::Tui {
-        let settings =
-            tui::Settings { lines: settings, zone: TimeZone::system(), list, downloads: download_dir };
         let (file, typed) = typed_before(data);
         let open = group.or(restored.groups.last().map(|place| place.group));
         let mut app = tui::App::new(settings, open.map(Chat::Group), typed);
@@ -132,11 +171,13 @@ pub(crate) fn start(
         status::divert(move |line| notes.note(line));
         return Ok(FrontEndHandles { output, input, terminal: Some(TakenTerminal::Full(screen)) });
     }
+    let settings = settings.lines;
     if ui == Ui::Line && terminal::can_edit() && !stays_in_background(args) {
         return edited(driver, settings, beginning);
     }
     let messages = BufWriter::with_capacity(OUTPUT_BYTES, terminal::stdout()?);
     let output = match ui {
+        _ if args.background.is_some() => OutputThread::spawn(driver.waker(), Unseen),
         Ui::Json => OutputThread::spawn(driver.waker(), JsonMode::new(messages)),
         _ => OutputThread::spawn(
             driver.waker(),
@@ -152,8 +193,8 @@ fn typed_before(data: Option<&Path>) -> (LineHistory, Vec<String>) {
 }
 
 /// Returns the names in a folder as it was typed. Those of folders end with a `/`.
-fn list(folder: &str) -> Vec<String> {
-    let path = typed_path::read(if folder.is_empty() { "." } else { folder }).ok();
+fn list(directory: &Path, folder: &str) -> Vec<String> {
+    let path = typed_path::read_in(directory, if folder.is_empty() { "." } else { folder }).ok();
     let entries = path.and_then(|path| path.read_dir().ok()).into_iter().flatten().flatten().take(NAMES_MAX);
     let name = |entry: DirEntry| {
         Some(entry.file_name().into_string().ok()? + if entry.path().is_dir() { "/" } else { "" })

@@ -16,7 +16,10 @@ use super::error::RunError;
 use super::front_end::{self, TakenTerminal};
 use super::guest;
 use super::main_loop::{LINES_PER_TURN, MainLoop, User};
+use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use crate::cli::remembered::Remembered;
+use crate::local::{LocalServer, Wish};
 use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
 use crate::session::{Ending, Session};
 use crate::status::print_status;
@@ -28,6 +31,8 @@ use crate::web::{Connector, Pages};
 const CONTINUE_WITHIN: Duration = Duration::from_millis(2_000);
 /// Time for a tracker to appear after the end of the input, while lines wait for one.
 const WAIT_FOR_TRACKER: Duration = Duration::from_millis(1_000);
+/// Time for the first client of a node that was started for one.
+pub(super) const FIRST_CLIENT_WITHIN: Duration = Duration::from_secs(10);
 
 fn input_ended() -> String {
     "end of input (use --stay to keep running)".to_owned()
@@ -54,6 +59,13 @@ pub(super) struct Host {
     pub(super) taken_terminal: Option<TakenTerminal>,
     /// The pages in browsers.
     pub(super) pages: Pages,
+    /// The user's other processes.
+    pub(super) local: LocalServer,
+    /// Until when a node that was started for a client waits for it.
+    pub(super) awaits_client_until: Instant,
+    pub(super) notifier: Option<Notifier>,
+    /// The settings, and the directory that remembers them.
+    pub(super) settings: Option<(Remembered, PathBuf)>,
     /// The user, and the data directory.
     pub(super) recall: Option<(UserName, PathBuf)>,
     pub(super) own_tracker: OwnTracker,
@@ -84,7 +96,14 @@ impl User for Host {
         }
     }
 
+    fn local_server(&self) -> Option<&LocalServer> {
+        Some(&self.local)
+    }
+
     fn poll_timeout(&self, node: &mut MainLoop) -> Option<Wakeup> {
+        if self.local.has_lines() && node.session.wants_aside() {
+            node.driver.stay_awake();
+        }
         if node.session.wants_input()
             && (!self.first.is_empty() || self.input.as_ref().is_some_and(|input| !input.may_sleep()))
         {
@@ -92,7 +111,11 @@ impl User for Host {
         }
         let stuck_until = self.stuck_since.map(|since| since + CONTINUE_WITHIN);
         let waits_until = self.waiting_since.map(|since| since + WAIT_FOR_TRACKER);
-        Wakeup::earliest(node.next_of([stuck_until, waits_until]), self.streams.poll_timeout(&node.session))
+        let unneeded_at = self.local.is_unneeded().then_some(self.awaits_client_until);
+        Wakeup::earliest(
+            node.next_of([stuck_until, waits_until, unneeded_at]),
+            self.streams.poll_timeout(&node.session),
+        )
     }
 
     fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()> {
@@ -105,6 +128,7 @@ impl User for Host {
         node.session.set_own_tracker(self.own_tracker.address());
         let now = node.driver.now();
         self.take_input(node, now);
+        self.serve_clients(node, now);
         self.watch_reader(node, now);
         ControlFlow::Continue(())
     }
@@ -117,6 +141,7 @@ impl User for Host {
     fn transmit(&mut self, node: &mut MainLoop, now: Instant) {
         if node.session.is_over() {
             self.pages.close();
+            self.local.close();
         }
         node.network.transmit(now, &mut node.session);
         self.streams.transmit(&mut node.driver, &mut node.session);
@@ -139,7 +164,16 @@ impl User for Host {
 
     fn show(&mut self, node: &mut MainLoop, at: u64, mut event: SessionEvent) {
         self.note(node, &mut event);
-        let own = self.pages.show(at, event);
+        if let Some(notifier) = &mut self.notifier {
+            notifier.show(node.driver.now(), &event, &self.local.surroundings, &node.session);
+        }
+        // The page's server answers a request to itself, and needs the number of the line for that.
+        let own = match event {
+            SessionEvent::Door { .. } => {
+                self.pages.show(at, event).and_then(|event| self.local.show(at, event))
+            }
+            event => self.local.show(at, event).and_then(|event| self.pages.show(at, event)),
+        };
         self.output.show(at, own);
     }
 }
@@ -196,6 +230,36 @@ impl Host {
         node.driver.stay_awake();
     }
 
+    /// Takes what the clients of the local socket ask for.
+    fn serve_clients(&mut self, node: &mut MainLoop, now: Instant) {
+        let was_closed = self.local.is_closed();
+        while let Some(wish) = self.local.poll_wish() {
+            match wish {
+                Wish::Timeline(screen, request) => node.session.handle_request(now, screen, request),
+                Wish::Page(client) => {
+                    let url = self.pages.own_url().map_err(|error| format!("cannot serve the page: {error}"));
+                    self.local.show_page(client, url);
+                }
+                Wish::Stop => {
+                    self.why.get_or_insert("ended by decury stop".to_owned());
+                    self.local.close();
+                    self.quit(node, now);
+                }
+            }
+        }
+        for _ in 0..LINES_PER_TURN {
+            let has_room = node.session.wants_aside() && node.pass_tasks(now);
+            let Some(line) = has_room.then(|| self.local.take_line()).flatten() else { break };
+            node.session.submit_aside(now, line);
+        }
+        if self.local.is_unneeded() && now >= self.awaits_client_until {
+            self.local.close();
+        }
+        if self.local.is_closed() && !was_closed && !self.quit {
+            node.session.finish(now);
+        }
+    }
+
     /// Gives up a stalled reader of the output that holds up the last lines before the end.
     ///
     /// These lines are then processed, and the next start shows what the reader has missed.
@@ -225,6 +289,12 @@ impl Host {
                 let groups = node.session.endpoint().groups();
                 for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
                     self.pages.invite(guest::local_invitation(invitation, node.network.bound()));
+                }
+            }
+            SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => {
+                if let Some((settings, directory)) = &mut self.settings {
+                    settings.notify.set(*chat, *of);
+                    settings.save(directory);
                 }
             }
             SessionEvent::Amended { from, change: Change::Unsend, .. } => {

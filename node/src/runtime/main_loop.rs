@@ -9,6 +9,8 @@ use decury::machine::{Machine as _, Wakeup};
 
 use super::error::RunError;
 use super::network::MachineNetwork;
+use crate::local::LocalServer;
+use crate::model::line_number::LOCAL_CLIENTS;
 use crate::model::{Command, SessionEvent};
 use crate::session::Session;
 use crate::store::Store;
@@ -32,6 +34,10 @@ pub(super) trait User {
     fn pages(&self) -> Option<&Connector>;
 
     fn full_screen(&self) -> Option<&FullScreen> {
+        None
+    }
+
+    fn local_server(&self) -> Option<&LocalServer> {
         None
     }
 
@@ -130,7 +136,7 @@ impl MainLoop {
     }
 
     /// Returns the first of these deadlines that has not passed.
-    pub(super) fn next_of(&self, deadlines: [Option<Instant>; 2]) -> Option<Wakeup> {
+    pub(super) fn next_of<const N: usize>(&self, deadlines: [Option<Instant>; N]) -> Option<Wakeup> {
         let at = deadlines.into_iter().flatten().filter(|at| *at > self.driver.now()).min()?;
         Some(Wakeup { at, reason: "runtime: stop waiting for the output" })
     }
@@ -196,6 +202,10 @@ impl MainLoop {
                 && let Some(terminal) = user.full_screen()
             {
                 terminal.update(update);
+            } else if LOCAL_CLIENTS.contains(&screen)
+                && let Some(local) = user.local_server()
+            {
+                local.update(screen, update);
             } else if let Some(pages) = user.pages() {
                 pages.update(screen, update);
             }

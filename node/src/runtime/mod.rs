@@ -1,5 +1,6 @@
 //! The program around the session: sockets, signals, front end, and the main loop.
 
+mod client;
 mod config;
 mod data_location;
 mod error;
@@ -11,6 +12,7 @@ mod local_time;
 mod main_loop;
 mod network;
 mod new_device;
+mod notifier;
 mod own_tracker;
 pub mod program;
 mod start;

@@ -1,7 +1,7 @@
 //! The start of the programs `node` and `decury`: options, the user's name, and the choice of the task.
 
 use std::ffi::OsString;
-use std::io::{self, IsTerminal as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use decury::base::id::UserName;
@@ -10,7 +10,9 @@ use decury_cli::platform;
 use env_logger::Target;
 use log::LevelFilter;
 
-use crate::cli::{NodeArgs, NodeCommand, OwnName, ask_name, remembered};
+use super::client;
+use crate::backup::{self, BackupCommand};
+use crate::cli::{NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
 use crate::identity::{self, pass_phrase};
 use crate::model::Program;
 use crate::runtime;
@@ -48,11 +50,20 @@ pub fn main(program: Program) -> ExitCode {
             return done.map_or_else(|error| failed(&error.to_string(), 1), |()| ExitCode::SUCCESS);
         }
         Some(NodeCommand::Identity { command }) => Some(command),
-        None => None,
+        Some(NodeCommand::Backup(BackupCommand::Restore(restore))) => {
+            let given = args.name.as_ref().map(|name| name.login);
+            let done = backup::restore(&restore, given, args.data.as_deref(), &pass_phrase::ask);
+            let done = done.inspect(|&(name, _)| remembered::keep_name(&args, name)).map(|(_, words)| words);
+            return done.map_or_else(|error| failed(&error.to_string(), 1), report);
+        }
+        _ => None,
     };
+    if args.background.is_some() {
+        platform::leave_terminal();
+    }
     // Only with a data directory can `decury --web` find the page of a service.
     let is_page_found = program == Program::Decury && !args.data.as_deref().is_some_and(is_memory);
-    if is_page_found && platform::is_stderr_journal() {
+    if is_page_found && (platform::is_stderr_journal() || args.background.is_some()) {
         hide_secrets();
     }
     if let Some(code) = &args.device {
@@ -65,6 +76,11 @@ pub fn main(program: Program) -> ExitCode {
         args.name = Some(code.name.into());
     }
     args.name = name(&args);
+    if args.name.is_none()
+        && let Some(code) = client::run_without_user(&args)
+    {
+        return code;
+    }
     let Some(name) = args.name.as_ref().map(|name| name.login) else {
         let or = if program == Program::Decury { ", or start decury once in a terminal" } else { "" };
         return failed(&format!("no user name given; use --name USER{or}"), USAGE);
@@ -73,6 +89,13 @@ pub fn main(program: Program) -> ExitCode {
         print_status(&format!("{program}: {warning}"));
     }
     data_dir::repair(args.data.as_deref(), name);
+    if let Some(NodeCommand::Backup(BackupCommand::Backup(backup))) = &args.command {
+        let done = backup::write(backup, name, args.data.as_deref(), &pass_phrase::ask);
+        return done.map_or_else(|error| failed(&error.to_string(), 1), report);
+    }
+    if let Some(code) = client::run(&args, name) {
+        return code;
+    }
     let done = match &identity_task {
         None => runtime::run(args, name).map_err(|error| error.to_string()),
         Some(command) => {
@@ -83,8 +106,17 @@ pub fn main(program: Program) -> ExitCode {
     done.map_or_else(|error| failed(&error, 1), |()| ExitCode::SUCCESS)
 }
 
+fn report(words: String) -> ExitCode {
+    _ = writeln!(io::stdout(), "{words}");
+    ExitCode::SUCCESS
+}
+
 /// Returns the user's name: that of the options, the remembered one, or the answer to a question.
 fn name(args: &NodeArgs) -> Option<OwnName> {
+    let may_ask = matches!(
+        args.command,
+        None | Some(NodeCommand::Identity { .. } | NodeCommand::Task(TaskCommand::Start))
+    );
     let ask = || {
         let login = platform::login_name().filter(|_| args.program == Program::Decury);
         let proposal = login.and_then(|login| UserName::unmarked_from(&login).ok());
@@ -93,5 +125,5 @@ fn name(args: &NodeArgs) -> Option<OwnName> {
     args.name
         .clone()
         .or_else(|| remembered::name(args).map(OwnName::from))
-        .or_else(|| io::stdin().is_terminal().then(ask)?)
+        .or_else(|| (io::stdin().is_terminal() && may_ask).then(ask)?)
 }

@@ -1,7 +1,6 @@
 //! Opens everything that a node needs, in the order in which a failure costs least.
 
 use std::collections::VecDeque;
-use std::path::Path;
 use std::sync::Arc;
 
 use decury::base::id::UserName;
@@ -15,13 +14,15 @@ use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
-use super::host::Host;
+use super::host::{FIRST_CLIENT_WITHIN, Host};
 use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
+use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
 use super::{guest, new_device};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
+use crate::local::{LocalServer, Socket};
 use crate::model::{Command, Invitation, PeopleCommand, Program, Restored};
 use crate::session::Session;
 use crate::status::print_status;
@@ -32,11 +33,15 @@ use crate::web::{Certificate, Guest, Guests, PagePlace, Pages, delete_unused_upl
 /// Runs a node until it is asked to end or cannot continue.
 pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let data = match DataLocation::open(&args, name) {
-        Err(RunError::DataTaken(path)) if args.program == Program::Decury => {
-            return visit(&args, name, &path);
+        Err(RunError::DataTaken(_)) if args.program == Program::Decury => {
+            return Err(RunError::Running(name));
         }
         data => data?,
     };
+    let socket = data.path().map(Socket::open).transpose().unwrap_or_else(|error| {
+        print_status(&format!("other decury commands cannot reach this node: {error}"));
+        None
+    });
     if let Some(code) = args.device.take() {
         new_device::adopt(&mut args, &code, data.path())?;
     }
@@ -69,17 +74,34 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let ui = front_end::choose(args);
     let offer_groups = !anywhere && !config.lists_nearby && ui == Ui::Line && terminal::is_interactive();
     delete_unused_uploads(&data.uploads(), &restored.files);
-    let (pages, page) = serve_pages(args, network.bound().port(), &data, &restored, &mut settings, &driver)?;
+    let pages = serve_pages(args, network.bound().port(), &data, &restored, &mut settings, &driver)?;
     if let Some(directory) = remembering {
-        settings.save(args, directory, name, page.as_deref());
+        settings.save(directory);
+        if args.background.is_none() {
+            remembered::keep_name(args, name);
+        }
     }
     let join_links = &pages.join_links;
-    let beginning =
-        Beginning { ui, trackers, data: data.path(), restored: &restored, seeks_peers, group, join_links };
+    let mut alerts = settings.notify.clone();
+    if let Some(usual) = args.notify {
+        alerts.set(None, usual);
+    }
+    let beginning = Beginning {
+        ui,
+        trackers,
+        alerts,
+        data: data.path(),
+        restored: &restored,
+        seeks_peers,
+        group,
+        join_links,
+    };
     if let Some(command) = front_end::last_lines(&beginning) {
         first.push_front(command);
     }
     let FrontEndHandles { output, input, terminal } = front_end::start(&driver, args, &beginning)?;
+    let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
+    let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
     let files = UserFiles::start(driver.waker(), data.uploads())?;
     let mut session = Session::new(config, restored, driver.now());
     if args.program == Program::Decury {
@@ -104,6 +126,10 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         output,
         taken_terminal: terminal,
         pages,
+        local,
+        awaits_client_until: driver.now() + FIRST_CLIENT_WITHIN,
+        notifier: notifies.then(Notifier::start).transpose()?,
+        settings: remembering.map(|directory| (settings, directory.to_owned())),
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,
@@ -117,26 +143,12 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     host.run(MainLoop { driver, network, session, store, files })
 }
 
-/// Opens the page of the user's node that runs already, if that is all that the options ask for.
-fn visit(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), RunError> {
-    match remembered::page(directory) {
-        Some(url)
-            if args.web.is_some() && !args.web_renew && !args.stay && args.groups().next().is_none() =>
-        {
-            print_status(&format!("{name} is running already; open {url} in your browser"));
-            show(&url);
-            Ok(())
-        }
-        page => Err(RunError::Running(name, page)),
-    }
-}
-
 pub(super) fn show(url: &str) {
     // The user has the address too.
     _ = open_in_browser(url).inspect_err(|error| log::info!("cannot open the page: {error}"));
 }
 
-/// Starts to serve the page if the user or a visitor wants it. Prints and returns the address of the user's own.
+/// Starts to serve the page if the user or a visitor wants it. Prints the address of the user's own.
 fn serve_pages(
     args: &NodeArgs,
     udp_port: u16,
@@ -144,7 +156,7 @@ fn serve_pages(
     restored: &Restored,
     settings: &mut Remembered,
     driver: &Driver,
-) -> Result<(Pages, Option<String>), RunError> {
+) -> Result<Pages, RunError> {
     let (host, is_kept) = (args.clone(), data.path().is_some());
     let key = restored.user.key();
     let run = move |driver, connector, guest: Guest| {
@@ -157,7 +169,7 @@ fn serve_pages(
     let files = args.web_cert.as_ref().zip(args.web_key.as_ref());
     let certificate = files.map(|(chain, key)| Certificate::read(chain, key)).transpose()?;
     let (port, fresh) = (settings.web_port.unwrap_or(udp_port), random_bytes()?);
-    let secret = if args.web.is_some() { settings.web_secret(fresh) } else { fresh };
+    let secret = settings.web_secret(fresh);
     let place = PagePlace {
         addr: args.web,
         public: args.web_url.clone(),
@@ -174,7 +186,7 @@ fn serve_pages(
             Some(Ok(page)) if page.port != port => print_status(&moved(port)),
             Some(Ok(_)) | None => {}
         }
-        return Ok((pages, None));
+        return Ok(pages);
     };
     let page = pages.serve().map_err(|error| RunError::Web(addr, error))?;
     if settings.web_port.replace(page.port).is_some() && addr.port() == 0 && page.port != port {
@@ -184,7 +196,7 @@ fn serve_pages(
     if args.program == Program::Decury && !args.stay {
         show(&page.url);
     }
-    Ok((pages, Some(page.url)))
+    Ok(pages)
 }
 
 fn moved(port: u16) -> String {

@@ -8,6 +8,9 @@ use decury_cli::data_dir::DataError;
 use decury_cli::platform::files::{ordinary_name, state_dir};
 use decury_cli::private_file;
 
+/// The file with what `decury` remembers of its options.
+pub(crate) const SETTINGS: &str = "settings.json";
+
 /// Returns a user's default data directory, below the XDG state directory.
 pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
     Ok(find(&state_dir()?.join("decury"), &directory_name(name)))

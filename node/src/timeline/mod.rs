@@ -148,6 +148,13 @@ impl Timeline {
         self.reported.groups.get(&group).map_or(&[], |group| &group.absent)
     }
 
+    /// Whether the user sees the end of a conversation on some screen.
+    pub(crate) fn is_watched(&self, chat: Chat) -> bool {
+        self.screens
+            .values()
+            .any(|screen| screen.is_watching && screen.position.is_some_and(|it| it.chat == chat))
+    }
+
     /// Returns a message that the user has read.
     pub(crate) fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
         let mut watching = self.screens.values().filter(|screen| screen.is_watching && screen.wants_update);

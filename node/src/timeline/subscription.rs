@@ -8,7 +8,7 @@ use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
 use crate::model::rows::Position;
 
-/// The number of a screen: 0 for the terminal, or that of a page.
+/// The number of a screen: 0 for the terminal, or that of a page or a local client.
 pub type ScreenId = u64;
 
 /// A request of a screen. The first one subscribes it.

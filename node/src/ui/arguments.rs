@@ -222,10 +222,17 @@ impl<'a> Arguments<'a> {
         Err(self.wrong(&format!("invalid address {}: {why}", shortened(word))))
     }
 
-    /// Parses which messages the bell rings for.
-    pub(super) fn alerts(&mut self) -> Result<Alerts, CommandError> {
+    /// Parses which messages the bell rings for, and perhaps a conversation before or after that.
+    pub(super) fn notify(&mut self) -> Result<Command, CommandError> {
+        let begins_with_chat =
+            bare(self.peek()).parse::<Alerts>().is_err() && self.rest.split_whitespace().count() > 1;
+        let mut chat = if begins_with_chat { self.switch()?.destination() } else { None };
         let word = bare(self.word().unwrap_or_default());
-        word.parse().map_err(|bad: BadAlerts| self.wrong(&bad.to_string()))
+        let of = word.parse().map_err(|bad: BadAlerts| self.wrong(&bad.to_string()))?;
+        if chat.is_none() && !self.peek().is_empty() {
+            chat = self.switch()?.destination();
+        }
+        Ok(Command::Notify { of, chat })
     }
 
     /// Parses the word `on` or `off`.

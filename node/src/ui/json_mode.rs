@@ -31,6 +31,15 @@ impl<W: Write> JsonMode<W> {
         JsonMode(out)
     }
 
+    /// Shows a message as `decury tail` does: with the fields that it has in `history`, and its conversation.
+    pub fn show_stored(&mut self, chat: Chat, message: &HistoryEntry) -> io::Result<()> {
+        Object::line(&mut self.0, |object| {
+            object.field("event", if chat.group().is_some() { "message" } else { "private" });
+            object.optional("group", group_of(chat)).optional("with", user_of(chat));
+            past(object, message);
+        })
+    }
+
     /// Shows an event. The sentence of a notice has these names.
     pub fn show_named(&mut self, at: u64, event: &SessionEvent, names: &Names) -> io::Result<()> {
         Object::line(&mut self.0, |object| {

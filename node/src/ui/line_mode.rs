@@ -177,7 +177,7 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
             _ => {}
         }
         let Some(message) = message else { return Ok(()) };
-        let LineSettings { interactive, alerts, .. } = self.lines.settings;
+        let LineSettings { interactive, ref alerts, .. } = self.lines.settings;
         let bell =
             if interactive && rings(alerts, &self.model.read(Model::reader), event) { "\x07" } else { "" };
         writeln!(self.messages, "{message}{bell}")

@@ -12,7 +12,7 @@ use super::model::Model;
 use super::nearby_lines::NearbyLines;
 use super::sleep_summary::AbsenceSummary;
 use super::{colour, figures, qr_code};
-use crate::model::{Alerts, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
+use crate::model::{AlertRules, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
 use crate::timeline::lines;
 
 /// The settings of a front end for people.
@@ -26,7 +26,7 @@ pub struct LineSettings {
     /// Whether messages may have colours.
     pub colours: bool,
     /// The messages for which the bell rings, if a user types at a terminal.
-    pub alerts: Alerts,
+    pub alerts: AlertRules,
     /// Whether to dim lines about members that come and go, so that messages stand out.
     pub dims: bool,
     /// The configured trackers, to name them when none responds. Without trackers, peers find each other.
@@ -81,8 +81,8 @@ impl StatusLines {
         if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
             return (None, None);
         }
-        if let SessionEvent::Notice { notice: Notice::Alerts { of }, .. } = event {
-            self.settings.alerts = *of;
+        if let SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } = event {
+            self.settings.alerts.set(*chat, *of);
         }
         let is_awake = matches!(
             event,

@@ -3,6 +3,7 @@
 //! If the queue of events is full, the session does not wait: its pages are disconnected, connect again, and read the
 //! history.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -32,6 +33,8 @@ pub(super) enum News {
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
     Invitation(Box<Invitation>),
+    /// The host wants a page at this address from now on.
+    OwnPage(IpAddr),
     /// The host leaves its groups, because the program ends.
     Closing,
 }

@@ -10,7 +10,7 @@ use decury_tracker::tcp::Streams;
 #[derive(Debug)]
 pub(super) struct Listener {
     /// The address that the user has asked for.
-    asked: Option<IpAddr>,
+    pub(super) asked: Option<IpAddr>,
     /// Whether a proxy brings the network to that address.
     is_proxied: bool,
     /// The address at which the server listens, or has listened last.

@@ -35,7 +35,7 @@ mod visitor_rules;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::thread::JoinHandle;
 
@@ -72,6 +72,8 @@ pub(crate) struct Pages {
     /// What the thread will begin with, until it runs.
     dormant: Option<(Box<Snapshot>, Guests)>,
     running: Option<(Connector, JoinHandle<()>)>,
+    /// The port at which the thread listens.
+    port: u16,
     is_closing: bool,
     /// The groups whose links for visitors a former run has left working.
     pub(crate) join_links: BTreeSet<GroupName>,
@@ -108,7 +110,7 @@ impl Pages {
     pub(crate) fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
         let join_links = guests.register().doors().collect();
         let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
-        Pages { place, waker, dormant, running: None, is_closing: false, join_links }
+        Pages { place, waker, dormant, running: None, port: 0, is_closing: false, join_links }
     }
 
     /// Whether a former run has left a way in for browsers in the network.
@@ -159,7 +161,21 @@ impl Pages {
         };
         let thread = std::thread::Builder::new().name("web".to_owned()).spawn(move || thread.run())?;
         self.running = Some((connector, thread));
+        self.port = bound.port();
         Ok(own)
+    }
+
+    /// Returns the address of the user's own page. If there is none, this computer gets one.
+    pub(crate) fn own_url(&mut self) -> io::Result<String> {
+        let is_new = self.place.addr.is_none();
+        let ip = self.place.addr.get_or_insert((Ipv4Addr::LOCALHOST, 0).into()).ip();
+        match self.connector() {
+            Some(connector) if is_new => connector.tell(News::OwnPage(ip)),
+            Some(_) => {}
+            None => _ = self.serve()?,
+        }
+        let PagePlace { public, secret, certificate, .. } = &self.place;
+        Ok(Access::new((ip, self.port).into(), public.clone(), secret, certificate.is_some()).url())
     }
 
     /// Returns the queues to the thread, once it runs.
@@ -204,7 +220,7 @@ impl Pages {
                 if let Some((snapshot, _)) =
                     self.dormant.as_mut().filter(|_| !matches!(event, SessionEvent::Message { .. }))
                 {
-                    snapshot.apply(at, &event, routing::is_answer(&event));
+                    snapshot.apply(at, &event, event.is_answer());
                 }
                 Some(event)
             }

@@ -4,13 +4,11 @@
 //! answer goes only to the front end that asked. A change, such as a new group, goes to all of them, and only the one
 //! that caused it sees the number of its line.
 
-use crate::model::{Notice, SessionEvent};
-
-/// The bits of a number that count a page's lines. Those above name the page; 0 is the node's own front end.
-const LINE_BITS: u32 = 40;
+use crate::model::SessionEvent;
+use crate::model::line_number::{LineNumber, PAGES};
 
 /// The highest number of a page. Numbers then start again.
-pub(super) const LAST_PAGE: u64 = (u64::MAX >> LINE_BITS) - 1;
+pub(super) const LAST_PAGE: u64 = *PAGES.end();
 /// The number of a line that the server itself gives a session. No front end gets its errors.
 pub(super) const OWN_LINE: u64 = u64::MAX;
 
@@ -41,18 +39,18 @@ pub(super) struct PageEvent {
 impl PageLine {
     /// Returns the number that stands for this line inside the node.
     pub(super) fn number(self) -> u64 {
-        self.page << LINE_BITS | self.line
+        LineNumber { front_end: self.page, line: self.line }.join()
     }
 
     fn from_number(number: u64) -> Option<PageLine> {
-        let (page, line) = (number >> LINE_BITS, number & ((1 << LINE_BITS) - 1));
+        let LineNumber { front_end: page, line } = LineNumber::split(number);
         (page > 0).then_some(PageLine { page, line })
     }
 }
 
 /// Splits an event into what the node's own front end gets, and what pages get.
 pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, Option<PageEvent>) {
-    let is_answer = is_answer(&event);
+    let is_answer = event.is_answer();
     let number = event.re_mut().and_then(Option::take);
     let (answers, is_typed) = (number.and_then(PageLine::from_number), number.is_some());
     if is_answer && answers.is_some() {
@@ -65,29 +63,4 @@ pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, 
         *re = number;
     }
     (Some(event), for_pages)
-}
-
-/// Whether an event concerns only the front end that asked for it.
-pub(super) fn is_answer(event: &SessionEvent) -> bool {
-    match event {
-        // Pages have no current group: each of their lines names its group.
-        SessionEvent::Current { .. }
-        | SessionEvent::Talking { .. }
-        | SessionEvent::Entrance { .. }
-        | SessionEvent::Files { .. }
-        | SessionEvent::Groups { .. }
-        | SessionEvent::Users { .. }
-        | SessionEvent::Members { .. }
-        | SessionEvent::Held { .. }
-        | SessionEvent::Info { .. }
-        | SessionEvent::Invite { .. }
-        | SessionEvent::History { .. }
-        | SessionEvent::Found { .. }
-        | SessionEvent::Figures { .. }
-        | SessionEvent::Help { .. } => true,
-        SessionEvent::Error { re, id, .. } => re.is_some() && id.is_none(),
-        SessionEvent::Notice { notice: Notice::People(_), .. } => false,
-        SessionEvent::Faults { re, .. } | SessionEvent::Notice { re, .. } => re.is_some(),
-        _ => false,
-    }
 }

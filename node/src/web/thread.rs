@@ -159,6 +159,7 @@ impl PageThread {
                 News::Update(screen, update) => self.server.inner.handle_update(seat, screen, &update),
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(invitation) => self.guests.invite(*invitation),
+                News::OwnPage(ip) => self.serve_own_page(ip),
                 News::Closing => self.guests.close(),
             }
         }
@@ -182,6 +183,14 @@ impl PageThread {
         if is_unreachable {
             self.server.inner.notify(None, PeopleNotice::PageAddress(None));
         }
+    }
+
+    fn serve_own_page(&mut self, ip: IpAddr) {
+        self.listener.asked = Some(ip);
+        if let Err(error) = self.listener.set_open(&mut self.streams, self.guests.register().is_open()) {
+            log::error!("cannot serve the page: {error}");
+        }
+        self.server.inner.access.rebind(self.listener.bound);
     }
 
     fn follow_certificate(&mut self) {

@@ -108,6 +108,11 @@ pub(super) fn identity_file(bytes: &[u8]) {
     text::<IdentityFile>(bytes);
 }
 
+/// Reads a backup: sealed, packed, and unpacked.
+pub(super) fn backup(bytes: &[u8]) {
+    decury_node::backup::check(bytes);
+}
+
 /// Decodes the texts in a node's store, and those of messages.
 pub(super) fn stored_text(bytes: &[u8]) {
     text::<UserName>(bytes);

@@ -16,13 +16,14 @@ use std::str::FromStr;
 pub type FuzzTarget = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. `fuzz/` has a program and a corpus for each.
-pub const TARGETS: [FuzzTarget; 18] = [
+pub const TARGETS: [FuzzTarget; 19] = [
     ("frames", decoders::frames),
     ("announcement", decoders::announcement),
     ("tracker_messages", decoders::tracker_messages),
     ("tracker_stream", decoders::tracker_stream),
     ("letter", decoders::letter),
     ("invitation", decoders::invitation),
+    ("backup", decoders::backup),
     ("identity_file", decoders::identity_file),
     ("stored_text", decoders::stored_text),
     ("typed_lines", decoders::typed_lines),

@@ -19,7 +19,7 @@ pub(crate) const SUSPECT_AFTER: &str = "4s";
 pub(crate) struct TestWorld {
     directory: PathBuf,
     /// Where its nodes listen. They look for former peers at ports that another test's nodes may have by then.
-    bind: String,
+    pub(crate) bind: String,
     records: RefCell<Vec<Arc<OutputRecord>>>,
 }
 

@@ -8,6 +8,8 @@ mod tmux;
 
 mod accounts;
 mod age;
+mod background;
+mod backup;
 mod closed_tracker;
 mod crash;
 mod demo;

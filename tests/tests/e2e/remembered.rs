@@ -60,6 +60,10 @@ fn name_tracker_and_page_are_remembered_and_options_win() {
     assert_eq!(ready["tracker"], Value::Null);
     assert_eq!(once(&world, &["--name", "bob"]).0["user"], "bob");
     assert_eq!(once(&world, &[]).0["user"], "bob");
+    let mut script = start(&world, &["--name", "cronbot"]);
+    script.close_input();
+    assert_eq!(script.ended().code, Some(0));
+    assert_eq!(once(&world, &[]).0["user"], "bob");
 }
 
 #[test]
@@ -90,7 +94,7 @@ fn a_second_start_opens_the_page_of_the_first_or_names_it() {
     let third = start(&world, &[]).ended();
     let [line] = &third.said.errors[..] else { panic!("{:?}", third.said.errors) };
     assert!(
-        third.code == Some(1) && line.contains("ann is running already") && line.contains(&url),
+        third.code == Some(1) && line.contains("ann is running already") && line.contains("decury --web"),
         "{line}"
     );
     let join = first.types("!j camp");

@@ -34,7 +34,7 @@ const LAYERS: [Layers; 3] = [
     },
     Layers {
         krate: "node",
-        rows: &[&["model"], &["timeline"], &["session", "store", "ui"], &["web"]],
+        rows: &[&["model"], &["timeline"], &["session", "store", "ui"], &["web", "local"]],
         complete: false,
     },
     Layers {
@@ -84,10 +84,10 @@ fn forbidden(file: &SourceFile) -> Vec<String> {
             Some(rule) => *rule,
             None => return vec![format!("{}: `{folder}` has no rule; add it to SESSION", file.path)],
         },
-        ["web", ..] => ("web", &[]),
+        [own @ ("web" | "local"), ..] => (own, &[]),
         _ => return Vec::new(),
     };
-    if own != "web" {
+    if parts[0] == "session" {
         // A path of `super`s can end at the session too.
         let relative = imports(&code.replace("crate::", ""), depth(path) - 1).into_iter();
         used.extend(relative.map(|(line, target)| (line, word(&target).to_owned())));

@@ -189,7 +189,8 @@ impl Notice {
                 "json mode and the page now show the progress of messages".to_owned()
             }
             Notice::Progress { is_on: false } => "the progress of messages is no longer shown".to_owned(),
-            Notice::Alerts { of } => of.to_string(),
+            Notice::Alerts { of, chat: None } => of.to_string(),
+            Notice::Alerts { of, chat: Some(chat) } => format!("for {}, {of}", String::from(*chat)),
             Notice::Away { slept } => format!("you were away for {}", in_words(*slept)),
             Notice::Settled => "up to date again after being away".to_owned(),
         }

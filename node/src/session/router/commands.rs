@@ -101,7 +101,7 @@ impl Session {
                 Some(id) => self.progress.emit_info(core, &self.keeper, now, (re, id), self.groups.joined()),
                 None => core.error(re, ErrorCode::BadCommand, groups::unknown(core, message)),
             },
-            Command::Notify { of } => core.notice(re, Notice::Alerts { of }),
+            Command::Notify { of, chat } => core.notice(re, Notice::Alerts { of, chat }),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),

@@ -29,6 +29,11 @@ impl Session {
         self.core.timeline.poll_update()
     }
 
+    /// Whether the user sees the end of a conversation on some screen.
+    pub fn is_watched(&self, chat: Chat) -> bool {
+        self.core.timeline.is_watched(chat)
+    }
+
     /// Makes the event of each reply wait until the store has found the message that it answers.
     pub fn resolve_quotes(&mut self) {
         self.core.resolve_quotes();

@@ -407,7 +407,12 @@ fn other_spellings_mean_the_same() {
         assert!(!matches!(parsed(usual), Command::Refuse { .. } | Command::RefuseJoin { .. }), "{usual}");
         assert_eq!(parsed(line), parsed(usual), "{line}");
     }
-    assert_eq!(parsed("!notify ALL"), Command::Notify { of: Alerts::All });
+    assert_eq!(parsed("!notify ALL"), Command::Notify { of: Alerts::All, chat: None });
+    for (line, chat) in
+        [("!notify off camp", "#camp"), ("!notify #camp off", "#camp"), ("!notify @bob off", "@bob")]
+    {
+        assert_eq!(parsed(line), Command::Notify { of: Alerts::Off, chat: chat.to_owned().try_into().ok() });
+    }
 }
 
 #[test]

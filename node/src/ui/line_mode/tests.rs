@@ -52,7 +52,7 @@ fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (Str
         interactive,
         colours,
         dims: colours,
-        alerts: Alerts::Mentions,
+        alerts: Default::default(),
         trackers,
         seeks_peers: false,
         time,
@@ -110,7 +110,7 @@ fn lines_about_members_that_come_and_go_are_dimmed() {
 
 #[test]
 fn the_bell_rings_for_messages_to_the_user() {
-    let of = |of| SessionEvent::Notice { re: None, notice: Notice::Alerts { of } };
+    let of = |of| SessionEvent::Notice { re: None, notice: Notice::Alerts { of, chat: None } };
     let to_ann = message("bob", "Ann?");
     let events = [ready(None), to_ann.clone(), message("bob", "hi"), message("ann", "ann")];
     assert_eq!(shown(true, &events).0, "10:54 #lobby bob: Ann?\x07\n10:54 #lobby bob: hi\n");

@@ -254,7 +254,7 @@ impl App {
         }
     }
 
-    fn submit(&mut self, command: Command) {
+    pub(super) fn submit(&mut self, command: Command) {
         let opened = command.destination();
         let written =
             if let Command::Private { to, .. } = command { Some(Chat::User(to)) } else { self.state.open };

@@ -23,6 +23,13 @@ use super::picture::Picture;
 /// How long the end waits for a terminal that takes no output.
 const END_WITHIN: Duration = Duration::from_millis(500);
 
+pub(super) const BELL: &[u8] = b"\x07";
+
+/// Returns the sequence that asks a terminal to put a text on the clipboard. That also works over SSH.
+pub(super) fn copy_request(text: &str) -> String {
+    format!("\x1b]52;c;{}\x07", data_encoding::BASE64.encode(text.as_bytes()))
+}
+
 /// Returns the terminal's columns and rows, or the usual ones if it does not know them.
 pub(crate) fn size() -> (u16, u16) {
     let size = ratatui::crossterm::terminal::size().ok();
@@ -59,7 +66,7 @@ impl Display {
     }
 
     /// Sets the terminal up, also after a shell has changed it.
-    pub(super) fn enter(&self) -> io::Result<()> {
+    pub(crate) fn enter(&self) -> io::Result<()> {
         let Some(mut shown) = self.lock() else { return Ok(()) };
         shown.picture = None;
         disable_raw_mode().and_then(|()| enable_raw_mode())?;
@@ -71,7 +78,7 @@ impl Display {
     }
 
     /// Restores the terminal until [`Display::enter`].
-    pub(super) fn leave(&self) {
+    pub(crate) fn leave(&self) {
         self.lock().iter_mut().for_each(|shown| shown.restore());
     }
 
@@ -110,14 +117,8 @@ impl Display {
         self.lock().iter_mut().for_each(|shown| shown.picture = None);
     }
 
-    pub(super) fn ring(&self) -> io::Result<()> {
-        self.lock().map_or(Ok(()), |mut shown| shown.write(b"\x07"))
-    }
-
-    /// Asks the terminal to put a text on the clipboard. That also works over SSH.
-    pub(super) fn copy(&self, text: &str) -> io::Result<()> {
-        let sequence = format!("\x1b]52;c;{}\x07", data_encoding::BASE64.encode(text.as_bytes()));
-        self.lock().map_or(Ok(()), |mut shown| shown.write(sequence.as_bytes()))
+    pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<()> {
+        self.lock().map_or(Ok(()), |mut shown| shown.write(bytes))
     }
 
     fn lock(&self) -> Option<MutexGuard<'_, Shown>> {

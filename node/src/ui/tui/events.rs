@@ -19,7 +19,7 @@ impl App {
         if let Some(summary) = summary {
             self.note(summary);
         }
-        if rings(self.words.settings.alerts, &self.state.model.reader(), event)
+        if rings(&self.words.settings.alerts, &self.state.model.reader(), event)
             && !self.outputs.contains(&Output::Bell)
         {
             self.outputs.push_back(Output::Bell);

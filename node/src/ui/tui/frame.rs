@@ -127,7 +127,7 @@ impl App {
                     if rule.width > SIZE_MIN.0 { "Ctrl-K switch" } else { "Ctrl-K chats" },
                     Some(Action::Switcher),
                 ),
-                ("Ctrl-Q quit", Some(Action::Quit)),
+                (if self.is_attached { "Ctrl-Q close" } else { "Ctrl-Q quit" }, Some(Action::Quit)),
                 ("F3 menu", Some(Action::Menu)),
                 ("F2 order", Some(Action::Order)),
                 ("Ctrl-F search", Some(Action::Search)),

@@ -9,6 +9,7 @@ use super::viewport::id_of;
 use super::{App, Output};
 use crate::model::rows::Key;
 use crate::model::sanitise;
+use crate::timeline::Conversation;
 use crate::ui::complete::{Completion, complete, complete_path};
 
 const CTRL: Modifiers = Modifiers::CONTROL;
@@ -73,6 +74,7 @@ impl App {
             (Function(2), _) => self.act(Action::Order),
             (Function(3), _) | (Char('o'), CTRL) => self.act(Action::Menu),
             (Function(4), _) => self.act(Action::Notices),
+            (Function(5), _) | (Char('a'), ALT) => self.open_unread(),
             // In the middle of a text, these two have the meanings of readline.
             (Char('k'), CTRL) if self.draft.is_at_end() => self.act(Action::Switcher),
             (Char('f'), CTRL) if self.draft.is_at_end() => self.act(Action::Search),
@@ -187,8 +189,8 @@ impl App {
 
     fn complete(&mut self) {
         let typed = self.draft.before_cursor();
-        let completion =
-            complete_path(typed, self.list).unwrap_or_else(|| complete(typed, &self.state.model));
+        let completion = complete_path(typed, |folder| (self.list)(&self.directory, folder))
+            .unwrap_or_else(|| complete(typed, &self.state.model));
         self.flash = None;
         match completion {
             Completion::Nothing => {}
@@ -243,6 +245,19 @@ impl App {
             Some(id) => self.choose(id),
             None if by > 0 && viewport.has_end() => self.state.viewport.follow(),
             None => {}
+        }
+    }
+
+    /// Opens the next conversation with unread messages. Those that concern the user come first.
+    fn open_unread(&mut self) {
+        let open = self.state.open;
+        let unread =
+            self.state.scene.conversations.iter().filter(|it| it.unread.count > 0 && Some(it.chat) != open);
+        let rank =
+            |it: &&Conversation| (it.unread.mentions == 0 && it.chat.group().is_some(), Some(it.chat) < open);
+        match unread.min_by_key(rank) {
+            Some(next) => self.act(Action::Open(next.chat)),
+            None => self.say("no other conversation has unread messages"),
         }
     }
 

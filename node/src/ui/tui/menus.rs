@@ -17,6 +17,7 @@ const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
 pub(super) const KEYS: &str = "\
 Enter        send; Alt-Enter or Ctrl-J begins a new line
 Ctrl-K       another conversation; Alt-↑ and Alt-↓ go through them
+F5, Alt-A    the next conversation with unread messages
 Tab          complete; in an empty line, choose a message with ↑ ↓,
              then Enter: reply, react, edit, copy, get its file
 PgUp, PgDn   scroll; Esc goes back to the end

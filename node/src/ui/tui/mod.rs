@@ -4,9 +4,10 @@
 //! picture come out. `state` holds the scene, and `viewport` the user's place in it. `events` shows answers and news, `keys`
 //! reads the input, and `actions` carries out what the user chooses. `frame`, `log`, `notices`, `order` and `overlay` draw.
 //! `keyboard` and `picture` translate from and to a terminal's bytes, [`display`] owns the real terminal, and `threads`
-//! joins them.
+//! joins them. `attached` does that for the terminal of another process.
 
 mod actions;
+pub(crate) mod attached;
 pub mod display;
 mod draft;
 mod events;
@@ -27,7 +28,7 @@ mod wrap;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
@@ -53,12 +54,14 @@ pub(crate) const SIZE_MIN: (u16, u16) = (40, 10);
 const RECEIVERS_MAX: usize = 2_000;
 
 /// What the screen needs from its surroundings.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) lines: LineSettings,
     pub(crate) zone: TimeZone,
-    /// Returns the names in a folder, for completion.
-    pub(crate) list: fn(&str) -> Vec<String>,
+    /// The working directory of the user's terminal.
+    pub(crate) directory: PathBuf,
+    /// Returns the names in a folder, as seen from that directory, for completion.
+    pub(crate) list: fn(&Path, &str) -> Vec<String>,
     /// Returns the folder for fetched files.
     pub(crate) downloads: fn() -> io::Result<PathBuf>,
 }
@@ -113,12 +116,15 @@ pub(crate) struct App {
     flash: Option<Flash>,
     /// Where the last picture has what.
     areas: Areas,
-    list: fn(&str) -> Vec<String>,
+    directory: PathBuf,
+    list: fn(&Path, &str) -> Vec<String>,
     downloads: fn() -> io::Result<PathBuf>,
     has_colours: bool,
     has_focus: bool,
     shows_order: bool,
     is_quitting: bool,
+    /// Whether the node runs on after this screen.
+    is_attached: bool,
     /// Lines that must outlast the screen.
     last_words: Vec<String>,
 }
@@ -126,7 +132,7 @@ pub(crate) struct App {
 impl App {
     /// Creates the screen of a node that begins in `open`. `typed` has the lines of former runs.
     pub(crate) fn new(settings: Settings, open: Option<Chat>, typed: Vec<String>) -> App {
-        let Settings { lines, zone, list, downloads } = settings;
+        let Settings { lines, zone, directory, list, downloads } = settings;
         App {
             state: State {
                 scene: Scene::default(),
@@ -152,11 +158,13 @@ impl App {
             overlay: None,
             flash: None,
             areas: Areas::default(),
+            directory,
             list,
             downloads,
             has_focus: true,
             shows_order: false,
             is_quitting: false,
+            is_attached: false,
             last_words: Vec::new(),
         }
     }

@@ -23,14 +23,14 @@ use crate::ui::terminal::line_history::LineHistory;
 use crate::ui::threads::{InputThread, OutputThread, Requests};
 
 /// The least time between two pictures for events.
-const FRAME: Duration = Duration::from_millis(33);
-const TICK: Duration = Duration::from_secs(1);
+pub(crate) const FRAME: Duration = Duration::from_millis(33);
+pub(crate) const TICK: Duration = Duration::from_secs(1);
 /// How long a signal to stop may take to arrive. Without a shell that could continue the process, it never does.
-const STOPS_WITHIN: Duration = Duration::from_millis(500);
+pub(crate) const STOPS_WITHIN: Duration = Duration::from_millis(500);
 /// The number of keys that are read ahead.
 const KEYS_MAX: usize = 4_096;
 /// The bytes of one read from the terminal, and the number of reads that wait to be decoded.
-const READ_BYTES: usize = 16 * 1024;
+pub(crate) const READ_BYTES: usize = 16 * 1024;
 const READS_MAX: usize = 256;
 
 /// The running screen.
@@ -108,7 +108,7 @@ impl FullScreen {
     }
 }
 
-fn unix_micros() -> u64 {
+pub(crate) fn unix_micros() -> u64 {
     jiff::Timestamp::now().as_microsecond().try_into().unwrap_or(0)
 }
 
@@ -230,8 +230,8 @@ impl Painter {
                     waker.wake();
                 }
                 Output::Typed(line) => self.typed.add(&line),
-                Output::Bell => display.ring()?,
-                Output::Copy(text) => display.copy(&text)?,
+                Output::Bell => display.write(display::BELL)?,
+                Output::Copy(text) => display.write(display::copy_request(&text).as_bytes())?,
                 Output::Redraw => display.forget(),
                 Output::Interrupt => signals::interrupt(),
                 Output::Suspend => {

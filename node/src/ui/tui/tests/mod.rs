@@ -14,7 +14,7 @@ use termina::event::{Event, KeyCode, KeyEvent, Modifiers};
 use super::*;
 use crate::model::journal_record::{FoundMessage, HistoryEntry};
 use crate::model::rows::{self, Key, Unread};
-use crate::model::{Alerts, Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
+use crate::model::{Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
 use crate::timeline::{
     Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
 };
@@ -86,7 +86,7 @@ impl Stage {
             program: Program::Decury,
             interactive: true,
             colours: true,
-            alerts: Alerts::Mentions,
+            alerts: Default::default(),
             dims: true,
             trackers: Vec::new(),
             seeks_peers: true,
@@ -96,7 +96,8 @@ impl Stage {
         let settings = Settings {
             lines,
             zone: TimeZone::UTC,
-            list: |_| vec!["map.pdf".to_owned()],
+            directory: PathBuf::new(),
+            list: |_, _| vec!["map.pdf".to_owned()],
             downloads: || Ok("Downloads".into()),
         };
         let people = PEOPLE.map(|name| Person {

@@ -1,0 +1,131 @@
+//! The content of a backup: a tar archive in gzip. Its first entry names the format and the user, and the others are files of
+//! the data directory.
+
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read, Write};
+use std::path::{Component, Path};
+
+use decury::base::id::UserName;
+use decury_cli::private_file;
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use tar::{Archive, Builder, Header};
+
+use super::{BackupError, snapshot};
+use crate::store::STORE_FILE;
+use crate::store::data_dir::SETTINGS;
+use crate::web::UPLOADS;
+
+/// The first entry. It has the user's name.
+const LABEL: &str = "decury-backup-1";
+const LABEL_MAX: u64 = 256;
+const LOG: &str = "node.db-wal";
+
+/// Whether an entry of a data directory is the user's data. The file cache is not, and `--data` may have foreign files.
+fn is_part(name: &str) -> bool {
+    [STORE_FILE, LOG, SETTINGS, UPLOADS, "visitors", "input-history"].contains(&name)
+        || name.strip_prefix("identity-").is_some_and(|key| key.bytes().all(|byte| byte.is_ascii_hexdigit()))
+}
+
+/// Lists the user's data in a directory, with the store last.
+pub(super) fn profile(directory: &Path) -> io::Result<Vec<OsString>> {
+    let mut names = names(directory)?;
+    names.retain(|name| name.to_str().is_some_and(is_part));
+    names.sort_by_key(|name| name == STORE_FILE);
+    Ok(names)
+}
+
+fn names(directory: &Path) -> io::Result<Vec<OsString>> {
+    fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name())).collect()
+}
+
+/// Writes a user's data to `out`, which goes to the file `shown`.
+pub(super) fn pack<W: Write>(
+    directory: &Path,
+    user: UserName,
+    out: W,
+    shown: &Path,
+) -> Result<W, BackupError> {
+    let unwritable = |error| BackupError::Write(shown.to_owned(), error);
+    let mut archive = Builder::new(GzEncoder::new(out, Compression::fast()));
+    let label = user.as_str().as_bytes();
+    archive.append_data(&mut header(label.len() as u64), LABEL, label).map_err(unwritable)?;
+    let mut waiting = profile(directory).map_err(|error| BackupError::Read(directory.to_owned(), error))?;
+    while let Some(name) = waiting.pop() {
+        let (name, path) = (Path::new(&name), directory.join(&name));
+        let unreadable = |error| BackupError::Read(path.clone(), error);
+        let found = match path.symlink_metadata() {
+            // The running node has deleted it.
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            found => found.map_err(unreadable)?,
+        };
+        if found.is_dir() {
+            waiting.extend(names(&path).map_err(unreadable)?.iter().map(|inner| name.join(inner).into()));
+            continue;
+        }
+        let is_upload = name.iter().any(|part| part == UPLOADS);
+        let copy = match name.file_name().and_then(|name| name.to_str()) {
+            Some(LOG) if !is_upload => continue,
+            Some(STORE_FILE) if !is_upload => Some(snapshot::take(&path, directory)?),
+            _ if found.is_file() => None,
+            _ => continue,
+        };
+        let content = File::open(copy.as_ref().map_or(path.clone(), |copy| copy.path().join(STORE_FILE)));
+        let content = content.map_err(unreadable)?;
+        let about = content.metadata().map_err(unreadable)?;
+        // A file that shrinks meanwhile must not shift the entries after it.
+        let content = content.chain(io::repeat(0)).take(about.len());
+        let mut header = header(about.len());
+        let modified = about.modified().ok().and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
+        header.set_mtime(modified.map_or(0, |since| since.as_secs()));
+        archive.append_data(&mut header, name, content).map_err(unwritable)?;
+    }
+    archive.into_inner().and_then(GzEncoder::finish).map_err(unwritable)
+}
+
+fn header(bytes: u64) -> Header {
+    let mut header = Header::new_gnu();
+    header.set_size(bytes);
+    header.set_mode(0o600);
+    header
+}
+
+/// Reads an archive to its checksum, and writes its files into a new directory if there is one. Returns its user.
+pub(super) fn unpack(content: impl Read, into: Option<&Path>) -> io::Result<UserName> {
+    read_entries(GzDecoder::new(content), into)
+}
+
+pub(super) fn read_entries(tar: impl Read, into: Option<&Path>) -> io::Result<UserName> {
+    let bad = |why: &str| io::Error::new(ErrorKind::InvalidData, why);
+    // The messages of `tar` quote the damaged bytes.
+    let unreadable = |_| bad("it is cut short, or has been changed");
+    let mut archive = Archive::new(tar);
+    let mut entries = archive.entries().map_err(unreadable)?;
+    let label = entries.next().and_then(Result::ok).ok_or_else(|| bad("it does not begin like one"))?;
+    if *label.path_bytes() != *LABEL.as_bytes() {
+        return Err(bad("it is another archive, or one of a newer version"));
+    }
+    let user = io::read_to_string(label.take(LABEL_MAX)).map_err(unreadable)?;
+    let user = UserName::unmarked_from(&user).map_err(|_| bad("it names no user"))?;
+    let mut has_store = false;
+    for entry in entries {
+        let mut entry = entry.map_err(unreadable)?;
+        let name = entry.path().map_err(unreadable)?.into_owned();
+        let is_inside = name.components().all(|part| matches!(part, Component::Normal(_)))
+            && name.iter().next().and_then(|first| first.to_str()).is_some_and(is_part);
+        if !is_inside || !entry.header().entry_type().is_file() {
+            return Err(bad("it has a foreign file"));
+        }
+        has_store |= name == Path::new(STORE_FILE) && entry.size() > 0;
+        if let Some(path) = into.map(|directory| directory.join(name)) {
+            path.parent().map(private_file::create_dir_all).transpose()?;
+            let mut file = private_file::create_new(&path)?;
+            io::copy(&mut entry, &mut file)?;
+            file.sync_all()?;
+        }
+    }
+    io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(unreadable)?;
+    if has_store { Ok(user) } else { Err(bad("it has no store")) }
+}

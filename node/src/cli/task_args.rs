@@ -1,0 +1,108 @@
+//! The subcommands for a node that runs, or that they start in the background.
+
+use std::ffi::{OsStr, OsString};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{CommandFactory as _, Subcommand, ValueEnum};
+use decury::base::duration::parse_duration;
+
+use super::NodeArgs;
+
+/// A task for the running node.
+#[derive(Clone, Debug, Subcommand)]
+pub enum TaskCommand {
+    /// Keep your node running in the background. It takes the options of a usual start
+    Start,
+    /// End your running node
+    Stop,
+    /// Show whether your node runs, who is here, and what is unread. The exit code is 3 if it does not run
+    Status {
+        /// Print one object in JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Post a text or offer a file. The exit code is 0 once another member or a mailbox has it, 3 if it is kept and sent
+    /// later, and 1 if it is refused
+    Send {
+        /// A group that you are in, or a user
+        #[arg(value_name = "GROUP|@USER")]
+        to: String,
+        /// The message, which is never a command. With -, or with neither TEXT nor --file, the input is the message
+        #[arg(value_name = "TEXT|-")]
+        text: Option<OsString>,
+        /// A file to offer
+        #[arg(long, value_name = "PATH")]
+        file: Option<PathBuf>,
+        /// Time to wait until someone has the message, as in 500ms or 60s
+        #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = parse_duration)]
+        wait: Duration,
+    },
+    /// Print the end of a conversation
+    Tail {
+        /// The conversation [default: the one that was open last]
+        #[arg(value_name = "GROUP|@USER")]
+        chat: Option<String>,
+        /// The number of messages
+        #[arg(short = 'n', long, value_name = "N", default_value_t = 10)]
+        lines: usize,
+        /// Continue with new messages
+        #[arg(short, long)]
+        follow: bool,
+        /// Print each message as an object in JSON
+        #[arg(long)]
+        json: bool,
+    },
+}
+
+/// How long a node in the background runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Background {
+    /// Until it is stopped.
+    Lasting,
+    /// While it has clients.
+    Transient,
+}
+
+/// The parts of a command line.
+#[derive(Debug)]
+pub(super) struct Parts {
+    /// The program's name and the node's options.
+    pub(super) options: Vec<OsString>,
+    /// The subcommand with its arguments, unless it is `start`.
+    pub(super) subcommand: Vec<OsString>,
+    /// Whether it is `start`, which may stand anywhere among the options.
+    pub(super) starts: bool,
+}
+
+/// Returns the subcommand of which a word is a misspelling.
+pub(super) fn meant_subcommand(word: &OsStr) -> Option<String> {
+    let (word, defined) = (word.to_str()?, NodeArgs::command());
+    let mut names = defined.get_subcommands().map(|command| command.get_name());
+    names.find(|name| strsim::osa_distance(name, word) == 1).map(str::to_owned)
+}
+
+impl Parts {
+    pub(super) fn of(mut options: Vec<OsString>) -> Parts {
+        let defined = NodeArgs::command();
+        let needs_value = |word: &OsString| {
+            let long = word.to_str().and_then(|word| word.strip_prefix("--"));
+            defined.get_arguments().filter(|option| long.is_some() && option.get_long() == long).any(
+                |option| {
+                    option.get_action().takes_values()
+                        && option.get_num_args().is_none_or(|range| range.min_values() > 0)
+                },
+            )
+        };
+        let is_subcommand =
+            |at: &usize| defined.find_subcommand(&options[*at]).is_some() && !needs_value(&options[at - 1]);
+        let place = (1..options.len()).find(is_subcommand).unwrap_or(options.len());
+        let mut subcommand = options.split_off(place);
+        let wants_help = subcommand.iter().any(|word| word == "-h" || word == "--help");
+        let starts = subcommand.first().is_some_and(|word| word == "start") && !wants_help;
+        if starts {
+            options.extend(subcommand.drain(..).skip(1));
+        }
+        Parts { options, subcommand, starts }
+    }
+}

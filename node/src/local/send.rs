@@ -1,0 +1,164 @@
+//! `decury send`: posts a text or offers a file, and waits until someone else has it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::time::{Duration, Instant};
+
+use decury::base::id::{MessageId, UserName};
+use decury::endpoint::Spread;
+
+use super::connection::{Arrival, Connection, Stop};
+use super::frames::{Exit, NOT_YET, REFUSED};
+use super::surroundings::Surroundings;
+use crate::model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
+use crate::ui::input;
+
+/// The first pause between two questions about a group message. Each further one is longer, up to a limit.
+const PAUSE: Duration = Duration::from_millis(1);
+const PAUSE_MAX: Duration = Duration::from_millis(200);
+
+/// The messages of one task.
+#[derive(Debug, Default)]
+struct Posting {
+    /// The lines whose messages no one else has yet, with their ids once they have some.
+    open: BTreeMap<u64, Option<MessageId>>,
+    /// The questions that have no answer yet.
+    questions: BTreeSet<u64>,
+    /// The line of a file that no one has fetched yet, while that matters, and the file's number.
+    unfetched: Option<(u64, Option<u32>)>,
+    /// Whether someone fetches that file now.
+    is_transferring: bool,
+}
+
+pub(super) fn run(
+    connection: &mut Connection<'_>,
+    to: &str,
+    text: Option<String>,
+    file: Option<OsString>,
+    wait: Duration,
+) -> Result<Exit, Stop> {
+    let chat = connection.chat(to)?;
+    // The parser drops this line break, and so keeps the text's own.
+    let message = text.map(|text| input::as_text(&format!("{text}\n"), Some(chat)));
+    if let Some(Command::Refuse { text, .. }) = message {
+        return Err(Stop::Refused(text));
+    }
+    let deadline = Instant::now() + wait;
+    let mut posting = Posting::default();
+    if let Some(path) = file {
+        let line = connection.run(Command::SendFile { chats: vec![chat], path: path.into() });
+        posting.open.insert(line, None);
+        posting.unfetched = connection.surroundings.is_transient.then_some((line, None));
+        // A large file takes long to read, and the text must not go out if that fails.
+        posting.await_answer(connection, chat, line)?;
+    }
+    if let Some(message) = message {
+        posting.open.insert(connection.run(message), None);
+    }
+    // The answer shows that the session has taken the message, even if that has to wait for its group.
+    let line = connection.run(Command::Figures);
+    posting.await_answer(connection, chat, line)?;
+    match posting.follow(connection, chat, deadline) {
+        Ok(()) | Err(Stop::NodeEnded) => Ok(posting.result(chat, &connection.surroundings)),
+        Err(stop) => Err(stop),
+    }
+}
+
+/// A member that holds a message delivers it even if its sender crashes, and confirms that much sooner than the delivery.
+fn has_it((_, spread): &(UserName, Spread)) -> bool {
+    matches!(spread, Spread::Held | Spread::Delivered | Spread::Stored)
+}
+
+impl Posting {
+    fn await_answer(&mut self, connection: &mut Connection<'_>, chat: Chat, line: u64) -> Result<(), Stop> {
+        self.questions.insert(line);
+        while self.questions.contains(&line) {
+            self.handle(chat, connection.next(None)?, &connection.surroundings)?;
+        }
+        Ok(())
+    }
+
+    fn follow(&mut self, connection: &mut Connection<'_>, chat: Chat, deadline: Instant) -> Result<(), Stop> {
+        let mut pause = PAUSE;
+        let mut ask_at = Instant::now() + pause;
+        while !self.open.is_empty() || self.unfetched.is_some() {
+            let arrival = connection.next(Some(ask_at))?;
+            if !matches!(arrival, Arrival::Deadline) {
+                self.handle(chat, arrival, &connection.surroundings)?;
+                continue;
+            }
+            if ask_at >= deadline && !self.is_transferring {
+                break;
+            }
+            if self.questions.is_empty() && chat.group().is_some() {
+                for &id in self.open.values().flatten() {
+                    self.questions.insert(connection.run(Command::Info { message: MessageRef::Id(id) }));
+                }
+            }
+            pause = PAUSE_MAX.min(pause + pause / 4);
+            ask_at = Instant::now() + pause;
+        }
+        Ok(())
+    }
+
+    fn handle(&mut self, chat: Chat, arrival: Arrival, surroundings: &Surroundings) -> Result<(), Stop> {
+        let Arrival::Event(_, event) = arrival else { return Ok(()) };
+        if let Some(line) = event.re() {
+            self.questions.remove(&line);
+        }
+        match *event {
+            SessionEvent::Sent { re: Some(line), id, .. }
+            | SessionEvent::PrivateSent { re: Some(line), id, .. } => {
+                self.open.entry(line).and_modify(|its| *its = Some(id));
+            }
+            SessionEvent::Receipt { id, .. } | SessionEvent::Stored { id, .. } => self.confirm(id),
+            SessionEvent::Info { id, members, .. } if members.iter().any(has_it) => self.confirm(id),
+            SessionEvent::File { re, file } => self.handle_file(re, &file),
+            SessionEvent::Error { re: Some(_), code: ErrorCode::NotAMember, text, .. } => {
+                return Err(Stop::Refused(chat.group().map_or(text, |group| surroundings.outside(group))));
+            }
+            SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
+                return Err(Stop::Refused(text));
+            }
+            // A message with an id stays in the outbox, and one that the node's end interrupts in the store.
+            SessionEvent::Error { re: Some(_), id: None, code, text } if code != ErrorCode::Abandoned => {
+                return Err(Stop::Refused(text));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn handle_file(&mut self, re: Option<u64>, file: &FileReport) {
+        let Some((line, number)) = &mut self.unfetched else { return };
+        if re == Some(*line) {
+            *number = Some(file.number);
+        }
+        if *number == Some(file.number) && file.by.is_some() {
+            self.is_transferring = file.state == FileState::Running;
+            self.unfetched.take_if(|_| file.state == FileState::Complete);
+        }
+    }
+
+    fn confirm(&mut self, id: MessageId) {
+        self.open.retain(|_, its| *its != Some(id));
+    }
+
+    fn result(&self, chat: Chat, surroundings: &Surroundings) -> Exit {
+        let words = match chat {
+            _ if self.open.is_empty() && self.unfetched.is_none() => return Exit::default(),
+            _ if self.open.is_empty() => {
+                "offered, but no one has fetched the file yet; they can while decury runs here"
+            }
+            _ if surroundings.is_store_in_trouble => {
+                return Exit::saying(
+                    REFUSED,
+                    "no one has the message yet, and it cannot be saved here".to_owned(),
+                );
+            }
+            Chat::Group(_) => "no other member has the message yet; it is kept, and sent when you meet one",
+            Chat::User(_) => "the receiver does not have the message yet; it is kept, and sent when you meet",
+        };
+        Exit::saying(NOT_YET, words.to_owned())
+    }
+}

@@ -1,0 +1,73 @@
+//! `decury status`: the node, its conversations, and what is wrong.
+
+use serde_json::{Value, json};
+
+use super::connection::{Connection, Stop};
+use super::frames::Exit;
+use crate::model::Chat;
+use crate::timeline::{Conversation, Membership, Scene};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+pub(super) fn run(connection: &mut Connection<'_>, is_json: bool) -> Result<Exit, Stop> {
+    let scene = connection.scene()?;
+    let user = connection.surroundings.user();
+    let text = if is_json { as_json(&user, &scene).to_string() } else { as_text(&user, &scene) };
+    connection.print(format!("{text}\n").as_bytes())?;
+    Ok(Exit::default())
+}
+
+fn as_json(user: &str, scene: &Scene) -> Value {
+    let conversation = |it: &Conversation| match (it.chat, &it.group) {
+        (Chat::Group(name), Some(group)) => json!({
+            "group": name,
+            "unread": it.unread.count,
+            "joined": group.membership == Membership::Member,
+            "members": group.members,
+            "away": Vec::from_iter(group.away.iter().map(|(name, seen)| json!({ "name": name, "last_seen": seen }))),
+        }),
+        (Chat::Group(name), None) => json!({ "group": name, "unread": it.unread.count, "joined": false }),
+        (Chat::User(name), _) => json!({ "with": name, "unread": it.unread.count }),
+    };
+    json!({
+        "running": true,
+        "user": user,
+        "pid": std::process::id(),
+        "version": VERSION,
+        "conversations": Vec::from_iter(scene.conversations.iter().map(conversation)),
+        "notices": Vec::from_iter(scene.notices.iter().map(|it| json!({ "kind": it.kind, "text": it.text }))),
+    })
+}
+
+fn as_text(user: &str, scene: &Scene) -> String {
+    let mut lines = vec![format!("{user} is running (process {}, version {VERSION})", std::process::id())];
+    for conversation in &scene.conversations {
+        let mut facts = Vec::new();
+        if conversation.unread.count > 0 {
+            facts.push(format!("{} unread", conversation.unread.count));
+        }
+        if let Some(group) = &conversation.group {
+            let here = group.members.iter().map(|name| name.as_str()).filter(|name| *name != user);
+            let here = here.collect::<Vec<_>>().join(", ");
+            facts.push(match group.membership {
+                Membership::Joining => "joining".to_owned(),
+                Membership::Invited => "waiting for a member to answer the invitation".to_owned(),
+                Membership::Removed => "you were removed".to_owned(),
+                Membership::Member if here.is_empty() => "no one else is here".to_owned(),
+                Membership::Member => format!("here: {here}"),
+            });
+            let away: Vec<_> = group.away.iter().map(|(name, _)| name.as_str()).collect();
+            if !away.is_empty() {
+                facts.push(format!("away: {}", away.join(", ")));
+            }
+        }
+        lines.push(
+            format!("  {}  {}", String::from(conversation.chat), facts.join("; ")).trim_end().to_owned(),
+        );
+    }
+    if scene.conversations.is_empty() {
+        lines.push("  in no group yet".to_owned());
+    }
+    lines.extend(scene.notices.iter().map(|notice| notice.text.clone()));
+    lines.join("\n")
+}

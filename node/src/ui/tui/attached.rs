@@ -1,0 +1,141 @@
+//! The screen for the terminal of another process: its bytes go in, and bytes for it come out.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use decury::base::id::GroupName;
+use decury::base::time::Instant;
+
+use super::keyboard::Keyboard;
+use super::picture::Picture;
+use super::{App, Output, display};
+use crate::model::{Command, InputLine, SessionEvent};
+use crate::timeline::{Request, Update};
+use crate::ui::model::Model;
+
+/// The most columns and rows that are drawn.
+const SIZE_MAX: (u16, u16) = (1_000, 500);
+
+/// What the screen asks of the node and of the terminal.
+#[derive(Debug)]
+pub(crate) enum Effect {
+    Line(InputLine),
+    Timeline(Request),
+    /// A line to recall later.
+    Typed(String),
+    Write(Vec<u8>),
+    Suspend,
+    /// The user leaves the screen, and the node runs on.
+    Leave,
+}
+
+#[derive(Debug)]
+pub(crate) struct AttachedScreen {
+    app: App,
+    keyboard: Keyboard,
+    size: (u16, u16),
+    update: Option<Update>,
+    /// What the terminal shows, if that is known.
+    picture: Option<Picture>,
+    is_suspended: bool,
+}
+
+impl AttachedScreen {
+    pub(crate) fn new(mut app: App, size: (u16, u16)) -> AttachedScreen {
+        app.is_attached = true;
+        let keyboard = Keyboard::default();
+        AttachedScreen { app, keyboard, size, update: None, picture: None, is_suspended: false }
+    }
+
+    /// Takes over what follows from the events that this screen has not seen.
+    pub(crate) fn catch_up(&mut self, model: &Model, join_links: &BTreeSet<GroupName>) {
+        self.app.state.model.clone_from(model);
+        self.app.set_join_links(join_links.clone());
+    }
+
+    /// Runs the commands of the options, and shows a note about the others.
+    pub(crate) fn begin(&mut self, at: u64, commands: Vec<Command>, note: Option<String>) {
+        for command in commands {
+            self.app.submit(command);
+        }
+        if let Some(note) = note {
+            self.app.notices.add(at, note);
+        }
+    }
+
+    pub(crate) fn handle_keys(&mut self, now: Instant, bytes: &[u8]) {
+        self.keyboard.handle_bytes(now, bytes);
+    }
+
+    pub(crate) fn handle_timeout(&mut self, now: Instant) {
+        self.keyboard.handle_timeout(now);
+    }
+
+    pub(crate) fn poll_timeout(&self) -> Option<Instant> {
+        self.keyboard.poll_timeout()
+    }
+
+    /// Handles that the terminal has this size and no picture, also after a suspension.
+    pub(crate) fn handle_size(&mut self, size: (u16, u16)) {
+        self.size = size;
+        self.picture = None;
+        self.app.has_focus |= std::mem::take(&mut self.is_suspended);
+    }
+
+    pub(crate) fn handle_event(&mut self, at: u64, event: &SessionEvent) {
+        self.app.handle_event(at, event);
+    }
+
+    pub(crate) fn handle_update(&mut self, update: Update) {
+        self.update = Some(update);
+    }
+
+    /// Applies the keys so far, and draws at this time of day.
+    pub(crate) fn draw(&mut self, at: u64) -> io::Result<Vec<Effect>> {
+        self.app.state.now = at;
+        while let Some(event) = self.keyboard.poll_event() {
+            self.app.handle_input(event);
+        }
+        let suspends = self.app.outputs.contains(&Output::Suspend);
+        self.is_suspended |= suspends;
+        self.app.has_focus &= !self.is_suspended;
+        let size = (self.size.0.min(SIZE_MAX.0), self.size.1.min(SIZE_MAX.1));
+        let picture = self.app.paint(size, self.update.take());
+
+        let mut effects = Vec::new();
+        let mut bytes = Vec::new();
+        let mut leaves = false;
+        while let Some(output) = self.app.poll_output() {
+            match output {
+                Output::Line(InputLine { command: Command::Quit, .. }) | Output::Interrupt => leaves = true,
+                Output::Line(line) => effects.push(Effect::Line(line)),
+                Output::Timeline(request) => effects.push(Effect::Timeline(request)),
+                Output::Typed(line) => effects.push(Effect::Typed(line)),
+                Output::Bell => bytes.extend(display::BELL),
+                Output::Copy(text) => bytes.extend(display::copy_request(&text).into_bytes()),
+                Output::Redraw => self.picture = None,
+                Output::Suspend => effects.push(Effect::Suspend),
+            }
+        }
+        // The timeline would answer this at once, before it knows which window is open.
+        effects.sort_by_key(|effect| matches!(effect, Effect::Timeline(Request::Next)));
+        if leaves {
+            effects.push(Effect::Leave);
+        } else if !self.is_suspended {
+            if self.picture.as_ref() != Some(&picture) {
+                bytes.extend(picture.bytes_after(self.picture.as_ref())?);
+                self.picture = Some(picture);
+            }
+            effects.push(Effect::Write(bytes));
+        }
+        Ok(effects)
+    }
+
+    /// Returns the drafts to recall, and the lines that must outlast the screen.
+    pub(crate) fn end(&mut self) -> (Vec<String>, Vec<String>) {
+        self.app.begin_quitting();
+        let typed = |output| if let Output::Typed(line) = output { Some(line) } else { None };
+        let drafts = self.app.outputs.drain(..).filter_map(typed).collect();
+        (drafts, std::mem::take(&mut self.app.last_words))
+    }
+}

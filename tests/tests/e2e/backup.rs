@@ -1,0 +1,71 @@
+//! `decury backup` and `decury restore`.
+
+use std::fs;
+
+use crate::background::Ann;
+use crate::harness::TestWorld;
+
+#[test]
+fn a_backup_of_a_busy_node_brings_back_key_messages_and_files() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = Ann::new(&world, &tracker);
+    let mut bob = ann.meets_bob(&tracker);
+    let upload = "visitors/@pia/uploads/1/node.db";
+    fs::create_dir_all(ann.data.join(upload).parent().unwrap()).unwrap();
+    fs::write(ann.data.join(upload), "no store").unwrap();
+    fs::write(ann.data.join("foreign.txt"), "").unwrap();
+    let tail = ann.begins(&["tail", "-f", "-n", "5000", "--json", "lobby"]);
+    bob.counts(1..=5_000);
+    tail.messages("lobby", 100);
+    ann.runs(&["backup", "saved"], 0);
+    assert!(ann.fails(&["backup", "saved"], 1).contains("exists already"));
+    assert!(ann.fails(&["restore", "saved"], 1).contains("ann is running"));
+    ann.runs(&["stop"], 0);
+    bob.kill();
+    let identity = ann.runs(&["identity", "show"], 0);
+
+    ann.data = world.data("new computer");
+    let restored = world.run("restore", ann.command(&["restore", "saved"]).env_remove("DECURY_NAME")).ended();
+    assert_eq!(restored.code, Some(0));
+    assert_eq!(fs::read_to_string(ann.data.join(upload)).unwrap(), "no store");
+    assert!(ann.data.join("settings.json").exists() && !ann.data.join("foreign.txt").exists());
+    assert_eq!(ann.runs(&["identity", "show"], 0), identity);
+    let texts = ann.texts("lobby", 5_000);
+    assert!(texts.len() >= 100 && (1..).zip(&texts).all(|(number, text)| *text == format!("bob {number}")));
+}
+
+#[test]
+fn a_restore_replaces_nothing_in_silence_and_a_damaged_file_changes_nothing() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = Ann::new(&world, &tracker);
+    ann.runs(&["--join", "lobby", "send", "--wait", "0s", "lobby", "before"], 3);
+    fs::write(world.data("right"), "\u{feff}größer\r\n").unwrap();
+    fs::write(world.data("wrong"), "kleiner").unwrap();
+    ann.runs(&["backup", "open"], 0);
+    ann.runs(&["backup", "sealed", "--pass-phrase-file", "right"], 0);
+    ann.runs(&["send", "--wait", "0s", "lobby", "after"], 3);
+
+    assert!(ann.fails(&["restore", "open"], 1).contains("--replace"));
+    assert!(ann.fails(&["restore", "open", "--name", "bob"], 1).contains("a backup of ann"));
+    assert!(
+        ann.fails(&["restore", "sealed", "--pass-phrase-file", "wrong"], 1).contains("wrong pass phrase")
+    );
+    assert_eq!(ann.texts("lobby", 9), ["before", "after"]);
+    ann.runs(&["restore", "sealed", "--replace", "--pass-phrase-file", "right"], 0);
+    assert_eq!(ann.texts("lobby", 9), ["before"]);
+    let entries = fs::read_dir(&ann.data).unwrap().map(|entry| entry.unwrap().path());
+    ann.data = entries.into_iter().find(|path| path.to_str().unwrap().contains("replaced-")).unwrap();
+    assert_eq!(ann.texts("lobby", 9), ["before", "after"]);
+
+    ann.data = world.data("untouched");
+    let whole = fs::read(world.data("open")).unwrap();
+    let mut changed = whole.clone();
+    changed[whole.len() / 2] ^= 1;
+    for damaged in [&changed[..], &whole[..whole.len() - 1], &whole[..whole.len() / 2], b"", b"a letter"] {
+        fs::write(world.data("damaged"), damaged).unwrap();
+        assert!(ann.fails(&["restore", "damaged"], 1).contains("nothing was changed"));
+        assert!(!ann.data.exists());
+    }
+}
