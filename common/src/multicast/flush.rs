@@ -56,7 +56,7 @@ impl Multicast {
             now,
             &self.windows,
             |rank| peers[rank].flight.is_suspected(),
-            |rank| peers[rank].flight.timing().timeout(),
+            |rank| peers[rank].flight.timing().timeout_while_frozen(),
         );
         for (holder, request) in requests {
             self.peers[holder].request = Some(request);

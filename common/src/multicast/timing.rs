@@ -58,6 +58,12 @@ impl Timing {
         mesh.max(acks).unwrap_or(timeout(UNMEASURED))
     }
 
+    /// Returns the same by heartbeats alone, if they have measured it. A frozen view has no acknowledgements, so their
+    /// estimate may stem from a queue that is long gone.
+    pub(super) fn timeout_while_frozen(&self) -> Duration {
+        Timing { mesh: self.mesh, acks: self.acks.filter(|_| self.mesh.is_none()) }.timeout()
+    }
+
     /// Returns the same timeout after `times` timeouts in a row.
     pub(super) fn backed_off(&self, times: u32) -> Duration {
         let timeout = self.timeout();
