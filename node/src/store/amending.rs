@@ -4,6 +4,7 @@ use decury::base::id::MessageId;
 use rusqlite::{Error, params};
 
 use super::reading::Talk;
+use super::row::id_columns;
 use crate::model::{Chat, Review};
 
 impl Talk<'_> {
@@ -28,6 +29,11 @@ impl Talk<'_> {
             growth += content.len() as i64 - self.db.query_row(sql, [place], |row| row.get::<_, i64>(0))?;
             let sql = "UPDATE messages SET text = ?, proof = NULL WHERE number = ?";
             self.db.execute(sql, params![&content[..], place])?;
+            if matches!(self.chat, Chat::User(user) if user != line.from) {
+                let (incarnation, joined, count) = id_columns(*id);
+                let sql = "UPDATE outbox SET text = ? WHERE incarnation = ? AND joined = ? AND count = ?";
+                self.db.execute(sql, params![&content[..], incarnation, joined, count])?;
+            }
         }
         if let Some(hash) = review.file {
             // The session forgets the file too, but the program may end before that is stored.

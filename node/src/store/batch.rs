@@ -218,7 +218,8 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::ParcelTaken(at, parcel) => {
                 let row = params![parcel.id(), time_column(*at), encoded_column(parcel)?];
-                let sql = "INSERT INTO parcels (id, at, parcel) VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET at = excluded.at";
+                let sql = "INSERT INTO parcels (id, at, parcel) VALUES (?, ?, ?) \
+                    ON CONFLICT (id) DO UPDATE SET at = excluded.at, parcel = excluded.parcel";
                 self.execute(sql, row)
             }
             JournalRecord::ParcelDropped(id) => self.execute("DELETE FROM parcels WHERE id = ?", [id]),

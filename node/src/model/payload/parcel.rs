@@ -15,7 +15,7 @@ const PARCEL: u8 = 5;
 /// The number of ids by which a removed user may know a group.
 const FORMER_IDS: usize = 32;
 
-/// The end of a parcel's seal, which depends on all of its bytes.
+/// The sender's name for a parcel. A later parcel with this name replaces it.
 pub type ParcelId = [u8; 16];
 
 /// A letter that only its receiver can open.
@@ -25,6 +25,7 @@ pub struct Parcel {
     /// The sender's login name, to which the seal is bound.
     pub(crate) name: UserName,
     pub(crate) to: UserKey,
+    /// The letter, and then the parcel's id.
     pub(crate) sealed: Bytes,
 }
 
@@ -60,6 +61,10 @@ pub enum CarrierNote {
 impl Parcel {
     pub(crate) fn id(&self) -> ParcelId {
         self.sealed.last_chunk().copied().unwrap_or_default()
+    }
+
+    pub(crate) fn letter(&self) -> &[u8] {
+        &self.sealed[..self.sealed.len().saturating_sub(size_of::<ParcelId>())]
     }
 }
 

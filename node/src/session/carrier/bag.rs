@@ -53,22 +53,27 @@ impl Bag {
 
     /// Adds a parcel if there is room. Returns whether it is here now.
     ///
-    /// One that comes again is kept anew, because later messages are useless without it.
+    /// One that comes again is kept anew and in its place, because later messages are useless without it.
     pub(super) fn take(&mut self, core: &mut Core, now: Instant, parcel: Parcel) -> bool {
         let at = core.time_of_day(now);
-        if let Some((since, known)) = self.0.iter_mut().find(|(_, known)| known.id() == parcel.id()) {
-            let is_same = *known == parcel;
-            if is_same && at > since.saturating_add(RENEWED_AFTER) {
-                *since = at;
-                core.append(JournalRecord::ParcelTaken(at, Box::new(parcel)));
+        let place = self.all().position(|known| known.id() == parcel.id());
+        if let Some((since, known)) = place.map(|place| &self.0[place]) {
+            if known.from != parcel.from {
+                return false;
             }
-            return is_same;
+            if *known == parcel && at <= since.saturating_add(RENEWED_AFTER) {
+                return true;
+            }
         }
-        let fits = has_room(self.from(parcel.from), &parcel, SENDER_PARCELS, SENDER_BYTES)
-            && has_room(self.all(), &parcel, ALL_PARCELS, ALL_BYTES);
+        let is_other = |known: &&Parcel| known.id() != parcel.id();
+        let fits = has_room(self.from(parcel.from).filter(is_other), &parcel, SENDER_PARCELS, SENDER_BYTES)
+            && has_room(self.all().filter(is_other), &parcel, ALL_PARCELS, ALL_BYTES);
         if fits {
             core.append(JournalRecord::ParcelTaken(at, Box::new(parcel.clone())));
-            self.0.push((at, parcel));
+            match place {
+                Some(place) => self.0[place] = (at, parcel),
+                None => self.0.push((at, parcel)),
+            }
         }
         fits
     }

@@ -54,8 +54,16 @@ fn node_of(core: &Core, key: UserKey) -> Option<Correspondent> {
 }
 
 fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Option<Parcel> {
-    let sealed = core.letters.seal(core.config.name, user, to, &content.encode())?.into();
-    Some(Parcel { from: core.me, name: core.config.name, to, sealed })
+    let encoded = content.encode();
+    // A message keeps its parcel's id when its text is withdrawn.
+    let subject = match content {
+        ParcelContent::Message { id, .. } => &id.to_bytes()[..],
+        ParcelContent::Receipt(_) | ParcelContent::Removed(_) => &encoded,
+    };
+    let id = core.letters.user().derive("parcel", &[&to.0, subject].concat());
+    let mut sealed = core.letters.seal(core.config.name, user, to, &encoded)?;
+    sealed.extend(&id[..size_of::<ParcelId>()]);
+    Some(Parcel { from: core.me, name: core.config.name, to, sealed: sealed.into() })
 }
 
 fn contact<'a>(contacts: &'a mut BTreeMap<Incarnation, Contact>, node: &Correspondent) -> &'a mut Contact {
@@ -218,6 +226,14 @@ impl Carrier {
         }
     }
 
+    /// Gives the carriers the messages to this user again, because one of them has changed.
+    pub(crate) fn renew(&mut self, core: &mut Core, user: UserName) {
+        for contact in self.contacts.values_mut() {
+            contact.last.remove(&user);
+        }
+        core.push(Effect::Carry);
+    }
+
     /// Notes that what was sent to this user may not have arrived.
     pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, user: UserName) {
         self.contacts.retain(|_, contact| contact.user != user);
@@ -228,7 +244,7 @@ impl Carrier {
 /// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
 fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Option<Parcel> {
     let (from, key) = (core.name_of(parcel.name, parcel.from), parcel.from);
-    let opened = core.letters.open(from, key, core.config.name, &parcel.sealed)?;
+    let opened = core.letters.open(from, key, core.config.name, parcel.letter())?;
     match ParcelContent::decode(&opened)? {
         ParcelContent::Message { after, id, text } => {
             // Without a receipt, the sender tries again.

@@ -390,6 +390,17 @@ impl Core {
         }
     }
 
+    /// Replaces the text in the event of a letter whose withdrawal has come with it.
+    pub(crate) fn replace_unshown(&mut self, sender: UserName, erased: MessageId, content: &Bytes) {
+        for (_, event) in &mut self.events {
+            if let SessionEvent::Private { from, id, text, stored: true, .. } = event
+                && (*from, *id) == (sender, erased)
+            {
+                *text = private_codec::text(erased, content.clone());
+            }
+        }
+    }
+
     /// Accepts a private message once all records so far are durable.
     pub(crate) fn accept_when_stored(&mut self, now: Instant, id: MessageId) {
         self.journal.accept_when_stored(id);

@@ -87,6 +87,13 @@ impl PrivateMessages {
         self.queues.rename(from, to);
     }
 
+    /// Replaces the content of a message that is not confirmed. Returns whether there is one.
+    pub(crate) fn replace(&mut self, to: UserName, id: MessageId, content: &Bytes) -> bool {
+        let Some(message) = self.queues.find(to, id) else { return false };
+        message.text = content.clone();
+        true
+    }
+
     /// Accepts a message to a user, or refuses it. Returns the text if there is no room yet and the line can wait.
     #[must_use]
     pub(crate) fn write(

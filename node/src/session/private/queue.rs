@@ -286,7 +286,7 @@ impl PrivateQueues {
             .last()
     }
 
-    fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
+    pub(super) fn find(&mut self, to: UserName, id: MessageId) -> Option<&mut PrivateMessage> {
         self.queues.get_mut(&to)?.messages.iter_mut().find(|message| message.id == id)
     }
 

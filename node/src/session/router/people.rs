@@ -114,10 +114,18 @@ impl Session {
         Review { original, quote, changes, erased, file, .. }: Review,
     ) {
         let (core, chat, id) = (&mut self.core, original.chat, original.id);
-        if let Chat::Group(group) = chat {
-            for (id, content) in &erased {
-                core.endpoint.replace_stored(group, *id, content);
-                self.keeper.replace(group, *id, content);
+        for (id, content) in &erased {
+            match chat {
+                Chat::Group(group) => {
+                    core.endpoint.replace_stored(group, *id, content);
+                    self.keeper.replace(group, *id, content);
+                }
+                Chat::User(user) if user == original.from => core.replace_unshown(user, *id, content),
+                Chat::User(user) => {
+                    if self.private.replace(user, *id, content) {
+                        self.carrier.renew(core, user);
+                    }
+                }
             }
         }
         file.into_iter().for_each(|hash| self.files.withdraw(core, now, &original, hash));

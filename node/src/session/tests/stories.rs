@@ -269,6 +269,28 @@ fn a_carrier_keeps_earlier_messages_as_long_as_later_ones() {
 }
 
 #[test]
+fn a_private_text_that_is_withdrawn_on_its_way_is_shown_to_no_one() {
+    for is_carried in [true, false] {
+        let mut world = camp();
+        stop(&mut world, BOB);
+        write(&mut world, ANN, ["!p bob first", &format!("!p bob regretted{}", ".".repeat(5_000))]);
+        let (chat, response) = (Some(Chat::User("bob".parse().unwrap())), Response::Amend(Change::Unsend));
+        world.submit(ANN, Command::People(PeopleCommand::Respond { chat, message: None, response }));
+        world.pass(SECOND);
+        write(&mut world, ANN, ["!p bob last"]);
+        stop(&mut world, ANN);
+        assert!(world.nodes[ANN].restored().outbox.iter().all(|message| message.text.len() < 5_000));
+        assert!(world.nodes[CID].restored().parcels.iter().all(|(_, parcel)| parcel.sealed.len() < 5_000));
+        if !is_carried {
+            stop(&mut world, CID);
+            come_back(&mut world, ANN, None);
+        }
+        let bob = come_back(&mut world, BOB, None);
+        assert_eq!(private_texts(&world, bob), ["first", "(withdrawn)", "last"]);
+    }
+}
+
+#[test]
 fn a_member_who_was_never_met_gets_private_messages() {
     let mut world = camp();
     stop(&mut world, BOB);
