@@ -1,7 +1,9 @@
 //! A node in the background, with `decury start`, `status`, `send`, `tail` and attached screens.
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -339,6 +341,37 @@ fn a_node_without_a_socket_gets_one_line() {
     let lock = fs::File::create(ann.data.join("lock")).unwrap();
     lock.lock().unwrap();
     assert!(ann.fails(&["send", "lobby", "hi"], 1).contains("perhaps an older decury"));
+}
+
+#[test]
+fn a_newer_node_gets_one_line() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    fs::create_dir(&ann.data).unwrap();
+    let lock = fs::File::create(ann.data.join("lock")).unwrap();
+    lock.lock().unwrap();
+    let listener = UnixListener::bind(ann.data.join("s")).unwrap();
+    fs::write(ann.data.join("%address"), "s\n").unwrap();
+
+    let mut send = ann.begins(&["send", "lobby", "hi"]);
+    let (mut socket, _) = listener.accept().unwrap();
+    socket.write_all(b"\"a_later_reply\"\n").unwrap();
+    assert!(one_line(send.ended(), 1).contains("of a newer version"));
+}
+
+#[test]
+fn a_newer_client_gets_one_line() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    ann.runs(&["start"], 0);
+    let address = fs::read_to_string(ann.data.join("%address")).unwrap();
+    let mut socket = UnixStream::connect(ann.data.join(address.trim_end())).unwrap();
+    socket.write_all(b"{\"task\":\"a_later_task\"}\n").unwrap();
+    let reply = BufReader::new(socket).lines().next().unwrap().unwrap();
+    assert!(reply.contains("which cannot do this; use decury stop first"), "{reply}");
+    ann.runs(&["status"], 0);
 }
 
 #[test]
