@@ -3,13 +3,14 @@
 //! `cargo run --example lock -- ann 0.0.0.0:7401`, then the same for `bob` and `cid` with the others' addresses.
 //!
 //! No lock can stop a holder that was paused from waking up and doing one more step. So each holder gets a larger token,
-//! and passes it with every write. The resource refuses a token that is smaller than one it has seen.
+//! and passes it with every write. The resource refuses a token that is smaller than one it has seen. Tokens must never
+//! go back, so each member keeps the lock in the directory `lock-NAME`.
 
 use std::io::{self, Read, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use decury::{Node, Replica, ReplicaOptions, StateMachine};
+use decury::{Node, Replica, ReplicaError, ReplicaOptions, StateMachine};
 use serde::{Deserialize, Serialize};
 
 /// A holder that has not renewed the lock for this time loses it.
@@ -53,7 +54,7 @@ impl StateMachine for Lock {
 }
 
 /// Waits until the lock has never been held or has expired, and takes it. Returns the token.
-fn acquire(lock: &Replica<Lock>) -> Result<u64, decury::ReplicaError> {
+fn acquire(lock: &Replica<Lock>) -> Result<u64, ReplicaError> {
     let (mut watched, mut since) = (Lock::default(), Instant::now());
     loop {
         let current = lock.read(|lock| *lock).wait()?;
@@ -72,7 +73,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [name, bind, peers @ ..] = &words[..] else { Err("usage: lock NAME ADDRESS [PEER...]")? };
     let node = peers.iter().fold(Node::builder(name).bind(bind), |node, peer| node.peer(peer)).start()?;
-    let lock = Replica::start(&node, "lock", ReplicaOptions::new(["ann", "bob", "cid"]), Lock::default())?;
+    let options = ReplicaOptions::new(["ann", "bob", "cid"]).directory(format!("lock-{name}"));
+    let lock = Replica::start(&node, "lock", options, Lock::default()).map_err(|error| error.to_string())?;
     loop {
         match acquire(&lock) {
             Ok(token) => {
@@ -83,7 +85,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
                 }
                 println!("{name} has lost the lock");
             }
-            Err(error @ decury::ReplicaError::Stopped(_)) => return Err(error.into()),
+            Err(error @ (ReplicaError::Stopped(_) | ReplicaError::Directory(_))) => Err(error.to_string())?,
             Err(error) => println!("{error}"),
         }
     }

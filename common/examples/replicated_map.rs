@@ -1,6 +1,7 @@
 //! The same map at every member, through crashes, restarts and partitions. Type `KEY=VALUE`, or `KEY` to read.
 //!
 //! `cargo run --example replicated_map -- ann 0.0.0.0:7401`, then the same for `bob` and `cid` with the others' addresses.
+//! With `MAP_DIRECTORY=PATH`, a different one for each member, the map also outlasts a power cut of all.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Read, Write};
@@ -31,7 +32,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [name, bind, peers @ ..] = &words[..] else { Err("usage: replicated_map NAME ADDRESS [PEER...]")? };
     let node = peers.iter().fold(Node::builder(name).bind(bind), |node, peer| node.peer(peer)).start()?;
-    let map = Replica::start(&node, "map", ReplicaOptions::new(["ann", "bob", "cid"]), Map::default())?;
+    let options = ReplicaOptions::new(["ann", "bob", "cid"]);
+    let options = std::env::var_os("MAP_DIRECTORY").into_iter().fold(options, ReplicaOptions::directory);
+    let map = Replica::start(&node, "map", options, Map::default()).map_err(|error| error.to_string())?;
     for line in io::stdin().lines().map_while(Result::ok) {
         let (verb, value) = match line.split_once('=') {
             Some((key, value)) => ("replaces", map.submit(&(key.into(), value.into())).wait()),

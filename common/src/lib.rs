@@ -4,6 +4,7 @@
 //!
 //! - `io` (default): [`Node`], [`Group`], [`Replica`] and the module [`io`]. Without it, the crate opens no socket, starts no
 //!   thread and reads no clock.
+//! - `durable` (default): [`ReplicaOptions::directory`], with the database redb.
 //! - `internals`: shows the layers below [`Endpoint`] in the documentation. They may change with every version.
 
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
@@ -58,11 +59,12 @@ pub use io::random_bytes;
 pub use machine::{Machine, Transmit, Wakeup};
 #[cfg(feature = "io")]
 pub use node::{
-    Call, Direct, Error, GivenUp, Group, GroupError, GroupEvent, GroupOptions, Node, NodeBuilder, Replica,
-    ReplicaError, ReplicaOptions, TimedOut, TrySendError, ViewChange,
+    Call, Direct, DirectoryError, DirectoryProblem, Error, GivenUp, Group, GroupError, GroupEvent,
+    GroupOptions, Node, NodeBuilder, Replica, ReplicaError, ReplicaOptions, TimedOut, TrySendError,
+    ViewChange,
 };
 pub use order::Order;
-pub use replica::{NoQuorum, StateMachine};
+pub use replica::{BadChange, NoQuorum, ReplicaInfo, StateMachine};
 pub use wire::membership::Refusal;
 
 /// The types that only the details of messages, keys and [`Endpoint`] need.

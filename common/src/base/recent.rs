@@ -67,6 +67,11 @@ impl<K: Ord + Copy, V> Recent<K, V> {
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.entries.iter().map(|(key, (_, value))| (key, value))
     }
+
+    /// Iterates over the entries in the order in which they would be forgotten.
+    pub fn oldest_first(&self) -> impl Iterator<Item = (&K, &V)> {
+        self.by_age.values().filter_map(|key| Some((key, self.get(key)?)))
+    }
 }
 
 #[cfg(test)]

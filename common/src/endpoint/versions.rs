@@ -40,4 +40,9 @@ impl Endpoint {
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
         self.channel.shared_capabilities(node)
     }
+
+    /// Whether a node may get what needs this capability.
+    pub(crate) fn understands(&self, node: Incarnation, capability: Capabilities) -> bool {
+        self.channel.understands(node, capability)
+    }
 }

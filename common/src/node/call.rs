@@ -14,7 +14,7 @@ use thiserror::Error;
 /// [`within`](Call::within).
 ///
 /// Dropping a call loses nothing, so it can stand in a `select!`: an event stays in the queue, and a message is not sent.
-/// Only `shutdown` and [`Replica::submit`](crate::Replica::submit) begin at once, and go on without their call.
+/// Only `shutdown`, and the commands and changes of a [`Replica`](crate::Replica), begin at once and go on without their call.
 #[must_use = "finish a call with `.await`, `.wait()` or `.within(time)`"]
 pub struct Call<F>(pub(super) F);
 

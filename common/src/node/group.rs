@@ -192,12 +192,6 @@ impl Group {
         call(|cx| self.0.outbox.lock().poll_end(cx))
     }
 
-    /// Starts to leave, without running any waker.
-    pub(super) fn leave_soon(&self) {
-        self.0.outbox.lock().leave();
-        self.0.node.0.shared.wake_if(true);
-    }
-
     #[inline]
     fn attempt<T>(
         &self,

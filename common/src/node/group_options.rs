@@ -77,10 +77,7 @@ impl GroupOptions {
 
     /// Returns the voters, sorted and each once.
     pub(super) fn parsed_voters(&self) -> Result<Vec<UserName>, Error> {
-        let parse = |name: &String| {
-            UserName::unmarked_from(name).map_err(|reason| Error::Name { name: name.clone(), reason })
-        };
-        let mut voters = self.voters.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+        let mut voters = self.voters.iter().map(|name| parse_member(name)).collect::<Result<Vec<_>, _>>()?;
         voters.sort_unstable();
         voters.dedup();
         Ok(voters)
@@ -89,6 +86,10 @@ impl GroupOptions {
     pub(super) fn audience(&self) -> Result<Audience, Error> {
         Ok(Audience::new(self.parsed_voters()?, self.leave_if_stuck))
     }
+}
+
+pub(super) fn parse_member(name: &str) -> Result<UserName, Error> {
+    UserName::unmarked_from(name).map_err(|reason| Error::Name { name: name.to_owned(), reason })
 }
 
 impl From<Order> for GroupOptions {

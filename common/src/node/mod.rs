@@ -36,7 +36,7 @@ pub use group::Group;
 pub use group_error::{GroupError, TrySendError};
 pub use group_event::{Direct, GroupEvent, ViewChange};
 pub use group_options::GroupOptions;
-pub use replica::{Replica, ReplicaError, ReplicaOptions};
+pub use replica::{DirectoryError, DirectoryProblem, Replica, ReplicaError, ReplicaOptions};
 
 use crate::base::id::{GroupName, UserName};
 use crate::base::limits::MESSAGE_MAX;
@@ -47,7 +47,7 @@ use crate::order::Order;
 use call::{block_on, call};
 use limits::{CHANNEL_EVENTS, REOPEN_WITHIN};
 use peers::on_this_machine;
-use queues::{Attempt, Awaits, Inbox, Outbox, Shared};
+use queues::{Attempt, Awaits, Inbox, Outbox, Shared, Tenant};
 use shared::SharedNode;
 
 /// A running node: one name, one UDP socket and one thread, for any number of groups.
@@ -165,8 +165,18 @@ impl Node {
     /// [`Error::Join`] if the node is in a group with this name. [`Error::System`] if it has another one with this key, or is
     /// still leaving after two seconds.
     pub fn open(&self, group: &str, options: impl Into<GroupOptions>) -> Result<Group, Error> {
-        let (group, options) = (parse(group)?, options.into());
-        let audience = Some(options.audience()?);
+        self.open_for(parse(group)?, options.into(), None)
+    }
+
+    /// Joins a group. If there is a tenant, it gets the events in place of the handle.
+    fn open_for(
+        &self,
+        group: GroupName,
+        options: GroupOptions,
+        tenant: Option<Arc<dyn Tenant>>,
+    ) -> Result<Group, Error> {
+        let mut audience = options.audience()?;
+        audience.tenant = tenant;
         let leaving = self.0.shared.lock().queues.leaving(group);
         if let Some(outbox) = leaving
             && block_on(poll_fn(|cx| outbox.lock().poll_end(cx)), REOPEN_WITHIN).is_none()
@@ -175,8 +185,10 @@ impl Node {
                 format!("the node is still leaving #{group}; wait for `shutdown` before you open it again");
             return Err(io::Error::new(io::ErrorKind::TimedOut, advice).into());
         }
-        let queues =
-            self.0.shared.change(|state, now| state.queues.open(now, group, options.opening, audience))?;
+        let queues = self
+            .0
+            .shared
+            .change(|state, now| state.queues.open(now, group, options.opening, Some(audience)))?;
         Ok(Group::new(self.clone(), group, queues))
     }
 

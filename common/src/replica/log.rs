@@ -1,86 +1,148 @@
-//! The sequence of requests behind a member's copy of the state. Only its end is kept.
+//! The end of the log, which a member keeps in memory.
 
 use std::collections::VecDeque;
 
-use bytes::Bytes;
-use serde::{Deserialize, Serialize};
+use super::entry::{Entry, Ledger, Lineage};
+use super::snapshot::Head;
 
-use crate::base::id::{MemberId, MessageId, ViewId};
-
-/// The last view in which a copy was the one that counts. A larger stamp is a newer one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Stamp {
-    /// Rises with each forced recovery, because the ids of views may begin anew then.
-    pub(super) era: u64,
-    pub(super) view: ViewId,
-}
-
-/// A place in a log. Logs that end at the same place are equal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Point {
-    /// The number of entries, and a hash of their message ids.
-    pub(super) count: u64,
-    hash: u64,
-}
-
-impl Point {
-    /// Returns the beginning of a log that was founded in this view.
-    pub(super) fn origin(view: ViewId) -> Point {
-        Point { count: 0, hash: chain(0, view.coordinator, view.number) }
-    }
-}
-
-fn chain(hash: u64, member: MemberId, number: u64) -> u64 {
-    [member.incarnation.0, member.join.into(), number].into_iter().fold(hash, mix)
-}
-
-/// Adds a word to a hash. Members trust each other, so it only has to tell accidents apart.
-pub(super) fn mix(hash: u64, word: u64) -> u64 {
-    let hash = (hash ^ word).wrapping_add(1).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let hash = (hash ^ (hash >> 31)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    hash ^ (hash >> 29)
-}
-
-/// The description of a member's copy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Report {
-    pub(super) stamp: Stamp,
-    pub(super) end: Point,
-    /// Whether the member has ever applied a request.
-    pub(super) is_used: bool,
-}
-
-/// The requests of one note.
-#[derive(Clone, Debug)]
-pub(super) struct Entry {
-    pub(super) packed: Bytes,
-    /// The first ticket, if the requests are this member's.
-    pub(super) own: Option<u64>,
-}
-
+/// Entries count from 1. All that are not committed are here, and some before them.
 #[derive(Clone, Debug)]
 pub(super) struct Log {
-    pub(super) stamp: Stamp,
-    pub(super) end: Point,
-    /// The last entries, of which this member does not know that a majority has them. They are not applied.
-    pub(super) tail: VecDeque<Entry>,
+    pub(super) lineage: Lineage,
+    first: u64,
+    /// Each entry, after the size of all before it.
+    entries: VecDeque<(u64, Entry)>,
+    size: u64,
+    commit: u64,
+    commit_term: u64,
+    /// The ledger after the committed entries, and after all.
+    committed: Ledger,
+    latest: Ledger,
 }
 
 impl Log {
-    pub(super) fn append(&mut self, id: MessageId, entry: Entry) {
-        self.end = Point {
-            count: self.end.count.saturating_add(1),
-            hash: chain(self.end.hash, id.sender, id.count),
-        };
-        self.tail.push_back(entry);
+    /// Returns the log that follows a snapshot.
+    pub(super) fn after(head: &Head) -> Log {
+        Log {
+            lineage: head.lineage,
+            first: head.index + 1,
+            entries: VecDeque::new(),
+            size: 0,
+            commit: head.index,
+            commit_term: head.term,
+            committed: head.ledger.clone(),
+            latest: head.ledger.clone(),
+        }
     }
 
-    /// Returns the number of entries that the state includes.
-    pub(super) fn applied(&self) -> u64 {
-        self.end.count.saturating_sub(self.tail.len() as u64)
+    /// Returns a log with these entries. They may begin before the snapshot's end.
+    pub(super) fn restored(head: &Head, first: u64, entries: impl IntoIterator<Item = Entry>) -> Log {
+        let mut log = Log { first, ..Log::after(head) };
+        for entry in entries {
+            log.append(entry);
+        }
+        log
     }
 
-    pub(super) fn report(&self) -> Report {
-        Report { stamp: self.stamp, end: self.end, is_used: self.applied() > 0 }
+    /// Returns the head of a snapshot of the committed entries.
+    pub(super) fn head(&self, version: u32) -> Head {
+        let ledger = self.committed.clone();
+        Head { lineage: self.lineage, index: self.commit, term: self.commit_term, ledger, version }
+    }
+
+    pub(super) fn first(&self) -> u64 {
+        self.first
+    }
+
+    pub(super) fn last(&self) -> u64 {
+        self.first + self.entries.len() as u64 - 1
+    }
+
+    pub(super) fn last_term(&self) -> u64 {
+        self.entries.back().map_or(self.commit_term, |(_, entry)| entry.term)
+    }
+
+    pub(super) fn commit(&self) -> u64 {
+        self.commit
+    }
+
+    pub(super) fn commit_term(&self) -> u64 {
+        self.commit_term
+    }
+
+    pub(super) fn committed(&self) -> &Ledger {
+        &self.committed
+    }
+
+    pub(super) fn latest(&self) -> &Ledger {
+        &self.latest
+    }
+
+    /// Returns the place of an entry, or the nearest end.
+    fn place(&self, index: u64) -> usize {
+        index.saturating_sub(self.first).min(self.entries.len() as u64) as usize
+    }
+
+    pub(super) fn get(&self, index: u64) -> Option<&Entry> {
+        self.entries_from(index).next().filter(|_| index >= self.first)
+    }
+
+    pub(super) fn entries_from(&self, index: u64) -> impl Iterator<Item = &Entry> {
+        self.entries.range(self.place(index)..).map(|(_, entry)| entry)
+    }
+
+    pub(super) fn size_from(&self, index: u64) -> u64 {
+        self.entries.get(self.place(index)).map_or(0, |(before, _)| self.size - before)
+    }
+
+    pub(super) fn append(&mut self, entry: Entry) -> u64 {
+        if self.last() >= self.commit {
+            self.latest.add(&entry);
+        }
+        let before = self.size;
+        self.size += entry.size();
+        self.entries.push_back((before, entry));
+        self.last()
+    }
+
+    /// Removes the entries from this one on.
+    pub(super) fn truncate(&mut self, index: u64) {
+        assert!(index > self.commit, "a committed entry is final");
+        self.size -= self.size_from(index);
+        self.entries.truncate(self.place(index));
+        let mut latest = self.committed.clone();
+        for entry in self.entries_from(self.commit + 1) {
+            latest.add(entry);
+        }
+        self.latest = latest;
+    }
+
+    /// Commits one more entry, and returns it.
+    pub(super) fn commit_next(&mut self) -> Option<Entry> {
+        let entry = self.get(self.commit + 1)?.clone();
+        self.commit += 1;
+        self.commit_term = entry.term;
+        self.committed.add(&entry);
+        Some(entry)
+    }
+
+    pub(super) fn drop_first(&mut self) {
+        assert!(self.first <= self.commit, "only the state can stand in for an entry");
+        self.entries.pop_front();
+        self.first += 1;
+    }
+
+    /// Whether a leader's last entry is committed, and the classic protocol has not begun.
+    pub(super) fn is_handed_over(&self) -> bool {
+        self.committed.is_classic && self.commit_term > 0
+    }
+
+    /// Lets a leader continue a classic log. Only its author has noted who wrote an entry, and now copies must be equal.
+    pub(super) fn leave_classic(&mut self) {
+        self.committed.is_classic = false;
+        self.latest.is_classic = false;
+        for (_, entry) in &mut self.entries {
+            entry.author = None;
+        }
     }
 }

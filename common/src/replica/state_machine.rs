@@ -8,8 +8,8 @@ use serde::de::DeserializeOwned;
 /// A state that changes only through commands. A [`Replica`](crate::Replica) keeps a copy of it at each member.
 pub trait StateMachine: Sized {
     /// A change, of at most 65,000 bytes. It travels in the format of `postcard`, which does not describe itself: add
-    /// new variants at the end, and use them only once all members know them. Every member applies what it
-    /// decodes, so a field that serde skips has its default.
+    /// new variants at the end, and raise the [version](crate::ReplicaOptions::version). Every member applies
+    /// what it decodes, so a field that serde skips has its default.
     type Command: Serialize + DeserializeOwned;
     /// The answer to a command. Only the member that submitted it gets it.
     type Output;
@@ -17,14 +17,16 @@ pub trait StateMachine: Sized {
     /// Changes the state.
     ///
     /// Every member runs this for the same commands in the same order, and must come to the same state. So it must not
-    /// depend on clocks, random numbers, files or the order of a hash map. A panic stops the replica at every member.
+    /// depend on clocks, random numbers, files or the order of a hash map. A panic stops the replica at every member,
+    /// and again at each start from a directory until the program is corrected. So return failures as outputs.
     fn apply(&mut self, command: Self::Command) -> Self::Output;
 
-    /// Writes the whole state, in any format and of any size, for a member that lacks it.
+    /// Writes the whole state, in any format and of any size, for the directory or a member that lacks it.
     ///
     /// # Errors
     ///
-    /// An error stops the replica that has asked for the state. This one continues.
+    /// After an error or a panic this replica continues, unless its directory is still empty. A member that has asked
+    /// for the state asks another one, and stops if all fail.
     fn save(&self, to: &mut dyn Write) -> io::Result<()>;
 
     /// Reads what [`StateMachine::save`] has written.
@@ -33,4 +35,14 @@ pub trait StateMachine: Sized {
     ///
     /// An error stops this replica.
     fn load(from: &mut dyn Read) -> io::Result<Self>;
+
+    /// Replaces this state with a saved one. Override it to keep what is not replicated, such as a channel.
+    ///
+    /// # Errors
+    ///
+    /// As for [`StateMachine::load`].
+    fn replace_with_saved(self, from: &mut dyn Read) -> io::Result<Self> {
+        drop(self);
+        Self::load(from)
+    }
 }

@@ -40,7 +40,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(RECEIPTS)
     .with(SYNC)
     .with(QUIET)
-    .with(IP_MULTICAST);
+    .with(IP_MULTICAST)
+    .with(REPLICA_LEADER);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -56,6 +57,8 @@ pub const SYNC: Capabilities = Capabilities::numbered(5);
 pub const QUIET: Capabilities = Capabilities::numbered(6);
 /// The capability to read [`Frame::CastKey`]. The other frames of IP multicast go only to a node that has sent one.
 pub const IP_MULTICAST: Capabilities = Capabilities::numbered(7);
+/// The capability of a node's replicas to elect a leader, and to talk in private conversations.
+pub const REPLICA_LEADER: Capabilities = Capabilities::numbered(8);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -54,10 +54,14 @@ impl Example {
     }
 
     fn start(name: &str, arguments: &[&str]) -> Example {
+        Example::start_with(name, |command| command.args(arguments))
+    }
+
+    fn start_with(name: &str, prepare: impl FnOnce(&mut Command) -> &mut Command) -> Example {
         let test = std::env::current_exe().unwrap();
         let program: PathBuf = test.ancestors().nth(2).unwrap().join("examples").join(name);
         let mut command = Command::new(&program);
-        command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
+        prepare(&mut command).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().unwrap_or_else(|error| {
             panic!("{}: {error}; `cargo build --examples` makes it", program.display())
         });
@@ -141,15 +145,56 @@ fn chat_carries_lines_both_ways_and_ends_with_its_input() {
 }
 
 /// Returns a function that starts the voter with a number, which knows the addresses of all three.
-fn voters(example: &str) -> impl Fn(usize) -> Example {
+fn voters(example: &str, has_map_directory: bool) -> impl Fn(usize) -> Example {
     let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
     let at = sockets.map(|socket| socket.local_addr().unwrap().to_string());
-    move |n| Example::start(example, &[["ann", "bob", "cid"][n], &at[n], &at[(n + 1) % 3], &at[(n + 2) % 3]])
+    let place = tempfile::tempdir().unwrap();
+    move |n| {
+        let name = ["ann", "bob", "cid"][n];
+        Example::start_with(example, |command| {
+            command.current_dir(&place).envs(has_map_directory.then_some(("MAP_DIRECTORY", name)));
+            command.args([name, &at[n], &at[(n + 1) % 3], &at[(n + 2) % 3]])
+        })
+    }
+}
+
+#[test]
+fn a_durable_map_loses_no_acknowledged_write_when_all_are_killed_under_load() {
+    let start = voters("replicated_map", true);
+    let mut acknowledged = Vec::new();
+    for round in 0..3 {
+        let mut members = [0, 1, 2].map(&start);
+        // Together, these cause a snapshot.
+        for _ in 0..10 {
+            members[0].ask(&format!("large={}", "x".repeat(50_000)), " replaces ");
+        }
+        for (n, member) in members.iter_mut().enumerate() {
+            member.ask("large", "large is xxx");
+            member.seen.clear();
+            for count in 0..1_000 {
+                member.type_line(&format!("{round}.{n}.{count}=yes"));
+            }
+        }
+        members[round].until(".30=yes");
+        for member in &mut members {
+            member.child.kill().unwrap();
+        }
+        for member in &mut members {
+            let lines = member.seen.drain(..).chain(&member.lines);
+            acknowledged
+                .extend(lines.filter_map(|line| Some(line.split_once("=yes replaces")?.0.to_owned())));
+        }
+    }
+    assert!(acknowledged.len() >= 90);
+    let mut majority = [1, 2].map(&start);
+    for key in acknowledged {
+        majority[0].ask(&key, " is yes");
+    }
 }
 
 #[test]
 fn a_large_map_outlasts_a_crash_and_restart_of_each_member() {
-    let start = voters("replicated_map");
+    let start = voters("replicated_map", false);
     let mut members = Vec::from([0, 1, 2].map(&start));
     for key in 0..10 {
         members[0].ask(&format!("{key}={}", "x".repeat(50_000)), " replaces ");
@@ -166,8 +211,9 @@ fn a_large_map_outlasts_a_crash_and_restart_of_each_member() {
 }
 
 #[test]
-fn a_lock_passes_on_with_a_larger_token_when_its_holder_is_paused_or_killed() {
-    let mut members = Vec::from([0, 1, 2].map(voters("lock")));
+fn a_lock_passes_on_with_a_larger_token_when_its_holder_is_paused_or_killed_or_all_restart() {
+    let start = voters("lock", false);
+    let mut members = Vec::from([0, 1, 2].map(&start));
     let holder = |members: &[Example], token| {
         let (deadline, works) = (Instant::now() + 2 * PATIENCE, format!("works with token {token}"));
         let is_holder = |member: &Example| member.lines.try_iter().any(|line| line.ends_with(&works));
@@ -187,6 +233,9 @@ fn a_lock_passes_on_with_a_larger_token_when_its_holder_is_paused_or_killed() {
     drop(members.remove(second));
     holder(&members, 3);
     assert_ne!(first, second);
+
+    members.clear();
+    holder(&[0, 1, 2].map(&start), 4);
 }
 
 #[test]

@@ -164,7 +164,7 @@ impl Swarm {
                 None if self.args.people => self.count(people::run(seed, print)),
                 None if self.args.household => self.count(household::run(seed, print)),
                 None if self.args.age => age::run(seed, print),
-                None => replica::run(seed, print),
+                None => self.count(replica::run(seed, print)),
             };
             self.done.fetch_add(1, Ordering::Relaxed);
             self.turns.fetch_add(outcome.figures.turns, Ordering::Relaxed);

@@ -57,6 +57,9 @@ pub(super) fn replica_note(bytes: &[u8]) {
     if let Some(note) = decury::replica::Note::decode(bytes) {
         assert_eq!(decury::replica::Note::decode(&note.encode()), Some(note));
     }
+    if let Some(envelope) = decury::replica::Envelope::decode(bytes) {
+        assert_eq!(decury::replica::Envelope::decode(&envelope.encode(&[])), Some(envelope));
+    }
 }
 
 pub(super) fn announcement(bytes: &[u8]) {

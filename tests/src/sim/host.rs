@@ -16,7 +16,7 @@ use super::host_clock::HostClock;
 use super::host_id::HostId;
 use super::program::{Disk, HostProgram, Starter};
 
-/// A host's behaviour, which stays the same for its whole life.
+/// A host's behaviour, which stays the same while it runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Habits {

@@ -179,6 +179,11 @@ impl World {
         id
     }
 
+    /// Returns a host's habits. Change them only while it is down.
+    pub fn habits(&mut self, id: HostId) -> &mut Habits {
+        &mut self.hosts[id.0].habits
+    }
+
     /// Starts a host's program, unless it runs. Each start has a new incarnation.
     pub fn start(&mut self, id: HostId) {
         let (now, random @ [_, seed]) = (self.now, [self.rng.bits(), self.rng.bits()]);

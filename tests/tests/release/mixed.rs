@@ -502,3 +502,35 @@ fn replicas_are_updated_and_rolled_back_one_at_a_time() {
         }
     }
 }
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn replicas_of_the_release_get_directories_and_then_an_old_one_stays_out() {
+    let world = TestWorld::new();
+    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+    let addresses = sockets.map(|socket| socket.local_addr().unwrap().to_string());
+    let start = |build: Build, n: usize, is_durable: bool| {
+        let name = ["ann", "bob", "cid"][n];
+        let mut command = build.program("examples/replicated_map");
+        command.envs(is_durable.then(|| ("MAP_DIRECTORY", world.data(name))));
+        world.spawn(name, command.arg(name).args(&addresses[n..]).args(&addresses[..n]))
+    };
+    let mut maps = [0, 1, 2].map(|n| start(V0_2, n, false));
+    for map in &maps {
+        ask_map(map, "answer=42");
+    }
+    // The last old member can get its directory in the same step.
+    for (n, is_durable) in [(0, false), (1, false), (2, true), (0, true), (1, true)] {
+        maps[n].kill();
+        maps[n] = start(Current, n, is_durable);
+        assert_eq!(ask_map(&maps[n], "answer"), "is 42");
+    }
+    for map in &mut maps {
+        map.kill();
+    }
+    let maps = [start(V0_2, 0, false), start(Current, 1, true), start(Current, 2, true)];
+    maps[0].types(b"answer=0\n".to_vec());
+    let refusal = maps[0].until("an answer", |said| said.lines.first().cloned());
+    assert!(refusal.as_str().unwrap().contains("no quorum"), "{refusal}");
+    assert_eq!(ask_map(&maps[1], "answer"), "is 42");
+}

@@ -42,8 +42,14 @@ impl Endpoint {
     ///
     /// Only then is an [`Event::Private`](crate::endpoint::Event::Private) confirmed to its sender.
     pub fn accept_private(&mut self, now: Instant, id: MessageId) {
-        self.conversations.accept(now, id);
+        self.conversations.accept(now, id, true);
         self.schedule.handle_command(now);
+    }
+
+    /// Accepts a message whose sender does not wait for that. The confirmation may ride on a later datagram.
+    #[doc(hidden)]
+    pub fn accept_private_quietly(&mut self, now: Instant, id: MessageId) {
+        self.conversations.accept(now, id, false);
     }
 
     /// Returns the running node of a user in reach.

@@ -227,11 +227,13 @@ impl Conversation {
     }
 
     /// Accepts this message and all before it for good, so that the speaker may get the confirmation.
-    pub(super) fn accept(&mut self, now: Instant, count: u64) {
+    pub(super) fn accept(&mut self, now: Instant, count: u64, is_awaited: bool) {
         while let Some((_, index)) = self.unaccepted.front().copied().filter(|message| message.0 <= count) {
             self.unaccepted.pop_front();
             self.live.multicast.delivered(now, SPEAKER, index);
-            self.live.multicast.acknowledge(now, SPEAKER);
+            if is_awaited {
+                self.live.multicast.acknowledge(now, SPEAKER);
+            }
         }
     }
 

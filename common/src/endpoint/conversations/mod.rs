@@ -253,8 +253,8 @@ impl Conversations {
     }
 
     /// Handles that the application has accepted this message for good.
-    pub(super) fn accept(&mut self, now: Instant, id: MessageId) {
-        self.listening(id.sender).for_each(|conversation| conversation.accept(now, id.count));
+    pub(super) fn accept(&mut self, now: Instant, id: MessageId, is_awaited: bool) {
+        self.listening(id.sender).for_each(|conversation| conversation.accept(now, id.count, is_awaited));
     }
 
     fn listening(&mut self, speaker: MemberId) -> impl Iterator<Item = &mut Conversation> {

@@ -1,8 +1,10 @@
 //! Turns a group's deliveries into the events of its reader: the node, or the group's own handle.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::inbox::Content;
+use super::tenant::Tenant;
 use crate::base::id::UserName;
 use crate::endpoint::{Cause, Delivery, Event, ViewInfo};
 use crate::node::{GroupEvent, ViewChange};
@@ -12,6 +14,7 @@ use crate::order::Order;
 #[derive(Debug, Default)]
 pub(in crate::node) struct Audience {
     voters: Vec<UserName>,
+    pub(in crate::node) tenant: Option<Arc<dyn Tenant>>,
     pub(super) leave_if_stuck: Option<Duration>,
     /// The sides of the next view.
     sides: Vec<Vec<UserName>>,

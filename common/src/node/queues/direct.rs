@@ -93,7 +93,7 @@ pub(super) type Place = (Shared<Inbox>, u64);
 pub(super) struct Arrivals(BTreeMap<MemberId, VecDeque<(u64, Option<Place>)>>);
 
 impl Arrivals {
-    /// Notes a message. Without a place, it was dropped: its group is not open here.
+    /// Notes a message. Without a place, a tenant has taken it, or its group is not open here.
     pub(super) fn push(&mut self, id: MessageId, place: Option<Place>) {
         self.0.entry(id.sender).or_default().push_back((id.count, place));
     }
@@ -104,8 +104,11 @@ impl Arrivals {
         let mut has_confirmed = false;
         self.0.retain(|&sender, waiting| {
             let taken = waiting.iter().take_while(|(_, place)| place.as_ref().is_none_or(is_taken)).count();
+            let was_read = waiting.range(..taken).any(|(_, place)| place.is_some());
             if let Some((count, _)) = waiting.drain(..taken).next_back() {
-                endpoint.accept_private(now, MessageId { sender, count });
+                let accept =
+                    if was_read { Endpoint::accept_private } else { Endpoint::accept_private_quietly };
+                accept(endpoint, now, MessageId { sender, count });
                 has_confirmed = true;
             }
             !waiting.is_empty()

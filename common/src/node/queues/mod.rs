@@ -11,6 +11,7 @@ mod outbox;
 mod progress;
 mod readers;
 mod stay;
+mod tenant;
 #[cfg(test)]
 mod tests;
 mod waiters;
@@ -33,7 +34,8 @@ use inbox::Content;
 pub(super) use inbox::{Inbox, Readable, Whole};
 pub(super) use outbox::{Attempt, Awaits, Outbox};
 use stay::{Stay, Turn};
-pub(super) use waiters::Shared;
+pub(super) use tenant::Tenant;
+pub(super) use waiters::{Shared, Waiters};
 
 /// The endpoint, with the queues of each of its groups.
 #[derive(Debug)]
@@ -94,7 +96,7 @@ impl Queues {
 
     /// Returns the outbox of a group that the node is leaving.
     pub(super) fn leaving(&self, group: GroupName) -> Option<Shared<Outbox>> {
-        let stay = self.stays.iter().find(|stay| stay.group == group && stay.outbox.lock().is_leaving)?;
+        let stay = self.stays.iter().find(|stay| stay.group == group && stay.is_leaving())?;
         Some(stay.outbox.clone())
     }
 
@@ -107,6 +109,7 @@ impl Queues {
         let given_up = self.inbox.lock().abort(GroupError::Closed);
         self.closing.get_or_insert_default().extend(given_up);
         for stay in &self.stays {
+            stay.end_tenant(&GroupError::Closed, &mut self.woken);
             stay.outbox.lock().close();
             stay.inbox.lock().abort(GroupError::Closed);
         }
@@ -130,6 +133,7 @@ impl Queues {
             inbox.announce(&mut self.woken);
         }
         for stay in &self.stays {
+            stay.end_tenant(error, &mut self.woken);
             let mut outbox = stay.outbox.lock();
             (outbox.end, outbox.view) = (Some((error.clone(), None)), None);
             outbox.wake_all(&mut self.woken);
@@ -145,7 +149,7 @@ impl Queues {
 
     /// Moves events to the inboxes. Returns whether the endpoint may have something new to send.
     pub(super) fn collect(&mut self, now: Instant) -> bool {
-        let mut has_work = self.collect_private();
+        let mut has_work = self.collect_private(now);
         if self.endpoint.take_peers_changed() {
             self.stays.iter_mut().for_each(|stay| stay.note_conflict(self.endpoint.other_order(stay.group)));
         }
@@ -164,12 +168,14 @@ impl Queues {
         self.arrivals.confirm(now, &mut self.endpoint) || has_work
     }
 
-    fn collect_private(&mut self) -> bool {
+    fn collect_private(&mut self, now: Instant) -> bool {
         let mut has_any = false;
         while let Some(event) = self.endpoint.poll_private() {
             has_any = true;
             match event {
-                Event::Private { from, id, ref payload, .. } => self.route(from, id, payload.clone(), event),
+                Event::Private { from, id, ref payload, .. } => {
+                    self.route(now, from, id, payload.clone(), event)
+                }
                 Event::Confirmed { to, id } => self.handle_receipts(to, &[id], true),
                 Event::Unconfirmed { to, ids } => self.handle_receipts(to, &ids, false),
                 _ => {}
@@ -179,7 +185,7 @@ impl Queues {
     }
 
     /// Puts a private message into the inbox of its group, or of the node.
-    fn route(&mut self, from: UserName, id: MessageId, payload: Bytes, event: Event) {
+    fn route(&mut self, now: Instant, from: UserName, id: MessageId, payload: Bytes, event: Event) {
         let group = direct::group_of(&payload);
         let stay = self.stays.iter().find(|stay| Some(stay.id) == group && stay.audience.is_some());
         // Each conversation has a limit, but a peer can begin one after the other.
@@ -187,7 +193,7 @@ impl Queues {
             return self.endpoint.refuse_private(id);
         }
         let place = match group {
-            Some(_) => stay.and_then(|stay| stay.handle_direct(from, id, &payload)),
+            Some(_) => stay.and_then(|stay| stay.handle_direct(now, &self.endpoint, from, id, &payload)),
             None => {
                 let number = self.inbox.lock().push_private(Content::Node(event, None), payload.len());
                 Some((self.inbox.clone(), number))
@@ -212,6 +218,7 @@ impl Queues {
     pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
         let check =
             self.check_at.map(|at| Wakeup { at, reason: "node: check the progress of waiting calls" });
-        Wakeup::earliest(self.endpoint.poll_timeout(), check)
+        let tenants = self.stays.iter().map(|stay| Some(stay.running_tenant()?.poll_timeout()));
+        tenants.chain([check]).fold(self.endpoint.poll_timeout(), Wakeup::earliest)
     }
 }

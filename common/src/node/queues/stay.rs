@@ -15,6 +15,7 @@ use super::direct::{self, Place, TAG, Unconfirmed};
 use super::inbox::{Content, Inbox};
 use super::outbox::Outbox;
 use super::progress::Progress;
+use super::tenant::Tenant;
 use super::waiters::Shared;
 use crate::base::id::{GroupId, GroupName, MemberId, MessageId, UserName, ViewId};
 use crate::base::payloads::Payloads;
@@ -106,8 +107,33 @@ impl Stay {
         Some(given_up)
     }
 
+    fn tenant(&self) -> Option<&dyn Tenant> {
+        self.audience.as_ref()?.tenant.as_deref()
+    }
+
+    pub(super) fn running_tenant(&self) -> Option<&dyn Tenant> {
+        self.tenant().filter(|tenant| !tenant.has_ended())
+    }
+
+    pub(super) fn end_tenant(&self, error: &GroupError, woken: &mut Vec<Waker>) {
+        if let Some(tenant) = self.tenant() {
+            tenant.handle_end(error, woken);
+        }
+    }
+
+    pub(super) fn is_leaving(&self) -> bool {
+        self.tenant().is_some_and(Tenant::has_ended) || self.outbox.lock().is_leaving
+    }
+
     /// Passes on as much as the group accepts.
     pub(super) fn pass_on(&mut self, turn: &mut Turn<'_>) {
+        if let Some(tenant) = self.tenant() {
+            tenant.turn(turn.now, turn.endpoint, &self.tag, turn.woken);
+            if tenant.has_ended() {
+                self.outbox.lock().leave();
+            }
+            return;
+        }
         while let Some(batch) = self.next.take().or_else(|| self.outbox.lock().messages.pop(true)) {
             match turn.endpoint.send_batch(turn.now, self.group, batch.clone()) {
                 Ok(last) => self.passed = last.count,
@@ -152,8 +178,19 @@ impl Stay {
     }
 
     /// Takes a private message that claims to belong to this group, if its tag proves that.
-    pub(super) fn handle_direct(&self, from: UserName, id: MessageId, payload: &Bytes) -> Option<Place> {
+    pub(super) fn handle_direct(
+        &self,
+        now: Instant,
+        endpoint: &Endpoint,
+        from: UserName,
+        id: MessageId,
+        payload: &Bytes,
+    ) -> Option<Place> {
         let is_proven = payload.starts_with(&direct::tag(self.id, self.key, id.sender.incarnation));
+        if let Some(tenant) = self.tenant().filter(|_| is_proven) {
+            tenant.handle_direct(now, endpoint, (from, id.sender.incarnation), &payload[TAG..]);
+            return None;
+        }
         is_proven.then(|| (self.inbox.clone(), self.push_direct(from, payload.slice(TAG..))))
     }
 
@@ -194,7 +231,7 @@ impl Stay {
             && self.has_room(sets_aside)
             && let Some(delivery) = turn.endpoint.poll_group(self.group)
         {
-            self.deliver(delivery, turn.woken);
+            self.deliver(delivery, turn);
             has_moved = true;
         }
         let mut inbox = self.inbox.lock();
@@ -209,6 +246,9 @@ impl Stay {
     }
 
     fn has_room(&self, sets_aside: bool) -> bool {
+        if let Some(tenant) = self.running_tenant() {
+            return tenant.takes_deliveries();
+        }
         let mut inbox = self.inbox.lock();
         let has_room = match self.stage {
             // The end of the stay comes after all events, and the protocol limits those.
@@ -242,7 +282,8 @@ impl Stay {
             self.blocked_since = None;
         }
         if let Some(outstanding) = outstanding.filter(|_| outbox.finishers.len() > 0) {
-            let held = self.passed - (outstanding.queued + outstanding.unconfirmed) as u64;
+            // A tenant's messages do not pass the outbox.
+            let held = self.passed.saturating_sub((outstanding.queued + outstanding.unconfirmed) as u64);
             let settled = (held, self.direct.settled());
             if std::mem::replace(&mut outbox.settled, settled) != settled {
                 outbox.finishers.wake(turn.woken);
@@ -318,19 +359,25 @@ impl Stay {
         std::iter::from_fn(|| next.pop()).chain(outbox.messages.drain()).collect()
     }
 
-    fn deliver(&mut self, mut delivery: Delivery, woken: &mut Vec<Waker>) {
+    fn deliver(&mut self, mut delivery: Delivery, turn: &mut Turn<'_>) {
         let end = match &mut delivery {
             Delivery::Event(Event::Writable { .. }) => return,
             Delivery::Event(Event::Left { clean, .. }) => {
-                let (error, given_up) = self.end(GroupError::Left(self.group), *clean, woken);
+                let (error, given_up) = self.end(GroupError::Left(self.group), *clean, turn.woken);
                 *clean &= given_up.is_none();
                 Some((error, given_up))
             }
             &mut Delivery::Event(Event::Refused { group, reason }) => {
-                Some(self.end(GroupError::Refused { group, reason }, false, woken))
+                Some(self.end(GroupError::Refused { group, reason }, false, turn.woken))
             }
             _ => None,
         };
+        if let Some(tenant) = self.tenant() {
+            return match end {
+                Some((error, _)) => tenant.handle_end(&error, turn.woken),
+                None => tenant.handle_delivery(turn.now, turn.endpoint, delivery),
+            };
+        }
         let mut inbox = self.inbox.lock();
         match (&mut self.audience, delivery, end) {
             (Some(_), _, Some((error, _))) => inbox.end(error),

@@ -26,10 +26,10 @@ impl<T> Clone for Shared<T> {
 
 /// Wakers, each once. That of a dropped call stays until all are woken.
 #[derive(Debug, Default)]
-pub(super) struct Waiters(Vec<Waker>);
+pub(in crate::node) struct Waiters(Vec<Waker>);
 
 impl Waiters {
-    pub(super) fn add(&mut self, waker: &Waker) {
+    pub(in crate::node) fn add(&mut self, waker: &Waker) {
         if !self.0.iter().any(|known| known.will_wake(waker)) {
             self.0.push(waker.clone());
         }
@@ -44,7 +44,7 @@ impl Waiters {
     }
 
     /// Moves all to a list that is woken once no lock is held.
-    pub(super) fn wake(&mut self, woken: &mut Vec<Waker>) {
+    pub(in crate::node) fn wake(&mut self, woken: &mut Vec<Waker>) {
         woken.append(&mut self.0);
     }
 }

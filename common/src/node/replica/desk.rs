@@ -1,19 +1,30 @@
-//! Requests between the application and a replica's thread, and their answers.
+//! Requests between the application and a replica's threads, and their answers.
 
 use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
-use super::ReplicaError;
+use super::error::{DirectoryError, ReplicaError};
 use crate::node::limits::{OPEN_BYTES, OPEN_REQUESTS};
-use crate::node::queues::Shared;
-use crate::replica::Outcome;
+use crate::node::queues::{Shared, Waiters};
+use crate::replica::{Outcome, Request};
 
-#[derive(Debug)]
-pub(super) enum Request {
-    Command(Vec<u8>),
-    Barrier,
-    /// A forced recovery, with its era.
-    Recovery(u64),
+/// Why a replica takes no more requests.
+#[derive(Clone, Debug)]
+pub(super) enum End {
+    /// The application has ended it, or its node.
+    Closed(String),
+    Failed(String),
+    #[cfg_attr(not(feature = "durable"), expect(dead_code, reason = "there is no directory"))]
+    Directory(DirectoryError),
+}
+
+impl End {
+    pub(super) fn into_error(self) -> ReplicaError {
+        match self {
+            End::Closed(reason) | End::Failed(reason) => ReplicaError::Stopped(reason),
+            End::Directory(error) => ReplicaError::Directory(error),
+        }
+    }
 }
 
 /// The place for one request's outcome, and the call that waits for it.
@@ -39,23 +50,34 @@ impl<T> Answer<T> {
 
 #[derive(Debug)]
 pub(super) struct Desk<T> {
-    /// The requests that the thread has not taken.
+    /// The requests that the engine has not taken.
     pub(super) new: Vec<Request>,
     /// The places for the answers from ticket `first` on, each with the size of its command.
     open: VecDeque<Option<(Answer<T>, usize)>>,
     first: u64,
     bytes: usize,
-    /// Why the replica takes no more requests.
-    pub(super) end: Option<String>,
+    /// The calls that wait for something other than an answer.
+    pub(super) watchers: Waiters,
+    /// Whether the replica's directory is open.
+    pub(super) has_directory: bool,
+    pub(super) end: Option<End>,
 }
 
 impl<T> Desk<T> {
     pub(super) fn new() -> Desk<T> {
-        Desk { new: Vec::new(), open: VecDeque::new(), first: 0, bytes: 0, end: None }
+        Desk {
+            new: Vec::new(),
+            open: VecDeque::new(),
+            first: 0,
+            bytes: 0,
+            watchers: Waiters::default(),
+            has_directory: false,
+            end: None,
+        }
     }
 
     pub(super) fn check_open(&self) -> Result<(), ReplicaError> {
-        self.end.clone().map_or(Ok(()), |reason| Err(ReplicaError::Stopped(reason)))
+        self.end.clone().map_or(Ok(()), |end| Err(end.into_error()))
     }
 
     pub(super) fn push(&mut self, request: Request) -> Result<Answer<T>, ReplicaError> {
@@ -63,7 +85,7 @@ impl<T> Desk<T> {
         if self.open.len() >= OPEN_REQUESTS || self.bytes >= OPEN_BYTES {
             return Err(ReplicaError::Busy);
         }
-        let bytes = if let Request::Command(command) = &request { command.len() } else { 0 };
+        let bytes = if let Request::Command(command, _) = &request { command.len() } else { 0 };
         let place = Shared::new((None, None));
         self.open.push_back(Some((Answer(place.clone()), bytes)));
         self.bytes += bytes;
@@ -71,10 +93,10 @@ impl<T> Desk<T> {
         Ok(Answer(place))
     }
 
+    /// Gives a request its outcome, unless it has one.
     pub(super) fn answer(&mut self, ticket: u64, outcome: Outcome<T>, woken: &mut Vec<Waker>) {
-        if let Some((answer, bytes)) =
-            self.open.get_mut((ticket - self.first) as usize).and_then(Option::take)
-        {
+        let Some(place) = ticket.checked_sub(self.first) else { return };
+        if let Some((answer, bytes)) = self.open.get_mut(place as usize).and_then(Option::take) {
             self.bytes -= bytes;
             answer.give(outcome, woken);
         }
@@ -85,8 +107,9 @@ impl<T> Desk<T> {
     }
 
     /// Ends all requests, now and later.
-    pub(super) fn close(&mut self, reason: String, woken: &mut Vec<Waker>) {
-        self.end.get_or_insert(reason);
+    pub(super) fn close(&mut self, end: End, woken: &mut Vec<Waker>) {
+        self.end = Some(end);
+        self.watchers.wake(woken);
         self.new = Vec::new();
         self.open.drain(..).flatten().for_each(|(answer, _)| answer.give(Outcome::Unknown, woken));
     }

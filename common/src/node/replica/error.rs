@@ -1,11 +1,13 @@
 //! Errors of a [`Replica`](super::Replica), each with what to do about it.
 
+use std::path::PathBuf;
+
 use thiserror::Error;
 
 use crate::base::limits::MEMBERS_MAX;
 use crate::node::limits::{OPEN_BYTES, OPEN_REQUESTS};
 use crate::node::{Error as NodeError, TimedOut};
-use crate::replica::{COMMAND_MAX, NoQuorum};
+use crate::replica::{BadChange, COMMAND_MAX, NoQuorum};
 
 /// The reason why a call of a [`Replica`](super::Replica) has failed.
 ///
@@ -17,10 +19,11 @@ pub enum ReplicaError {
     /// No majority could take the request in time.
     #[error("no quorum: {0}")]
     NoQuorum(NoQuorum),
-    /// The command was sent, but this member was cut off or stopped before it learned the result.
-    /// [`Replica::status`](super::Replica::status) says which.
+    /// The command was sent, but this member was cut off, too slow or stopped before it learned the result.
+    /// [`Replica::status`](super::Replica::status) says which. A command of
+    /// [`Replica::submit_once`](super::Replica::submit_once) can be repeated.
     #[error(
-        "the command may or may not take effect; this member was cut off or has stopped (see `status`), so read the state to find out"
+        "the command may or may not take effect; this member was cut off, is slow or has stopped (see `status`), so read the state to find out"
     )]
     Unknown,
     /// The time that [`Call::within`](crate::Call::within) was given has passed.
@@ -49,4 +52,53 @@ pub enum ReplicaError {
     /// The node cannot open the group.
     #[error(transparent)]
     Node(#[from] NodeError),
+    /// The voters stay as they are.
+    #[error("the voters are unchanged: {0}")]
+    Change(BadChange),
+    /// The replica cannot start, or has stopped, because of its directory.
+    #[error(transparent)]
+    Directory(DirectoryError),
+}
+
+/// The reason why a replica cannot use its directory. The directory is never reset.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("the replica's directory {path:?} {problem}")]
+#[non_exhaustive]
+pub struct DirectoryError {
+    /// The directory.
+    pub path: PathBuf,
+    /// What is wrong with it.
+    pub problem: DirectoryProblem,
+}
+
+/// What is wrong with a replica's directory.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum DirectoryProblem {
+    /// The disk or the quota is full.
+    #[error("is on a full disk; make room, and start the replica again")]
+    Full,
+    /// The database is missing, cut short, or fails its checksums.
+    #[error(
+        "is damaged; move it aside and start again, to get the state from the other members or from a backup"
+    )]
+    Damaged,
+    /// Another replica has it open.
+    #[error("is in use; stop the other replica, or give this one a directory of its own")]
+    Locked,
+    /// It belongs to another member, or another group.
+    #[error("belongs to {member} in #{group}; use those names, or another directory")]
+    #[non_exhaustive]
+    Foreign {
+        /// The member's name.
+        member: String,
+        /// The group's name.
+        group: String,
+    },
+    /// A later release of Decury has written it, or a higher [version](super::ReplicaOptions::version) of the program.
+    #[error("is from a newer version of this program or of Decury; start that version")]
+    Newer,
+    /// The system has reported this error.
+    #[error("cannot be used: {0}; check the path, its permissions and the disk")]
+    System(String),
 }

@@ -1,31 +1,41 @@
 //! The handle of a replicated state machine.
 
+mod applying;
 mod desk;
+#[cfg(feature = "durable")]
+mod directory;
 mod error;
+mod hub;
+mod lender;
 mod options;
-mod worker;
 
-use std::fmt;
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex};
-use std::task::Poll;
-use std::thread::{self, Thread};
-use std::time::SystemTime;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, SystemTime};
+use std::{fmt, iter, thread};
 
-use super::call::{Call, call, wake_all};
-use super::queues::Shared;
-use super::{Error, GroupError, Node};
+use super::call::{Call, call};
+use super::group_options::parse_member;
+use super::{Error, Group, Node};
+use crate::base::id::UserName;
 use crate::base::limits::MEMBERS_MAX;
-use crate::replica::{COMMAND_MAX, NoQuorum, Outcome, Replication, StateMachine};
-use desk::{Answer, Desk, Request};
-pub use error::ReplicaError;
+use crate::io::random_u64;
+use crate::replica::{
+    Applier, COMMAND_MAX, Change, CommandId, Engine, LogLimits, NoQuorum, Outcome, ReplicaInfo, Request,
+    Settings, StateMachine, decode_command,
+};
+use desk::{Answer, End};
+pub use error::{DirectoryError, DirectoryProblem, ReplicaError};
+use hub::Hub;
+use lender::Lender;
 pub use options::ReplicaOptions;
-use worker::{Replicated, Worker, check_outside};
 
 /// One member's copy of a [`StateMachine`] that behaves like a single one: it is *linearizable*.
 ///
 /// A command takes effect once more than half of the *voters* hold it. So three voters outlast the loss of one, and only
-/// one side of a partition continues. A member that joins or returns gets the state while the others go on.
+/// one side of a partition continues. A member that joins or returns gets the state while the others go on, and
+/// one that hangs or has a bad link holds no one up.
 ///
 /// ```
 /// use std::io::{self, Read, Write};
@@ -63,18 +73,19 @@ use worker::{Replicated, Worker, check_outside};
 /// # Ok::<(), decury::ReplicaError>(())
 /// ```
 ///
-/// # The state lives in memory
+/// # Operation
 ///
-/// Nothing that was acknowledged is lost while more than half of the voters keep running. A voter that restarts counts
-/// again once it has the state: wait for a [`read`](Replica::read) there before you restart the next one.
+/// With [`ReplicaOptions::directory`], nothing that was acknowledged is lost while more than half of the voters keep their
+/// disks. Without it, more than half must keep running. A voter that starts empty counts again once it has the state: wait
+/// for a [`read`](Replica::read) there before you restart the next one.
 ///
 /// - **The first start needs all voters**, because empty ones cannot tell whether a missing one has the state. All then
 ///   take the initial state of the voter whose name sorts first.
-/// - If most voters restart, the rest refuses to continue until you call [`Replica::recover`]. If all do, that is a first
-///   start.
-/// - Never run two nodes with one voter's name at the same time. The list of voters cannot change.
+/// - If most voters lose the state, the rest refuses to continue until you call [`Replica::recover`]. If all members do,
+///   that is a first start.
+/// - Never run two nodes with one voter's name at the same time.
 ///
-/// If the state must outlast a power cut, take a library with a log on disk, such as openraft.
+/// The repository's `docs/replica.md` covers upgrades, new machines and backups.
 ///
 /// # Limits
 ///
@@ -83,23 +94,23 @@ use worker::{Replicated, Worker, check_outside};
 /// | members, voters included | 10 |
 /// | an encoded command | 65,000 bytes |
 /// | requests under way at a member | 65,536, or 16 MiB |
-/// | the state | any size; while it is transferred, sender and receiver also hold its saved form |
-/// | commands during a transfer | 16 MiB; further ones wait for its end |
+/// | the state | any size that fits in memory twice, since it is saved there for a snapshot or a transfer |
+/// | commands kept for a member that is behind | 32 MiB, and 256 MiB during a transfer; beyond that it gets the state |
+/// | callers of [`submit_once`](Replica::submit_once) | the latest 65,536 |
 ///
 /// Clones are handles to the same replica. It leaves its group when the last one is dropped.
 pub struct Replica<S: StateMachine>(Arc<Handle<S>>);
 
 struct Handle<S: StateMachine> {
-    shared: Arc<Replicated<S>>,
-    thread: Thread,
+    hub: Arc<Hub<S::Output>>,
+    state: Arc<Lender<Applier<S>>>,
+    group: Group,
+    patience: Duration,
 }
 
 impl<S: StateMachine> Handle<S> {
     fn stop(&self) {
-        let mut woken = Vec::new();
-        self.shared.stop("it was shut down".to_owned(), &mut woken);
-        wake_all(woken);
-        self.thread.unpark();
+        self.hub.stop(End::Closed("it was shut down".to_owned()));
     }
 }
 
@@ -112,11 +123,12 @@ impl<S: StateMachine> Drop for Handle<S> {
 impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     /// Starts this node's replica in a group of its own, with a thread that runs the state machine.
     ///
-    /// It returns at once. Requests wait until a majority is there.
+    /// It returns once its directory is read. Requests wait until a majority is there. `initial` matters only for the
+    /// first start.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::Voters`], and the errors of [`Node::open`].
+    /// [`ReplicaError::Voters`], [`ReplicaError::Directory`], and the errors of [`Node::open`].
     pub fn start(
         node: &Node,
         group: &str,
@@ -127,12 +139,33 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         if voters.is_empty() || voters.len() > MEMBERS_MAX {
             return Err(ReplicaError::Voters(voters.len()));
         }
-        let replication = Mutex::new(Replication::new(node.name(), voters, options.patience, initial));
-        let (group, clock) = (node.open(group, options.group)?, node.0.shared.clock);
-        let shared = Arc::new(Replicated { replication, desk: Shared::new(Desk::new()), group });
-        let (thread, worked) = (thread::Builder::new().name("decury replica".to_owned()), shared.clone());
-        let thread = thread.spawn(move || Worker::run(&worked, clock)).map_err(Error::System)?;
-        Ok(Replica(Arc::new(Handle { shared, thread: thread.thread().clone() })))
+        let group = super::parse(group)?;
+        let ReplicaOptions { patience, version, .. } = options;
+        let me = node.name();
+        let seed = random_u64().map_err(Error::from)?;
+        let settings = Settings { me, voters, version, patience, limits: LogLimits::default(), seed };
+
+        #[cfg(feature = "durable")]
+        let (directory, stored) = {
+            let opened = options.directory.map(|path| directory::Directory::open(&path, me, group, version));
+            opened.transpose().map_err(ReplicaError::Directory)?.unzip()
+        };
+        #[cfg(not(feature = "durable"))]
+        let stored = None;
+        let mut engine = Engine::new(node.0.shared.clock.now(), settings, stored);
+        let restoring = iter::from_fn(|| engine.poll_job()).collect();
+
+        let hub = Arc::new(Hub::new(&node.0.shared, group, engine));
+        let state = Arc::new(Lender::new());
+        let group = node.open_for(group, options.group, Some(hub.clone()))?;
+        let handle = Handle { hub: hub.clone(), state: state.clone(), group, patience };
+        #[cfg(feature = "durable")]
+        if let Some(directory) = directory {
+            directory.serve(hub.clone()).map_err(Error::System)?;
+        }
+        let apply = move || applying::run(&hub, &state, initial, restoring);
+        thread::Builder::new().name("decury replica".to_owned()).spawn(apply).map_err(Error::System)?;
+        Ok(Replica(Arc::new(handle)))
     }
 
     /// Applies a command at all members, and returns its output once a majority holds it.
@@ -148,15 +181,29 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         &self,
         command: &S::Command,
     ) -> Call<impl Future<Output = Result<S::Output, ReplicaError>> + Unpin + use<S>> {
-        let mut answer = encode::<S>(command).and_then(|command| self.request(Request::Command(command)));
-        call(move |cx| match &mut answer {
-            Ok(answer) => answer.poll(cx).map(|outcome| match outcome {
-                Outcome::Applied(output) => Ok(output),
-                Outcome::Refused(reason) => Err(ReplicaError::NoQuorum(reason)),
-                Outcome::Passed(_) | Outcome::Unknown => Err(ReplicaError::Unknown),
-            }),
-            Err(error) => Poll::Ready(Err(std::mem::replace(error, ReplicaError::Unknown))),
-        })
+        let mut answer =
+            encode::<S>(command).and_then(|command| self.request(Request::Command(command, None)));
+        call(move |cx| poll_output(&mut answer, cx).map(|output| output?.ok_or(ReplicaError::Unknown)))
+    }
+
+    /// Submits a command that can be repeated after any error, also at another member or after a restart.
+    ///
+    /// The replicas remember the highest number that they have applied for each caller. If `number` is not above it, the
+    /// command has no effect, and the result is `None`. So a caller gives its commands rising numbers, and repeats each
+    /// until it has a result. A unique name, such as an order's id, works with any fixed number.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Replica::submit`].
+    pub fn submit_once(
+        &self,
+        caller: &str,
+        number: u64,
+        command: &S::Command,
+    ) -> Call<impl Future<Output = Result<Option<S::Output>, ReplicaError>> + Unpin + use<S>> {
+        let id = Some(CommandId::new(caller, number));
+        let mut answer = encode::<S>(command).and_then(|command| self.request(Request::Command(command, id)));
+        call(move |cx| poll_output(&mut answer, cx))
     }
 
     /// Reads a state that includes every command that was acknowledged anywhere before this call.
@@ -172,14 +219,26 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ) -> Call<impl Future<Output = Result<T, ReplicaError>> + Unpin> {
         let mut read = Some(read);
         Call(Box::pin(async move {
+            let Handle { hub, state, patience, .. } = &*self.0;
+            let deadline = hub.clock.now() + *patience;
+            let poll_state = |cx: &mut Context<'_>| {
+                let taken = state.poll_take(cx);
+                if taken.is_pending() {
+                    self.watch(cx)?;
+                    if hub.clock.now() >= deadline {
+                        return Poll::Ready(Err(ReplicaError::NoQuorum(NoQuorum::Slow)));
+                    }
+                }
+                taken.map(Ok)
+            };
             loop {
                 let passed = self.pass(Request::Barrier).await?;
-                // A copy that was loaded meanwhile may not have applied as much.
-                let current = |(_, applied): &(&S, u64)| *applied >= passed;
-                let lend = |it: &mut Replication<S>| {
-                    it.state().filter(current).and_then(|it| Some(read.take()?(it.0)))
-                };
-                if let Some(value) = self.0.shared.with(lend)? {
+                let value = state.lend(poll_fn(poll_state).await?, |applier| {
+                    // A copy that was loaded meanwhile may not have applied as much.
+                    let (state, _) = applier.state().filter(|(_, applied)| *applied >= passed)?;
+                    Some(read.take()?(state))
+                });
+                if let Some(value) = value {
                     return Ok(value);
                 }
             }
@@ -188,24 +247,92 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
 
     /// Reads this member's copy as it is, also without a quorum. It may be old, or still the initial state.
     ///
+    /// It blocks while `apply`, `save` or `load` runs. It still works after a failure has stopped the replica, so that
+    /// the state can be rescued.
+    ///
     /// # Errors
     ///
-    /// [`ReplicaError::Stopped`] after the end.
+    /// [`ReplicaError::Stopped`] after a shutdown, a panic in `apply`, or a failure of `load`.
     pub fn peek<T>(&self, read: impl FnOnce(&S) -> T) -> Result<T, ReplicaError> {
-        let value = self.0.shared.with(|replication| replication.state().map(|(state, _)| read(state)))?;
-        value.ok_or(ReplicaError::NoQuorum(NoQuorum::CatchingUp))
+        check_outside()?;
+        let Handle { hub, state, .. } = &*self.0;
+        let end = || hub.desk.lock().end.clone();
+        if let Some(end @ End::Closed(_)) = end() {
+            return Err(end.into_error());
+        }
+        let applier = call(|cx| state.poll_take(cx).map(Ok::<_, ReplicaError>)).wait()?;
+        let value = state.lend(applier, |applier| applier.state().map(|(state, _)| read(state)));
+        value.ok_or_else(|| end().map_or(ReplicaError::NoQuorum(NoQuorum::CatchingUp), End::into_error))
+    }
+
+    /// Waits until this member has applied a command, or a change of the voters, after the entry with this index.
+    ///
+    /// It returns the applied index, for the next call. Begin with 0 or [`ReplicaInfo::applied`], and
+    /// [`peek`](Replica::peek) after each return. It has no time limit, and reads do not end it.
+    ///
+    /// # Errors
+    ///
+    /// The reason why the replica has stopped.
+    pub fn changed(&self, since: u64) -> Call<impl Future<Output = Result<u64, ReplicaError>> + Unpin> {
+        call(move |cx| {
+            check_outside()?;
+            self.watch(cx)?;
+            let applied = self.0.hub.protocol.lock().engine.changed_since(since);
+            applied.map_or(Poll::Pending, |applied| Poll::Ready(Ok(applied)))
+        })
     }
 
     /// Returns whether this member believes that it can commit now. It notices a partition only after some seconds.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::NoQuorum`] with the reason, or [`ReplicaError::Stopped`].
+    /// [`ReplicaError::NoQuorum`] with the reason. After the end, [`ReplicaError::Stopped`] or
+    /// [`ReplicaError::Directory`].
     pub fn status(&self) -> Result<(), ReplicaError> {
-        self.0.shared.with(|replication| replication.status())?.map_err(ReplicaError::NoQuorum)
+        check_outside()?;
+        self.0.hub.desk.lock().check_open()?;
+        self.0.hub.protocol.lock().engine.status().map_err(ReplicaError::NoQuorum)
     }
 
-    /// Continues with the newest copy among the voters in reach, after [`NoQuorum::Forgotten`] or [`NoQuorum::FirstStart`].
+    /// Returns the voters, the holders, the applied index and who lags. It never waits for the state or the network.
+    ///
+    /// # Errors
+    ///
+    /// The reason why the replica has stopped.
+    pub fn info(&self) -> Result<ReplicaInfo, ReplicaError> {
+        self.0.hub.desk.lock().check_open()?;
+        Ok(self.0.hub.protocol.lock().engine.info())
+    }
+
+    /// Makes a member a voter, once it holds the state. Start its replica first. If it is a voter, nothing changes.
+    ///
+    /// Any member can call this, and changes take effect one at a time.
+    ///
+    /// # Errors
+    ///
+    /// [`ReplicaError::Change`], and those of [`Replica::submit`]. The call can always be repeated.
+    pub fn add_voter(
+        &self,
+        member: &str,
+    ) -> Call<impl Future<Output = Result<(), ReplicaError>> + Unpin + use<S>> {
+        self.change(member, Change::Add)
+    }
+
+    /// Takes a member's vote away, whether it runs or not. If it has none, nothing changes.
+    ///
+    /// It stays a member until it is shut down.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Replica::add_voter`].
+    pub fn remove_voter(
+        &self,
+        member: &str,
+    ) -> Call<impl Future<Output = Result<(), ReplicaError>> + Unpin + use<S>> {
+        self.change(member, Change::Remove)
+    }
+
+    /// Continues with the newest copy among the members in reach, after [`NoQuorum::Forgotten`] or [`NoQuorum::FirstStart`].
     ///
     /// **Acknowledged commands may be lost**: the copies of members that come back later are replaced. It still needs more
     /// than half of the voters, with or without their memory. If there is a quorum, it changes nothing.
@@ -214,34 +341,61 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// As for [`Replica::read`].
     pub fn recover(&self) -> Call<impl Future<Output = Result<(), ReplicaError>> + Unpin> {
-        let era = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let era = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
         Call(Box::pin(async move { self.pass(Request::Recovery(era)).await.map(drop) }))
     }
 
-    /// Stops this member's replica, and waits until it has left the group. Open commands end as unknown.
+    /// Stops this member's replica, and waits until it has left the group and closed its directory.
     ///
-    /// The others continue at once. If the program just ends, they first wait for it until they suspect it.
+    /// Open commands end as unknown. A program that just ends loses nothing more, but its next start waits until the others
+    /// suspect the former one.
     ///
     /// # Errors
     ///
     /// [`ReplicaError::Node`] if the node's thread has failed.
     pub fn shutdown(&self) -> Call<impl Future<Output = Result<(), ReplicaError>> + Unpin> {
         self.0.stop();
-        let left = self.0.shared.group.shutdown();
-        Call(Box::pin(
-            async move { left.await.map(drop).map_err(|error: GroupError| Error::from(error).into()) },
-        ))
+        let left = self.0.group.shutdown();
+        let closed = poll_fn(|cx| {
+            let mut desk = self.0.hub.desk.lock();
+            desk.watchers.add(cx.waker());
+            if desk.has_directory { Poll::Pending } else { Poll::Ready(()) }
+        });
+        Call(Box::pin(async move {
+            closed.await;
+            left.await.map_err(Error::from)?;
+            Ok(())
+        }))
+    }
+
+    fn change(
+        &self,
+        member: &str,
+        change: fn(UserName) -> Change,
+    ) -> Call<impl Future<Output = Result<(), ReplicaError>> + Unpin + use<S>> {
+        let member = parse_member(member).map_err(ReplicaError::Node);
+        let mut answer = member.and_then(|member| self.request(Request::Change(Box::new(change(member)))));
+        call(move |cx| poll_output(&mut answer, cx).map_ok(drop))
     }
 
     fn request(&self, request: Request) -> Result<Answer<S::Output>, ReplicaError> {
         check_outside()?;
-        let mut desk = self.0.shared.desk.lock();
-        let (answer, is_first) = (desk.push(request), desk.new.len() == 1);
+        let mut desk = self.0.hub.desk.lock();
+        let answer = desk.push(request);
+        let is_first = desk.new.len() == 1;
         drop(desk);
         if is_first {
-            self.0.thread.unpark();
+            self.0.hub.wake_node();
         }
         answer
+    }
+
+    /// Has a call polled again after the next entry or heartbeat, unless the replica has stopped.
+    fn watch(&self, cx: &Context<'_>) -> Result<(), ReplicaError> {
+        let mut desk = self.0.hub.desk.lock();
+        desk.check_open()?;
+        desk.watchers.add(cx.waker());
+        Ok(())
     }
 
     /// Waits for a barrier. Returns the number of entries that a current state includes.
@@ -250,11 +404,31 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         match poll_fn(|cx| answer.poll(cx)).await {
             Outcome::Passed(entries) => Ok(entries),
             Outcome::Refused(reason) => Err(ReplicaError::NoQuorum(reason)),
-            Outcome::Applied(_) | Outcome::Unknown => {
-                self.0.shared.desk.lock().check_open().and(Err(ReplicaError::Unknown))
+            Outcome::Applied(_) | Outcome::Declined(_) | Outcome::Unknown => {
+                self.0.hub.desk.lock().check_open().and(Err(ReplicaError::Unknown))
             }
         }
     }
+}
+
+/// Fails within code that is lent a state, where a call would wait for itself.
+fn check_outside() -> Result<(), ReplicaError> {
+    if lender::is_borrowing() { Err(ReplicaError::Reentered) } else { Ok(()) }
+}
+
+/// Polls a request that changes something. It has an output if it was a command, and is applied now.
+fn poll_output<T>(
+    answer: &mut Result<Answer<T>, ReplicaError>,
+    cx: &Context<'_>,
+) -> Poll<Result<Option<T>, ReplicaError>> {
+    let answer = answer.as_mut().map_err(|error| std::mem::replace(error, ReplicaError::Unknown))?;
+    Poll::Ready(match ready!(answer.poll(cx)) {
+        Outcome::Applied(output) => Ok(Some(output)),
+        Outcome::Passed(_) => Ok(None),
+        Outcome::Refused(reason) => Err(ReplicaError::NoQuorum(reason)),
+        Outcome::Declined(reason) => Err(ReplicaError::Change(reason)),
+        Outcome::Unknown => Err(ReplicaError::Unknown),
+    })
 }
 
 /// Encodes a command, and checks that it decodes: one that does not would stop every member.
@@ -264,7 +438,7 @@ fn encode<S: StateMachine>(command: &S::Command) -> Result<Vec<u8>, ReplicaError
     if bytes.len() > COMMAND_MAX {
         return Err(ReplicaError::Size(bytes.len()));
     }
-    postcard::from_bytes::<S::Command>(&bytes).map_err(explain)?;
+    decode_command::<S::Command>(&bytes).map_err(ReplicaError::Encoding)?;
     Ok(bytes)
 }
 
@@ -276,6 +450,6 @@ impl<S: StateMachine> Clone for Replica<S> {
 
 impl<S: StateMachine> fmt::Debug for Replica<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Replica").field("group", &self.0.shared.group.name()).finish_non_exhaustive()
+        f.debug_struct("Replica").field("group", &self.0.group.name()).finish_non_exhaustive()
     }
 }

@@ -6,20 +6,54 @@ use crate::identity::GroupKey;
 use crate::node::GroupOptions;
 use crate::order::Order;
 
-/// The settings of a replica, for [`Replica::start`](crate::Replica::start). All members need the same voters and key.
+/// The settings of a replica, for [`Replica::start`](crate::Replica::start). All members need the same key.
 #[derive(Clone, Debug)]
 pub struct ReplicaOptions {
     pub(super) group: GroupOptions,
     pub(super) patience: Duration,
+    pub(super) version: u32,
+    #[cfg(feature = "durable")]
+    pub(super) directory: Option<std::path::PathBuf>,
 }
 
 impl ReplicaOptions {
     /// Returns the settings for these voters: the names of the nodes of which more than half must hold each command.
     ///
-    /// Other members hold the state and submit commands too, but do not count.
+    /// Other members hold the state and submit commands too, but do not count. The list matters only for the first
+    /// start, where all need the same one. After that, use [`Replica::add_voter`](crate::Replica::add_voter).
     pub fn new(voters: impl IntoIterator<Item: AsRef<str>>) -> ReplicaOptions {
         let group = GroupOptions::new(Order::Safe).history(0).voters(voters);
-        ReplicaOptions { group, patience: Duration::from_secs(10) }
+        ReplicaOptions {
+            group,
+            patience: Duration::from_secs(10),
+            version: 0,
+            #[cfg(feature = "durable")]
+            directory: None,
+        }
+    }
+
+    /// Keeps this member's log and snapshots in a directory of its own, which is created if it is missing.
+    ///
+    /// If all voters have one, acknowledged commands outlast a power cut of all. Never put an older copy of a directory
+    /// back beside running members: start that member with an empty one.
+    #[cfg(feature = "durable")]
+    #[must_use]
+    pub fn directory(mut self, path: impl AsRef<std::path::Path>) -> ReplicaOptions {
+        self.directory = Some(path.as_ref().to_owned());
+        self
+    }
+
+    /// Sets the version of the program's commands and saved states. By default, it is 0.
+    ///
+    /// Raise it when a build can submit or save something that the former one cannot read. It must still load what the
+    /// former one has saved, and apply the former commands with the same effect. Members can then be upgraded one by one.
+    ///
+    /// While an older member is in reach, a newer one votes and reads, but its commands are refused with
+    /// [`NoQuorum::OtherVersion`](crate::NoQuorum::OtherVersion). Once one is applied, older members can no longer take part.
+    #[must_use]
+    pub fn version(mut self, version: u32) -> ReplicaOptions {
+        self.version = version;
+        self
     }
 
     /// Closes the replica's group, like [`GroupOptions::key`]. Without a key, any node that reaches a member can read

@@ -38,7 +38,7 @@ pub(crate) fn this_program() -> Result<String, String> {
     Ok(path.to_string_lossy().into_owned())
 }
 
-fn shell(script: &str) -> Result<(), String> {
+pub(crate) fn shell(script: &str) -> Result<(), String> {
     let is_done = Command::new("sh").args(["-ec", script]).status().is_ok_and(|status| status.success());
     is_done.then_some(()).ok_or_else(|| format!("`{script}` has failed"))
 }

@@ -4,6 +4,7 @@
 
 mod checks;
 mod conductor;
+mod durable;
 mod etcd_start;
 mod event;
 mod figures;
@@ -61,6 +62,10 @@ fn main() -> ExitCode {
         }
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),
+        &Some(Measure::Durable(what)) => durable::measure(what).map(|()| 0),
+        Some(Measure::Voter { me, directory }) => {
+            durable::voter::run(*me, directory).map(|()| 0).map_err(|it| it.to_string())
+        }
         &Some(Measure::Holder { me, bytes }) => {
             state_transfer::hold(me, bytes).map(|()| 0).map_err(|it| it.to_string())
         }

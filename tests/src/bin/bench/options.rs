@@ -95,12 +95,38 @@ pub(crate) enum Measure {
         #[arg(long, default_value_t = 100_000_000, value_parser = clap::value_parser!(u64).range(1..))]
         bytes: u64,
     },
+    /// Three replicas with directories
+    #[command(subcommand)]
+    Durable(DurableMeasure),
+    /// One of those replicas
+    #[command(hide = true)]
+    Voter { me: usize, directory: PathBuf },
     /// One member of a run, which is given as JSON
     #[command(hide = true)]
     Member { me: usize, run: String },
     /// One member of a transfer
     #[command(hide = true)]
     Holder { me: usize, bytes: u64 },
+}
+
+#[derive(Clone, Copy, Debug, Subcommand)]
+pub(crate) enum DurableMeasure {
+    /// Writes of 64 bytes a second, and the median time of one
+    Writes {
+        /// Writes in all
+        #[arg(long, default_value_t = 500_000)]
+        count: u64,
+        /// Writes under way
+        #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u64).range(1..))]
+        window: u64,
+        /// Write at a follower, and not at the leader
+        #[arg(long)]
+        follower: bool,
+    },
+    /// A paced load beside a member that hangs, stutters, keeps crashing or loses most datagrams
+    Sick,
+    /// Disk, memory and the time of a restart after a million commands and after ten million
+    Age,
 }
 
 /// The options for measuring `decury` on the wire.

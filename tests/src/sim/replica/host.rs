@@ -1,44 +1,24 @@
-//! A host that runs a replica of [`Registers`], and a client that keeps reading and writing there.
+//! A host that runs a replica of [`Registers`] and its client.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::endpoint::{Config, Delivery, Endpoint, Event, Opening, ViewInfo};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury::replica::{Outcome, Replication};
+use decury::replica::{Applier, Engine, Job, Links, Outcome, Settings};
 
-use super::journal::{Arrival, Journal, Phase, Standing};
-use crate::linearizable::{Called, Registers, Seen, Swap};
+use super::client::Client;
+use super::journal::{Arrival, Broken, Journal, Standing};
+use super::setup::{Kind, Setup};
+use crate::linearizable::Registers;
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::program::{Boot, HostContext, HostProgram, UserCommand};
-
-/// Open calls from which a client waits. The checker's time grows exponentially with the calls that overlap.
-const OPEN_MAX: usize = 8;
-
-/// A broken promise, and how it is broken.
-type Broken = (&'static str, String);
-
-/// The settings that all hosts of a run share.
-#[derive(Clone, Debug)]
-pub(super) struct Setup {
-    pub(super) group: GroupName,
-    pub(super) hosts: usize,
-    pub(super) voters: Vec<UserName>,
-    pub(super) suspect_after: Duration,
-    pub(super) patience: Duration,
-    /// The longest time between two turns of a client.
-    pub(super) pause: Duration,
-    /// Bytes that are added to the state.
-    pub(super) padding: usize,
-}
 
 #[derive(Clone)]
 pub(super) struct ReplicaHost {
@@ -46,22 +26,20 @@ pub(super) struct ReplicaHost {
     journal: Rc<RefCell<Journal>>,
     name: UserName,
     endpoint: Endpoint,
-    replication: Replication<Registers>,
+    engine: Engine,
+    links: Links,
+    applier: Applier<Registers>,
+    client: Client,
     rng: Rng,
-    call_at: Instant,
-    /// The open calls: their places in the journal, by ticket.
-    open: BTreeMap<u64, usize>,
-    successes: u64,
-    /// The number of direct messages that were dropped.
+    /// When the write that is under way is synced.
+    synced_at: Option<Instant>,
+    /// The number of private messages that were dropped.
     losses: u8,
     /// The number of writes that were compared with the journal.
     checked: usize,
     view: Option<ViewInfo>,
     sides: Vec<Vec<UserName>>,
     transitional: Option<Vec<UserName>>,
-    /// The messages that the endpoint had no room for.
-    message: Option<Bytes>,
-    direct: Option<(UserName, Bytes)>,
     has_ended: bool,
 }
 
@@ -80,153 +58,170 @@ impl ReplicaHost {
         let has_ended = endpoint.open(boot.now, setup.group, opening).is_err();
         // The initial states differ, so a member that keeps its own is noticed.
         let initial = Registers { writes: vec![(u8::MAX, boot.seed)], padding: "x".repeat(setup.padding) };
+        let mut rng = Rng::from_seed(boot.seed);
+        let Setup { patience, limits, .. } = *setup;
+        let voters = setup.voters.clone();
+        let settings = Settings { me: boot.name, voters, version: 0, patience, limits, seed: rng.bits() };
+        let stored = journal.borrow_mut().computers.entry(boot.host).or_default().stored.clone();
         ReplicaHost {
-            replication: Replication::new(boot.name, setup.voters.clone(), setup.patience, initial),
+            engine: Engine::new(boot.now, settings, (setup.kind == Kind::Durable).then_some(stored)),
+            links: Links::new(setup.group),
+            applier: Applier::new(initial),
+            client: Client::new(boot.now, rng.bits()),
             setup,
             journal,
             name: boot.name,
             endpoint,
-            rng: Rng::from_seed(boot.seed),
-            call_at: boot.now,
-            open: BTreeMap::new(),
-            successes: 0,
+            rng,
+            synced_at: None,
             losses: 0,
             checked: 0,
             view: None,
             sides: Vec::new(),
             transitional: None,
-            message: None,
-            direct: None,
             has_ended,
         }
     }
 
-    fn call(&mut self, context: &HostContext<'_>) {
-        self.call_at = context.now + self.rng.between(Duration::from_millis(1), self.setup.pause);
-        let mut journal = self.journal.borrow_mut();
-        if journal.phase == Phase::Recovering && context.host == HostId(0) {
-            self.replication.recover(context.now, 1);
-        }
-        let calls = if self.rng.chance(1, 8) { 4 } else { 1 };
-        for _ in 0..if journal.phase == Phase::Quiet || self.open.len() >= OPEN_MAX { 0 } else { calls } {
-            let (register, at) = (self.rng.below(12) as u8, context.world_now.as_micros() as i64);
-            let written = self.rng.chance(2, 3).then_some(journal.calls.len() as u64 + 1);
-            let padding =
-                "y".repeat(if self.rng.chance(1, 40) { self.rng.below(64_000) as usize } else { 0 });
-            let command =
-                written.and_then(|value| postcard::to_stdvec(&Swap { register, value, padding }).ok());
-            self.open.insert(self.replication.submit(context.now, command), journal.calls.len());
-            journal.calls.push(Called { register, written, at, seen: Seen::Unknown });
-        }
-    }
-
-    fn handle(&mut self, delivery: Delivery, context: &HostContext<'_>) -> Result<(), Broken> {
+    /// Checks what the group says about partitions.
+    fn check(&mut self, delivery: &Delivery, journal: &mut Journal) -> Result<(), Broken> {
         match delivery {
-            Delivery::Batch(batch) => {
-                if batch.uniform() != Some(true) && self.transitional.is_none() {
-                    return Err(("partitions", "a message that is not uniform had no warning".to_owned()));
-                }
-                for message in batch {
-                    let handled = self.replication.handle_message(context.now, &message);
-                    handled.map_err(|error| ("replicas continue", error.to_string()))?;
-                    self.finish_calls(context)?;
-                }
+            Delivery::Batch(batch) if batch.uniform() != Some(true) && self.transitional.is_none() => {
+                return Err(("partitions", "a message that is not uniform had no warning".to_owned()));
             }
-            Delivery::Transitional(members) => self.transitional = Some(members),
-            Delivery::Sides(sides) => self.sides = sides,
+            Delivery::Transitional(members) => self.transitional = Some(members.clone()),
+            Delivery::Sides(sides) => self.sides.clone_from(sides),
             Delivery::Event(Event::Joined { view, .. } | Event::View { view, .. }) => {
-                self.replication.handle_view(view.id, view.names());
-                let (id, sides) = (view.id, std::mem::take(&mut self.sides));
-                let from = self.view.replace(view).map(|view| view.id);
+                let sides = std::mem::take(&mut self.sides);
+                let from = self.view.replace(view.clone()).map(|view| view.id);
                 let arrival =
                     Arrival { name: self.name, from, sides, transitional: self.transitional.take() };
-                self.journal.borrow_mut().arrive(id, arrival).map_err(|what| ("partitions", what))?;
-            }
-            Delivery::Event(Event::Private { from, id, payload, .. }) => {
-                self.endpoint.accept_private(context.now, id);
-                // A conversation that breaks off loses some messages. Like all faults, that must end.
-                if self.rng.chance(1, 200) && self.losses < 2 {
-                    self.losses += 1;
-                } else {
-                    let handled = self.replication.handle_direct(context.now, from, &payload);
-                    handled.map_err(|error| ("replicas continue", error.to_string()))?;
-                }
+                journal.arrive(view.id, arrival).map_err(|what| ("partitions", what))?;
             }
             Delivery::Event(event @ (Event::Refused { .. } | Event::Left { .. })) => {
                 return Err(("replicas continue", format!("{event:?}")));
             }
-            Delivery::Event(_) => {}
+            Delivery::Batch(_) | Delivery::Event(_) => {}
         }
         Ok(())
     }
 
-    /// Records the calls that have ended, and the state.
-    fn finish_calls(&mut self, context: &HostContext<'_>) -> Result<(), Broken> {
-        let (mut journal, now) = (self.journal.borrow_mut(), context.world_now.as_micros() as i64);
-        while let Some((ticket, outcome)) = self.replication.poll_outcome() {
-            let Some(call) = self.open.remove(&ticket).map(|at| &mut journal.calls[at]) else { continue };
-            self.successes += u64::from(matches!(outcome, Outcome::Applied(_)));
-            call.seen = match (outcome, self.replication.state()) {
-                (Outcome::Applied(former), _) => Seen::Value(now, former),
-                (Outcome::Passed(_), Some((state, _))) => Seen::Value(now, state.get(call.register)),
-                (Outcome::Refused(_), _) => Seen::Refused,
-                (Outcome::Passed(_) | Outcome::Unknown, _) => Seen::Unknown,
-            };
+    /// Returns whether anything has arrived.
+    fn receive(&mut self, now: Instant, journal: &mut Journal) -> Result<bool, Broken> {
+        let mut has_any = false;
+        while self.engine.takes_deliveries()
+            && let Some(delivery) = self.endpoint.poll_group(self.setup.group)
+        {
+            self.check(&delivery, journal)?;
+            self.links.handle_delivery(&mut self.engine, now, &self.endpoint, delivery);
+            has_any = true;
         }
-        let state = self.replication.state().filter(|(_, applied)| *applied > 0);
-        let writes = state.map_or(&[][..], |(state, _)| &state.writes);
-        let (status, open, successes) = (self.replication.status(), self.open.len(), self.successes);
-        journal.standings.insert(context.host, Standing { status, writes: writes.len(), open, successes });
-        let checked = std::mem::replace(&mut self.checked, writes.len());
-        journal
-            .observe(context.host, writes, checked.min(writes.len()))
-            .map_err(|what| ("one sequence", what))
+        while let Some(event) = self.endpoint.poll_private() {
+            has_any = true;
+            let Event::Private { from, id, payload, .. } = event else { continue };
+            self.endpoint.accept_private_quietly(now, id);
+            if self.losses < self.setup.losses
+                && self.rng.chance(1, if payload.len() > 50_000 { 20 } else { 200 })
+            {
+                self.losses += 1;
+            } else {
+                let from = (from, id.sender.incarnation);
+                self.links.handle_direct(&mut self.engine, now, &self.endpoint, from, &payload);
+            }
+        }
+        Ok(has_any)
     }
 
-    /// Sends until the endpoint is busy. Returns whether it took anything.
-    fn send(&mut self, now: Instant) -> bool {
-        let (group, mut has_sent) = (self.setup.group, false);
-        while let Some(message) =
-            self.message.take().or_else(|| self.replication.poll_message().map(Bytes::from))
-        {
-            if self.endpoint.send(now, group, message.clone()).is_err() {
-                self.message = Some(message);
-                break;
-            }
-            has_sent = true;
+    /// Ends and begins writes. Returns whether one has ended.
+    fn write(&mut self, journal: &mut Journal, context: &HostContext<'_>) -> bool {
+        let computer = journal.computers.entry(context.host).or_default();
+        let is_due = self.synced_at.is_some_and(|at| at <= context.now);
+        if is_due && computer.is_full {
+            computer.has_stopped = true;
+            self.has_ended = true;
+            journal.reach("full disks");
+            return false;
         }
-        let next =
-            |replication: &mut Replication<_>| replication.poll_direct().map(|(to, it)| (to, it.into()));
-        while let Some((to, message)) = self.direct.take().or_else(|| next(&mut self.replication)) {
-            let member = self.view.iter().flat_map(|view| &view.members).find(|member| member.name == to);
-            let Some(node) = member.and_then(|member| self.endpoint.correspondent(group, member.id)) else {
-                continue;
-            };
-            if self.endpoint.send_private(now, &node, message.clone()).is_err() {
-                self.direct = Some((to, message));
-                break;
-            }
-            has_sent = true;
+        if is_due && context.world_now < computer.disk_hangs_until {
+            self.synced_at = Some(context.now + Duration::from_millis(100));
+            return false;
         }
-        has_sent
+        if is_due {
+            computer.sync();
+            self.synced_at = None;
+            self.engine.handle_written();
+        }
+        if let Some(write) = self.engine.poll_write(context.now) {
+            computer.cached = Some(write);
+            self.synced_at = Some(context.now + self.rng.between(self.setup.sync / 10, self.setup.sync));
+        }
+        is_due
+    }
+
+    /// Runs the jobs, unless the application hangs. Returns whether there were any.
+    fn apply(&mut self, journal: &mut Journal, context: &HostContext<'_>) -> Result<bool, Broken> {
+        let hangs = context.world_now < journal.computers[&context.host].apply_hangs_until;
+        let has_any = !hangs && self.engine.has_job();
+        while has_any && let Some(job) = self.engine.poll_job() {
+            match job {
+                Job::Save(_) => journal.reach("saved snapshots"),
+                Job::Load(_) => self.checked = 0,
+                Job::Apply { .. } => {}
+            }
+            let mut outcomes = Vec::new();
+            let done = self.applier.run(job, &mut outcomes);
+            self.engine.handle_done(done.map_err(|error| ("replicas continue", error.to_string()))?);
+            self.finish(journal, context, outcomes);
+            // Until its first command, another first start may replace a state.
+            if let Some((state, _)) = self.applier.state().filter(|(state, _)| state.writes.len() > 1) {
+                journal.observe(context.host, &state.writes, self.checked)?;
+                self.checked = state.writes.len();
+            }
+        }
+        Ok(has_any)
+    }
+
+    fn finish(
+        &mut self,
+        journal: &mut Journal,
+        context: &HostContext<'_>,
+        outcomes: Vec<(u64, Outcome<u64>)>,
+    ) {
+        let Some((state, _)) = self.applier.state() else { return };
+        for outcome in outcomes {
+            self.client.finish(journal, context.world_now, state, outcome);
+        }
     }
 
     fn turn(&mut self, context: &HostContext<'_>) -> Result<bool, Broken> {
-        let mut has_worked = false;
-        while let Some(delivery) = self
-            .endpoint
-            .poll_group(self.setup.group)
-            .or_else(|| self.endpoint.poll_private().map(Into::into))
-        {
-            self.handle(delivery, context)?;
-            has_worked = true;
+        let journal = self.journal.clone();
+        let journal = &mut *journal.borrow_mut();
+        let mut has_worked = self.receive(context.now, journal)?;
+        if self.client.call_at <= context.now {
+            self.client.call(&mut self.engine, &self.setup, journal, context);
         }
-        if self.call_at <= context.now {
-            self.call(context);
+        has_worked |= self.links.exchange(&mut self.engine, context.now, &mut self.endpoint, &[]);
+        if let Some(broken) = self.engine.broken() {
+            return Err(("replicas continue", broken.to_string()));
         }
-        self.replication.handle_timeout(context.now);
-        self.finish_calls(context)?;
-        Ok(self.send(context.now) || has_worked)
+        let outcomes = std::iter::from_fn(|| self.engine.poll_outcome()).collect();
+        self.finish(journal, context, outcomes);
+        has_worked |= self.write(journal, context);
+        has_worked |= self.apply(journal, context)?;
+        if !has_worked {
+            let info = self.engine.info();
+            let standing = Standing {
+                status: self.engine.status(),
+                is_leader: info.leader == Some(self.name),
+                is_holder: info.holders.contains(&self.name),
+                info,
+                writes: self.checked,
+                open: self.client.open(),
+                successes: self.client.successes,
+            };
+            journal.note(context.host, standing);
+        }
+        Ok(has_worked)
     }
 }
 
@@ -254,7 +249,9 @@ impl HostProgram for ReplicaHost {
     }
 
     fn wakeup(&self) -> Option<Wakeup> {
-        Wakeup::earliest(self.replication.poll_timeout(), Some(Wakeup { at: self.call_at, reason: "client" }))
+        let disk = self.synced_at.map(|at| Wakeup { at, reason: "disk" });
+        let client = Wakeup { at: self.client.call_at, reason: "client" };
+        Wakeup::earliest(Wakeup::earliest(Some(self.engine.poll_timeout()), disk), Some(client))
     }
 
     fn wants(&self, group: GroupName) -> bool {
@@ -263,11 +260,12 @@ impl HostProgram for ReplicaHost {
 
     fn status(&self) -> String {
         let view = self.view.as_ref().map(|view| (view.id, view.names().collect::<Vec<_>>()));
+        let (status, info) = (self.engine.status(), self.engine.info());
         format!(
-            "{:?} with {} writes and {} calls, in {view:?}",
-            self.replication.status(),
+            "{status:?} with {} writes, {} successes and {} calls, {info:?}, in {view:?}",
             self.checked,
-            self.open.len()
+            self.client.successes,
+            self.client.open()
         )
     }
 

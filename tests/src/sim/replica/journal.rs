@@ -2,11 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use decury::NoQuorum;
 use decury::base::id::{UserName, ViewId};
+use decury::{NoQuorum, ReplicaInfo};
 
+use super::computer::Computer;
 use crate::linearizable::Called;
 use crate::sim::HostId;
+use crate::sim::people::Reached;
+
+/// A broken promise, and how it is broken.
+pub(super) type Broken = (&'static str, String);
 
 /// The orders of a run to all its hosts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -19,8 +24,11 @@ pub(super) enum Phase {
 }
 
 /// The state of a running replica.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Standing {
+    pub(super) info: ReplicaInfo,
+    pub(super) is_leader: bool,
+    pub(super) is_holder: bool,
     pub(super) status: Result<(), NoQuorum>,
     pub(super) writes: usize,
     pub(super) open: usize,
@@ -41,6 +49,13 @@ pub(super) struct Arrival {
 pub(super) struct Journal {
     pub(super) phase: Phase,
     pub(super) calls: Vec<Called>,
+    /// The places of the calls that some client should repeat.
+    pub(super) unknown: Vec<usize>,
+    /// The client of each value that is submitted once, and each client's last value in the sequence.
+    pub(super) authors: BTreeMap<u64, u64>,
+    latest: BTreeMap<u64, u64>,
+    pub(super) computers: BTreeMap<HostId, Computer>,
+    pub(super) reached: Reached,
     /// The longest sequence of writes that any replica has had.
     pub(super) writes: Vec<(u8, u64)>,
     pub(super) has_recovered: bool,
@@ -51,20 +66,51 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// Checks that a replica's writes from `checked` on are those of all others.
+    pub(super) fn reach(&mut self, situation: &'static str) {
+        *self.reached.entry(situation).or_default() += 1;
+    }
+
+    pub(super) fn leader(&self) -> Option<HostId> {
+        self.standings.iter().find(|(_, standing)| standing.is_leader).map(|(host, _)| *host)
+    }
+
+    pub(super) fn note(&mut self, host: HostId, standing: Standing) {
+        let computer = self.computers.entry(host).or_default();
+        computer.remembers = standing.is_holder && (computer.remembers || standing.writes > 0);
+        if let Some(former) = self.standings.get(&host).filter(|_| standing.is_leader) {
+            if !former.is_leader {
+                self.reach("elections");
+            } else if former.info.voters != standing.info.voters {
+                self.reach("changes of the voters");
+            }
+        }
+        self.standings.insert(host, standing);
+    }
+
+    /// Checks that a replica's writes from `checked` on are those of all others, and each client's in its order.
     pub(super) fn observe(
         &mut self,
         host: HostId,
         writes: &[(u8, u64)],
         checked: usize,
-    ) -> Result<(), String> {
+    ) -> Result<(), Broken> {
         if self.has_recovered {
             self.recovered.insert(host, writes.to_vec());
             return Ok(());
         }
         let shared = writes.len().min(self.writes.len());
         if let Some(at) = (checked.saturating_sub(1)..shared).find(|&at| writes[at] != self.writes[at]) {
-            return Err(format!("write {at} is {:?} at {host}, and was {:?}", writes[at], self.writes[at]));
+            let what = format!("write {at} is {:?} at {host}, and was {:?}", writes[at], self.writes[at]);
+            return Err(("one sequence", what));
+        }
+        for &(_, value) in &writes[shared..] {
+            if self
+                .authors
+                .get(&value)
+                .is_some_and(|&client| self.latest.insert(client, value) >= Some(value))
+            {
+                return Err(("order of submission", format!("the value {value} comes late, or twice")));
+            }
         }
         self.writes.extend(&writes[shared..]);
         Ok(())

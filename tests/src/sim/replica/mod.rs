@@ -1,10 +1,16 @@
-//! Runs replicas through crashes, restarts, pauses, partitions and merges, while a client uses each.
+//! Runs replicas through power cuts, bad disks, hangs, partitions, upgrades and new voters, while a client uses each.
 //!
 //! All replicas must apply one sequence, and the clients' calls must be linearizable, however many voters restart. Once
 //! the faults end, all must commit again. Only if most voters have lost their memory may that take a forced recovery.
 
+mod client;
+mod computer;
+mod faults;
 mod host;
 mod journal;
+mod setup;
+#[cfg(test)]
+mod sickness;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,30 +18,36 @@ use std::time::Duration;
 
 use decury::NoQuorum;
 use decury::base::rng::Rng;
-use decury::fault::{Fault, Ratio};
 
+use super::World;
 use super::checks::Violation;
 use super::host::Habits;
 use super::host_clock::HostClock;
-use super::network::{Hosts, NetworkRule};
+use super::people::Reached;
 use super::run::{RunOutcome, conduct_with};
-use super::{HostId, World};
 use crate::linearizable::{Seen, judge};
-use host::{ReplicaHost, Setup};
-use journal::{Journal, Phase, Standing};
+use computer::Computer;
+use host::ReplicaHost;
+use journal::{Broken, Journal, Phase};
+use setup::{Kind, Setup};
 
 /// Time after healing within which all must commit. It covers the membership's longest back-off, and a lost transfer.
 const CONVERGES_WITHIN: Duration = Duration::from_secs(120);
 
 /// Runs the faults and the workload of a seed. The outcome counts the acknowledged calls as delivered.
-pub fn run(seed: u64, is_printed: bool) -> RunOutcome {
+pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
     let (mut world, journal) = (World::new(seed), Rc::default());
     if is_printed {
         world.trace(0, true);
     }
-    let (outcome, _) = conduct_with(world, |world| ReplicaRun::new(seed, world, Rc::clone(&journal)).all());
+    let mut rng = Rng::from_seed(!seed);
+    let setup = Setup::draw(&mut rng);
+    // Only a handshake shows a peer's capabilities.
+    world.is_sealed = matches!(setup.kind, Kind::Classic | Kind::Upgrading) || rng.chance(1, 8);
+    let (outcome, _) =
+        conduct_with(world, |world| ReplicaRun::new(setup, rng, world, Rc::clone(&journal)).all());
     let delivered = journal.borrow().calls.iter().filter(|call| matches!(call.seen, Seen::Value(..))).count();
-    RunOutcome { delivered: delivered as u64, ..outcome }
+    (RunOutcome { delivered: delivered as u64, ..outcome }, journal.take().reached)
 }
 
 struct ReplicaRun<'a> {
@@ -49,28 +61,22 @@ struct ReplicaRun<'a> {
 }
 
 impl ReplicaRun<'_> {
-    fn new(seed: u64, world: &mut World, journal: Rc<RefCell<Journal>>) -> ReplicaRun<'_> {
-        let mut rng = Rng::from_seed(!seed);
-        let voters = [1, 2, 3, 3, 3, 3, 3, 4, 5, 5][rng.below(10) as usize];
-        let millis = |rng: &mut Rng, choices: [u64; 3]| Duration::from_millis(choices[rng.below(3) as usize]);
-        let setup = Rc::new(Setup {
-            group: "registers".parse().unwrap_or_else(|error| unreachable!("{error}")),
-            hosts: voters + rng.below(2) as usize,
-            voters: (0..voters).filter_map(|host| HostId(host).to_string().parse().ok()).collect(),
-            suspect_after: millis(&mut rng, [300, 500, 1_000]),
-            patience: millis(&mut rng, [200, 2_000, 5_000]),
-            pause: millis(&mut rng, [40, 100, 400]),
-            padding: [0, 0, 70_000, 400_000][rng.below(4) as usize],
-        });
-        world.is_sealed = rng.chance(1, 4);
-        for _ in 0..setup.hosts {
+    fn new(setup: Setup, mut rng: Rng, world: &mut World, journal: Rc<RefCell<Journal>>) -> ReplicaRun<'_> {
+        let setup = Rc::new(setup);
+        let old = rng.below(setup.voters.len() as u64) as usize;
+        for host in 0..setup.hosts {
+            let is_of_first_release = setup.kind == Kind::Classic && host == old;
             let clock = HostClock { ppm: rng.below(20_000) as i32 - 10_000 };
             let gather = Duration::from_micros(if rng.chance(1, 3) { rng.below(10_000) } else { 0 });
             let (setup, journal) = (setup.clone(), journal.clone());
             let starter = move |boot| Box::new(ReplicaHost::new(boot, setup.clone(), journal.clone())) as _;
-            world.add_host(Habits { clock, gather, ..Habits::default() }, Rc::new(starter));
+            world.add_host(
+                Habits { clock, gather, is_of_first_release, ..Habits::default() },
+                Rc::new(starter),
+            );
         }
-        ReplicaRun { is_reckless: rng.chance(1, 3), has_forgotten: false, world, rng, setup, journal }
+        let is_reckless = setup.kind != Kind::Upgrading && setup.changing.is_empty() && rng.chance(1, 2);
+        ReplicaRun { is_reckless, has_forgotten: false, world, rng, setup, journal }
     }
 
     fn all(mut self) {
@@ -81,6 +87,9 @@ impl ReplicaRun<'_> {
             self.disturb();
         }
         self.world.heal();
+        for host in self.world.hosts() {
+            self.computer(host, Computer::heal);
+        }
         self.start_all();
         if let Err((promise, what)) = self.converge() {
             let what = format!("{what}; {:?}\n{}", self.setup, self.world.statuses());
@@ -88,56 +97,12 @@ impl ReplicaRun<'_> {
         }
     }
 
-    fn start_all(&mut self) {
-        self.world.hosts().for_each(|host| self.world.start(host));
-    }
-
-    fn pick(&mut self) -> HostId {
-        HostId(self.rng.below(self.setup.hosts as u64) as usize)
-    }
-
-    fn disturb(&mut self) {
-        let (host, other) = (self.pick(), self.pick());
-        let time = self.rng.between(Duration::from_millis(50), self.setup.suspect_after * 8);
-        let rules = match self.rng.below(10) {
-            0 | 1 => return self.kill(host),
-            2 => {
-                self.kill(host);
-                return self.world.start(host);
-            }
-            3 => return self.start_all(),
-            4 => return self.world.pause(host, time),
-            5 | 6 => NetworkRule::partition(&[Hosts::of(&[host, other]), Hosts::of(&[host, other]).others()]),
-            7 => NetworkRule::partition(&[host.into(), Hosts::one(host).others()]),
-            8 => vec![NetworkRule { from: Hosts::ALL, to: host.into(), effect: Fault::Cut.into() }],
-            _ => vec![NetworkRule::everywhere(Fault::Loss(Ratio(1 + self.rng.below(25) as u32, 100)))],
-        };
-        for rule in rules {
-            self.world.add_rule_for(rule, time);
-        }
-    }
-
-    /// Kills a host, unless too few other voters would remember. One always does, or the state would begin anew.
-    fn kill(&mut self, host: HostId) {
-        let (mut journal, voters) = (self.journal.borrow_mut(), self.setup.voters.len());
-        let remembers =
-            |(other, it): &(&HostId, &Standing)| other.0 < voters && **other != host && it.writes > 0;
-        let remembering = journal.standings.iter().filter(remembers).count();
-        let forgets = host.0 < voters && remembering <= (voters - 1) / 2;
-        let is_first = journal.writes.is_empty() && !self.has_forgotten && voters > 2;
-        if !forgets || (self.is_reckless && (remembering > 0 || is_first)) {
-            self.has_forgotten |= forgets;
-            journal.standings.remove(&host);
-            self.world.kill(host);
-        }
-    }
-
-    fn wait(&mut self, what: &str, is_done: impl Fn(&Journal) -> bool) -> Result<(), (&'static str, String)> {
+    fn wait(&mut self, what: &str, is_done: impl Fn(&Journal) -> bool) -> Result<(), Broken> {
         let is_done = self.world.run_until(CONVERGES_WITHIN, |_| is_done(&self.journal.borrow()));
         is_done.then_some(()).ok_or_else(|| ("liveness", format!("it never happens that {what}")))
     }
 
-    fn converge(&mut self) -> Result<(), (&'static str, String)> {
+    fn converge(&mut self) -> Result<(), Broken> {
         let commit_again = |journal: &Journal| {
             let before = journal.standings.clone();
             move |it: &Journal| {
@@ -153,6 +118,7 @@ impl ReplicaRun<'_> {
         judge(&journal.calls, &journal.writes).map_err(|what| ("linearizability", what))?;
         if needs_recovery {
             (journal.phase, journal.has_recovered) = (Phase::Recovering, true);
+            journal.reach("forced recoveries");
             let commit = commit_again(&journal);
             drop(journal);
             self.wait("all commit after a recovery", commit)?;
@@ -162,10 +128,13 @@ impl ReplicaRun<'_> {
             });
         }
         drop(journal);
+        if self.world.hosts().all(|host| !self.world.habits(host).is_of_first_release) {
+            self.wait("a member leads", |journal| journal.leader().is_some())?;
+        }
         self.wait("all have all writes", |all| all.standings.values().all(|it| it.writes == all.writes.len()))
     }
 
-    fn settle(&mut self) -> Result<(), (&'static str, String)> {
+    fn settle(&mut self) -> Result<(), Broken> {
         self.journal.borrow_mut().phase = Phase::Quiet;
         self.wait("all calls end", |journal| journal.standings.values().all(|it| it.open == 0))
     }
@@ -176,7 +145,7 @@ mod tests {
     #[test]
     fn replicas_are_linearizable_under_faults() {
         for seed in 0..20 {
-            let outcome = super::run(seed, false);
+            let (outcome, _) = super::run(seed, false);
             assert!(outcome.violation.is_none() && outcome.delivered > 0, "seed {seed}: {outcome:?}");
         }
     }

@@ -2,16 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::log::{Point, Report};
+use super::stamp::{Point, Report};
 use crate::base::id::ViewId;
-use crate::base::limits::MESSAGE_MAX;
+use crate::replica::limits::{COMMAND_MAX, NUMBER_MAX};
+use crate::replica::packed::{Packed, is_whole, unpack};
 
 /// The first byte of a note. Other messages in the group are ignored.
 const MARK: u8 = 0xFE;
-/// Largest command, in bytes.
-pub const COMMAND_MAX: usize = 65_000;
-
-const _: () = assert!(COMMAND_MAX + 200 <= MESSAGE_MAX);
 
 /// A message of a replica. It counts only in the view that it was written in, and among equal lists of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +25,7 @@ pub(super) enum Body<'a> {
     Report(Option<Report>),
     /// The operator accepts a loss. The best remaining copy begins this era, or a later one.
     Recover { era: u64 },
-    /// Requests with consecutive tickets, as [`pack`] writes them.
+    /// Packed requests, with a number by which their sender knows them.
     Commands { first: u64, packed: &'a [u8] },
     /// The member needs the state. The number counts its attempts.
     Need(u64),
@@ -57,6 +54,7 @@ impl<'a> Note<'a> {
         let is_valid = match note.body {
             Body::Commands { first, packed } => first < u64::MAX / 2 && is_packed(packed),
             Body::Part { part: Part::Tail(packed), .. } => is_packed(packed),
+            Body::Part { part: Part::End(end), .. } => end.count < NUMBER_MAX,
             _ => true,
         };
         is_valid.then_some(note)
@@ -70,36 +68,18 @@ impl<'a> Note<'a> {
     }
 }
 
-/// Appends a request: a command, or `None` for a barrier.
-pub(super) fn pack(packed: &mut Vec<u8>, request: Option<&[u8]>) {
-    // Writing to a vector cannot fail.
-    _ = postcard::to_io(&request, packed);
-}
-
-/// Takes the first request.
-fn take<'a>(packed: &mut &'a [u8]) -> Option<Option<&'a [u8]>> {
-    let (request, rest) = postcard::take_from_bytes(packed).ok()?;
-    *packed = rest;
-    Some(request)
-}
-
-/// Iterates over packed requests.
-pub(super) fn unpack(mut packed: &[u8]) -> impl Iterator<Item = Option<&[u8]>> {
-    std::iter::from_fn(move || take(&mut packed))
-}
-
-fn is_packed(mut packed: &[u8]) -> bool {
-    let is_short = packed.len() <= COMMAND_MAX + 4;
-    while take(&mut packed).is_some() {}
-    is_short && packed.is_empty()
+fn is_packed(packed: &[u8]) -> bool {
+    let is_known = |request| !matches!(request, Packed::Once(..));
+    packed.len() <= COMMAND_MAX + 4 && is_whole(packed) && unpack(packed).all(is_known)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::base::id::{Incarnation, MemberId};
+    use crate::base::limits::MESSAGE_MAX;
     use crate::base::rng::Rng;
-    use crate::replica::log::Stamp;
+    use crate::replica::classic::stamp::Stamp;
 
     #[test]
     fn notes_survive_and_damaged_ones_decode_only_to_valid_notes() {
@@ -109,8 +89,11 @@ mod tests {
                 .map(|_| rng.chance(3, 4).then(|| vec![7; rng.below(300) as usize]))
                 .collect();
             let mut packed = Vec::new();
-            commands.iter().for_each(|command| pack(&mut packed, command.as_deref()));
-            assert!(unpack(&packed).eq(commands.iter().map(Option::as_deref)));
+            for command in &commands {
+                postcard::to_io(command, &mut packed).unwrap();
+            }
+            let requests = commands.iter().map(|it| it.as_deref().map_or(Packed::Barrier, Packed::Command));
+            assert!(unpack(&packed).eq(requests));
             let coordinator = MemberId { incarnation: Incarnation(rng.bits()), join: 1 };
             let view = ViewId { number: rng.bits(), coordinator };
             let (stamp, end) = (Stamp { era: rng.bits(), view }, Point::origin(view));
@@ -135,7 +118,7 @@ mod tests {
     #[test]
     fn the_longest_command_fits_a_message() {
         let mut packed = Vec::new();
-        pack(&mut packed, Some(&[0; COMMAND_MAX]));
+        Packed::Command(&[0; COMMAND_MAX]).append_to(&mut packed);
         let coordinator = MemberId { incarnation: Incarnation(u64::MAX), join: u32::MAX };
         let body = Body::Part { need: u64::MAX, index: u64::MAX, part: Part::Tail(&packed) };
         let message =

@@ -1,5 +1,10 @@
 //! Replicas: their handles and threads. The simulator checks the protocol.
 
+mod directories;
+mod sickness;
+mod versions;
+mod voters;
+
 use std::io::{self, Read, Write};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -9,7 +14,7 @@ use decury::{NoQuorum, Node, Replica, ReplicaError, ReplicaOptions, StateMachine
 use crate::PATIENCE;
 use crate::groups::node;
 
-/// A text that grows. It panics at the command `panic`, and cannot be saved once it ends with `secret`.
+/// A text that grows. It panics at the command `panic`, and cannot be saved once it ends with `secret` or `poison`.
 #[derive(Debug, Default)]
 struct Text(String);
 
@@ -24,6 +29,7 @@ impl StateMachine for Text {
     }
 
     fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        assert!(!self.0.ends_with("poison"));
         if self.0.ends_with("secret") {
             Err(io::Error::other("it is secret"))
         } else {
@@ -37,20 +43,101 @@ impl StateMachine for Text {
 }
 
 fn start(node: &Node, voters: &[&str]) -> Replica<Text> {
-    let options = ReplicaOptions::new(voters).give_up_after(PATIENCE);
-    Replica::start(node, "text", options, Text(node.name().to_string())).unwrap()
+    Replica::start(node, "text", options(voters), Text(node.name().to_string())).unwrap()
 }
 
 fn text(replica: &Replica<Text>) -> String {
     replica.read(|text| text.0.clone()).wait().unwrap()
 }
 
-fn until_refused(replica: &Replica<Text>, is_it: impl Fn(NoQuorum) -> bool) {
+const ABC: &[&str] = &["ann", "bob", "cid"];
+
+fn options(voters: &[&str]) -> ReplicaOptions {
+    ReplicaOptions::new(voters).give_up_after(PATIENCE)
+}
+
+/// Starts the first of ann, bob, cid and dan, who all know each other.
+fn nodes<const N: usize>() -> [Node; N] {
+    let mut nodes = Vec::new();
+    for name in &["ann", "bob", "cid", "dan"][..N] {
+        nodes.push(node(name, &nodes.iter().collect::<Vec<_>>()));
+    }
+    nodes.try_into().unwrap()
+}
+
+fn write(replica: &Replica<Text>, more: &str) {
+    replica.submit(&more.to_owned()).wait().unwrap();
+}
+
+fn names(names: &[decury::UserName]) -> Vec<&str> {
+    names.iter().map(decury::UserName::as_str).collect()
+}
+
+#[track_caller]
+fn until<S: StateMachine<Output: Send> + Send + 'static>(
+    replica: &Replica<S>,
+    is_it: impl Fn(&Replica<S>) -> bool,
+) {
     let deadline = Instant::now() + PATIENCE;
-    while !matches!(replica.status(), Err(ReplicaError::NoQuorum(reason)) if is_it(reason)) {
-        assert!(Instant::now() < deadline, "{:?}", replica.status());
+    while !is_it(replica) {
+        assert!(Instant::now() < deadline, "{:?}, {:?}", replica.status(), replica.info());
         thread::sleep(Duration::from_millis(10));
     }
+}
+
+#[track_caller]
+fn until_refused(replica: &Replica<Text>, is_it: impl Fn(NoQuorum) -> bool) {
+    until(replica, |it| matches!(it.status(), Err(ReplicaError::NoQuorum(reason)) if is_it(reason)));
+}
+
+#[test]
+fn a_repeated_command_has_no_second_effect_at_any_member() {
+    let [ann, bob] = nodes();
+    let once =
+        |at: &Replica<Text>, caller, number| at.submit_once(caller, number, &"!".to_owned()).wait().unwrap();
+    let at_ann = start(&ann, &["ann"]);
+    assert_eq!([1, 1, 2].map(|number| once(&at_ann, "李明", number)), [Some(4), None, Some(5)]);
+    let at_bob = start(&bob, &["ann"]);
+    assert_eq!([1, 2].map(|number| once(&at_bob, "李明", number)), [None, None]);
+    assert_eq!(once(&at_bob, "another", 1), Some(6));
+}
+
+#[test]
+fn a_caller_waits_for_a_change_and_a_read_is_none() {
+    let [at_ann, at_bob] = nodes().map(|node| start(&node, &["ann"]));
+    text(&at_bob);
+    let seen = at_bob.info().unwrap().applied;
+    text(&at_bob);
+    assert!(matches!(at_bob.changed(seen).within(Duration::ZERO), Err(ReplicaError::TimedOut(_))));
+    drop(at_ann.submit(&"!".to_owned()));
+    let seen = at_bob.changed(seen).within(PATIENCE).unwrap();
+    assert_eq!(at_bob.peek(|text| text.0.clone()).unwrap(), "ann!");
+    drop(at_ann.add_voter("bob"));
+    let seen = at_bob.changed(seen).within(PATIENCE).unwrap();
+    assert_eq!(names(&at_bob.info().unwrap().voters), ["ann", "bob"]);
+    thread::scope(|scope| {
+        scope.spawn(|| at_bob.shutdown().wait());
+        assert!(matches!(at_bob.changed(seen).within(PATIENCE), Err(ReplicaError::Stopped(_))));
+    });
+}
+
+#[test]
+fn many_readers_and_writers_share_the_state() {
+    let replica = start(&node("ann", &[]), &["ann"]);
+    thread::scope(|scope| {
+        for _ in 0..8 {
+            scope.spawn(|| {
+                for _ in 0..200 {
+                    let length = replica.submit(&"x".to_owned()).wait().unwrap();
+                    assert!(
+                        replica.peek(|text| text.0.len()).unwrap() >= length
+                            && text(&replica).len() >= length
+                    );
+                }
+            });
+        }
+    });
+    assert_eq!(text(&replica).len(), 1_603);
 }
 
 #[test]

@@ -4,19 +4,17 @@
 //! the source saves its copy, and the receiver begins to keep the requests that follow.
 
 use std::collections::VecDeque;
-use std::io::{self, Read, Write};
 use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::log::{Entry, Log, Point, Stamp};
 use super::note::Part;
-use super::state_machine::StateMachine;
+use super::stamp::Point;
 use crate::base::id::{MessageId, UserName};
 use crate::base::time::Instant;
+use crate::replica::log::Log;
+use crate::replica::snapshot::{Head, Saved};
 
-/// Bytes of the state in one part.
-const PART_BYTES: usize = 60_000;
 /// Bytes of requests since the beginning of a transfer from which members send no more until it ends.
 const BACKLOG_BYTES: usize = 16 * 1024 * 1024;
 /// Time without a part after which a receiver asks again. It doubles with each attempt, because saving takes time too.
@@ -55,6 +53,10 @@ impl Needs {
         begins.then(|| self.backlog = 0).and(self.waiting.front().copied())
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
     pub(super) fn count(&mut self, bytes: usize) {
         self.backlog += if self.waiting.is_empty() { 0 } else { bytes };
     }
@@ -65,63 +67,46 @@ impl Needs {
     }
 }
 
-/// A saved state in parts. Each is freed when it has been sent or read.
-#[derive(Clone, Debug, Default)]
-struct Saved(VecDeque<VecDeque<u8>>);
-
-impl Write for Saved {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.0.back().is_none_or(|last| last.len() == PART_BYTES) {
-            self.0.push_back(VecDeque::with_capacity(PART_BYTES));
-        }
-        let write = |last: &mut VecDeque<u8>| last.write(&bytes[..bytes.len().min(PART_BYTES - last.len())]);
-        self.0.back_mut().map_or(Ok(0), write)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl Read for Saved {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while self.0.front().is_some_and(VecDeque::is_empty) {
-            self.0.pop_front();
-        }
-        self.0.front_mut().map_or(Ok(0), |first| first.read(buffer))
-    }
-}
-
 /// The source's side of a transfer.
 #[derive(Clone, Debug)]
 pub(super) struct Upload {
     pub(super) to: UserName,
     pub(super) need: u64,
     index: u64,
-    saved: Saved,
-    tail: VecDeque<Entry>,
+    /// The snapshot that is being saved.
+    awaited: Option<Head>,
+    saved: VecDeque<Bytes>,
+    tail: VecDeque<Bytes>,
     /// The last part, until it is sent: where the log ends, or why the state cannot be saved.
     last: Option<Result<Point, String>>,
 }
 
 impl Upload {
-    pub(super) fn new((to, need): (UserName, u64), state: &impl StateMachine, log: &Log) -> Upload {
-        let mut saved = Saved::default();
-        let last = state.save(&mut saved).map(|()| log.end).map_err(|error| {
-            saved = Saved::default();
-            error.to_string().chars().take(200).collect()
-        });
-        Upload { to, need, index: 0, saved, tail: log.tail.clone(), last: Some(last) }
+    pub(super) fn new((to, need): (UserName, u64), head: Head, log: &Log, end: Point) -> Upload {
+        let tail = log.entries_from(log.commit() + 1).map(|entry| entry.packed()).collect();
+        Upload { to, need, index: 0, awaited: Some(head), saved: VecDeque::new(), tail, last: Some(Ok(end)) }
+    }
+
+    pub(super) fn handle_saved(&mut self, saved: &Saved) {
+        if self.awaited.take_if(|head| *head == saved.head).is_some() {
+            match &saved.result {
+                Ok(snapshot) => self.saved = snapshot.parts().collect(),
+                Err(reason) => self.last = Some(Err(reason.clone())),
+            }
+        }
     }
 
     /// Passes the next part and its index to `encode`.
     pub(super) fn poll<T>(&mut self, encode: impl FnOnce(u64, Part<'_>) -> T) -> Option<T> {
+        if self.awaited.is_some() {
+            return None;
+        }
         let index = self.index;
         self.index += 1;
-        Some(if let Some(mut bytes) = self.saved.0.pop_front() {
-            encode(index, Part::State(bytes.make_contiguous()))
-        } else if let Some(entry) = self.tail.pop_front() {
-            encode(index, Part::Tail(&entry.packed))
+        Some(if let Some(bytes) = self.saved.pop_front() {
+            encode(index, Part::State(&bytes))
+        } else if let Some(packed) = self.tail.pop_front() {
+            encode(index, Part::Tail(&packed))
         } else {
             match self.last.take()? {
                 Ok(end) => encode(index, Part::End(end)),
@@ -131,13 +116,20 @@ impl Upload {
     }
 }
 
+/// A whole copy: the saved state, the requests after it, and their end.
+pub(super) struct Received {
+    pub(super) saved: Vec<u8>,
+    pub(super) tail: Vec<Bytes>,
+    pub(super) end: Point,
+}
+
 /// The receiver's side of one attempt. Parts have no place in the group's order, so they may precede the beginning.
 #[derive(Clone, Debug)]
 pub(super) struct Download {
     pub(super) need: u64,
     parts: u64,
-    saved: Saved,
-    tail: VecDeque<Entry>,
+    saved: Vec<u8>,
+    tail: Vec<Bytes>,
     end: Option<Point>,
     /// Once the transfer has begun: when to ask again, and the requests since.
     begun: Option<(Instant, Vec<(MessageId, Bytes)>)>,
@@ -145,7 +137,7 @@ pub(super) struct Download {
 
 impl Download {
     pub(super) fn new(need: u64) -> Download {
-        Download { need, parts: 0, saved: Saved::default(), tail: VecDeque::new(), end: None, begun: None }
+        Download { need, parts: 0, saved: Vec::new(), tail: Vec::new(), end: None, begun: None }
     }
 
     fn silence(&self) -> Duration {
@@ -175,10 +167,8 @@ impl Download {
         let renewed = now + self.silence();
         self.begun.iter_mut().for_each(|(deadline, _)| *deadline = renewed);
         match part {
-            Part::State(bytes) => self.saved.0.push_back(bytes.to_vec().into()),
-            Part::Tail(packed) => {
-                self.tail.push_back(Entry { packed: Bytes::copy_from_slice(packed), own: None })
-            }
+            Part::State(bytes) => self.saved.extend_from_slice(bytes),
+            Part::Tail(packed) => self.tail.push(Bytes::copy_from_slice(packed)),
             Part::End(end) => self.end = Some(end),
             Part::Failed(_) => {}
         }
@@ -188,11 +178,13 @@ impl Download {
         self.end.is_some() && self.begun.is_some()
     }
 
-    /// Loads the state of a complete download, and returns it with its log.
-    pub(super) fn load<S: StateMachine>(mut self, stamp: Stamp) -> io::Result<(S, Log)> {
-        let (end, (_, later)) = self.end.zip(self.begun).ok_or(io::ErrorKind::UnexpectedEof)?;
-        let mut log = Log { stamp, end, tail: self.tail };
-        later.into_iter().for_each(|(id, packed)| log.append(id, Entry { packed, own: None }));
-        Ok((S::load(&mut self.saved)?, log))
+    /// Returns the copy, if the download is complete.
+    pub(super) fn finish(mut self) -> Option<Received> {
+        let (mut end, (_, later)) = self.end.zip(self.begun)?;
+        for (id, packed) in later {
+            end = end.after(id);
+            self.tail.push(packed);
+        }
+        Some(Received { saved: self.saved, tail: self.tail, end })
     }
 }

@@ -5,75 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use thiserror::Error;
-
-use super::log::{Point, Report, Stamp, mix};
+use super::stamp::{Point, Report, Stamp};
 use crate::base::id::{UserName, ViewId};
-
-/// The reason why a replica cannot commit now.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[non_exhaustive]
-pub enum NoQuorum {
-    /// The members are agreeing on a view, or on the copy that counts.
-    #[error("the group is still forming; check that every voter in it runs a replica")]
-    Forming,
-    /// No more than half of the voters are in reach.
-    #[error(
-        "only {present} of {voters} voters are in reach; start the others, or check their peers and keys"
-    )]
-    #[non_exhaustive]
-    Minority {
-        /// The number of voters in reach.
-        present: usize,
-        /// The number of all voters.
-        voters: usize,
-    },
-    /// Some members were started with another list of voters.
-    #[error("the members have different lists of voters; give all the same one")]
-    OtherVoters,
-    /// No voter in reach has applied a command. One that is missing may have.
-    #[error(
-        "the first start needs all voters, because a missing one may have the state; start or reconnect the others \
-         (`recover` begins without them, and erases what they have)"
-    )]
-    FirstStart,
-    /// So many voters have restarted or are out of reach that the others may lack acknowledged commands.
-    #[error(
-        "too few voters in reach have kept their memory; reconnect those that have (`recover` continues with the \
-         newest copy in reach, and may lose acknowledged commands)"
-    )]
-    Forgotten,
-    /// This member, or one that a majority needs, is loading the state.
-    #[error("a member is still loading the state; try again")]
-    CatchingUp,
-    /// The group is whole, but does not move.
-    #[error("the group is overloaded, or a member is stuck; try again")]
-    Slow,
-}
-
-/// The members whose majority decides.
-#[derive(Clone, Debug)]
-pub(super) struct Voters(Vec<UserName>);
-
-impl Voters {
-    pub(super) fn new(mut names: Vec<UserName>) -> Voters {
-        names.sort_unstable();
-        names.dedup();
-        Voters(names)
-    }
-
-    pub(super) fn has(&self, name: UserName) -> bool {
-        self.0.contains(&name)
-    }
-
-    pub(super) fn majority(&self) -> usize {
-        self.0.len() / 2 + 1
-    }
-
-    pub(super) fn hash(&self) -> u64 {
-        self.0.iter().flat_map(|name| name.as_str().bytes().chain([0])).map(u64::from).fold(0, mix)
-    }
-}
+use crate::replica::errors::NoQuorum;
+use crate::replica::voters::Voters;
 
 /// The copy that counts.
 #[derive(Clone, Debug)]
@@ -110,7 +45,7 @@ impl Election {
     }
 
     pub(super) fn result(&self, voters: &Voters, view: ViewId) -> Result<Elected, NoQuorum> {
-        let (present, all) = (self.reports.len(), voters.0.len());
+        let (present, all) = (self.reports.len(), voters.len());
         let copies = || self.reports.values().flatten();
         match () {
             () if !self.awaited.is_empty() => return Err(NoQuorum::Forming),
@@ -122,7 +57,7 @@ impl Election {
         let era = newest.map_or(0, |copy| copy.stamp.era);
         let is_used = copies().any(|copy| copy.is_used);
         let era = match self.forced {
-            _ if copies().count() > all - voters.majority() => era,
+            _ if copies().count() >= voters.witnesses() => era,
             _ if present == all && !is_used => era,
             Some(forced) => forced.max(era.saturating_add(1)),
             None if is_used => return Err(NoQuorum::Forgotten),

@@ -1,0 +1,163 @@
+//! What a member says about itself: to the others, and to its application.
+
+use super::{Engine, Role};
+use crate::base::id::UserName;
+use crate::replica::errors::NoQuorum;
+use crate::replica::log::Log;
+use crate::replica::message::{Holding, LogEnd, Stance, Status};
+
+/// A replica as one member sees it. What it knows of the others may be some seconds old. All lists are sorted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReplicaInfo {
+    /// The members of which more than half must store each command.
+    pub voters: Vec<UserName>,
+    /// The members in reach that hold the state, whether they vote or not. A new or empty one first has to catch up.
+    pub holders: Vec<UserName>,
+    /// The voters out of reach, and the members that are over a second behind or answer much later than the rest.
+    pub lagging: Vec<UserName>,
+    /// The member that orders the commands. There is none without a quorum, or beside a member of Decury 0.2.0.
+    pub leader: Option<UserName>,
+    /// The index of the last entry that this member has applied. An entry has any number of commands and reads.
+    pub applied: u64,
+    /// The index of the last entry that it knows a majority to have.
+    pub committed: u64,
+    /// The highest [version](crate::ReplicaOptions::version) that has changed the state.
+    pub version: u32,
+}
+
+impl Engine {
+    /// Returns whether this member can send requests now.
+    pub fn status(&self) -> Result<(), NoQuorum> {
+        let view = self.view.as_ref().ok_or(NoQuorum::Forming)?;
+        if self.runs_classic() {
+            view.status()?;
+        } else {
+            self.term_status()?;
+        }
+        if self.local.is_loading() || (self.pace.lags && self.local.applied == self.local.commit()) {
+            Err(NoQuorum::CatchingUp)
+        } else if self.pace.lags {
+            Err(NoQuorum::Slow)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn term_status(&self) -> Result<(), NoQuorum> {
+        if let Some(download) = &self.download {
+            return Err(download.obstacle());
+        }
+        if self.leader().is_none() {
+            return Err(self.mandate(|_, _| true).err().unwrap_or(NoQuorum::Forming));
+        }
+        match &self.local.log {
+            Some(log) if log.latest().is_classic => Err(NoQuorum::Forming),
+            Some(log) if log.commit_term() == self.local.term && self.local.stored_header().is_holder => {
+                Ok(())
+            }
+            _ => Err(NoQuorum::CatchingUp),
+        }
+    }
+
+    /// Describes the replica.
+    pub fn info(&self) -> ReplicaInfo {
+        let mut members: Vec<UserName> = self.peers.present().map(|(name, _)| name).collect();
+        members.extend(self.voters().iter().chain([self.local.me]));
+        members.sort_unstable();
+        members.dedup();
+        let classic = self.view.as_ref().filter(|_| self.runs_classic()).map(|view| view.classic.holders());
+        let holds =
+            |&name: &UserName| self.holds(name) || classic.is_some_and(|holders| holders.contains(&name));
+        let lags = |name: &UserName| {
+            let is_behind = if *name == self.local.me { self.pace.lags } else { self.peers.lags(*name) };
+            !holds(name) || is_behind || self.shuns(*name)
+        };
+        ReplicaInfo {
+            voters: self.voters().iter().collect(),
+            holders: members.iter().copied().filter(holds).collect(),
+            lagging: members.iter().copied().filter(lags).collect(),
+            leader: self.leader(),
+            applied: self.local.applied,
+            committed: self.local.commit(),
+            version: self.local.log.as_ref().map_or(0, |log| log.committed().version),
+        }
+    }
+
+    /// Returns the index of the last applied entry, if the state or the voters have changed since this one.
+    pub fn changed_since(&self, index: u64) -> Option<u64> {
+        let is_undone = self.local.applied < index && index <= self.local.highest;
+        (self.local.changed > index || is_undone).then_some(self.local.applied)
+    }
+
+    pub(super) fn leader(&self) -> Option<UserName> {
+        match &self.role {
+            Role::Leader(_) => Some(self.local.me),
+            Role::Follower(follower) => Some(follower.leader),
+            Role::Seeker | Role::Candidate(_) => None,
+        }
+    }
+
+    pub(super) fn check_pace(&mut self) {
+        let leaders = self.leader().and_then(|leader| self.peers.status(leader)?.copy);
+        let commit = leaders.map_or(0, |copy| copy.commit).max(self.local.commit());
+        self.pace.check(self.now, self.local.applied, commit);
+    }
+
+    pub(super) fn is_fit(&self) -> bool {
+        !self.local.is_clogged() && !self.local.storage.as_ref().is_some_and(|it| it.is_late(self.now))
+    }
+
+    pub(super) fn own_status(&self) -> Status {
+        // A vote that a power cut could undo might be given twice.
+        let is_term_stored = self.local.stored_header().term == self.local.term;
+        let stance = match &self.role {
+            _ if self.is_classic() => Stance::Classic,
+            Role::Leader(_) => Stance::Leading,
+            Role::Follower(follower) if self.is_content_with(follower.leader) => Stance::Following,
+            Role::Candidate(_) => Stance::Candidate,
+            Role::Follower(_) | Role::Seeker => Stance::Seeking,
+        };
+        Status {
+            term: self.local.term,
+            stance,
+            vote: self.ballot.vote_in(self.local.term).filter(|_| is_term_stored),
+            copy: self.local.log.as_ref().map(|log| self.holding(log)),
+            founders: self.founders.hash(),
+            version: self.local.version,
+            forced: self.forced(),
+            is_voter: self.is_voter(self.local.me),
+            knows_of_use: self.knows_of_use || self.local.is_used(),
+            is_extended: self.local.is_extended(),
+            is_fit: self.is_fit(),
+            is_fetching: self.download.is_some(),
+        }
+    }
+
+    fn holding(&self, log: &Log) -> Holding {
+        let stored = self.local.stored_header();
+        let term = log.last_term();
+        Holding {
+            lineage: log.lineage,
+            end: LogEnd { term, view: self.classic_view.filter(|_| term == 0), index: log.last() },
+            first: log.first(),
+            commit: log.commit(),
+            stored_commit: stored.commit,
+            applied: self.local.applied,
+            is_used: log.latest().is_used,
+            is_holder: stored.is_holder,
+        }
+    }
+
+    /// Sends this member's status at once if more than its log has changed.
+    pub(super) fn announce(&mut self) {
+        let status = self.own_status();
+        let gist =
+            |it: Status| (Status { copy: None, ..it }, it.copy.map(|copy| (copy.lineage, copy.is_holder)));
+        if self.announced.replace(status).map(gist) != Some(gist(status)) {
+            for peer in self.peers.0.values_mut() {
+                peer.is_status_due = true;
+            }
+        }
+    }
+}

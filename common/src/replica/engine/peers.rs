@@ -1,0 +1,137 @@
+//! What this member knows of the others: their statuses, and how promptly they answer and apply.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::base::id::UserName;
+use crate::base::time::Instant;
+use crate::replica::entry::Run;
+use crate::replica::limits::{HEARTBEAT, LATE};
+use crate::replica::message::{Ping, Status};
+
+/// Time without a message after which a member's node is no longer taken to run a replica.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// Notices that a member takes too long to apply what is committed.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Pace {
+    /// The entry that the member must reach next, and since when.
+    target: Option<(u64, Instant)>,
+    pub(super) lags: bool,
+}
+
+impl Pace {
+    pub(super) fn check(&mut self, now: Instant, applied: u64, commit: u64) {
+        let open = self.target.filter(|&(target, _)| applied < target.min(commit));
+        self.lags = open.is_some_and(|(_, since)| now.since(since) > LATE);
+        self.target = open.or(Some((commit, now)));
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Peer {
+    /// Its run and its last status, which may be old.
+    pub(super) last: Option<(Run, Status)>,
+    pub(super) is_reachable: bool,
+    /// Whether the status has come since it was last out of reach.
+    is_present: bool,
+    /// Since when it is in reach.
+    pub(super) since: Instant,
+    pub(super) is_status_due: bool,
+    /// Its last ping, and when that arrived.
+    ping: Option<(Instant, Instant)>,
+    /// The last ping of this member that it has echoed, and that round trip.
+    echoed: Instant,
+    round_trip: Duration,
+    /// The smoothed time that it takes to answer. It grows while an answer is missing.
+    pub(super) delay: Duration,
+    pub(super) pace: Pace,
+}
+
+impl Peer {
+    fn new(now: Instant, last: Option<(Run, Status)>) -> Peer {
+        Peer {
+            last,
+            is_reachable: true,
+            is_present: false,
+            since: now,
+            is_status_due: true,
+            ping: None,
+            echoed: now,
+            round_trip: Duration::ZERO,
+            delay: Duration::ZERO,
+            pace: Pace::default(),
+        }
+    }
+
+    pub(super) fn run(&self) -> Option<Run> {
+        self.last.as_ref().map(|(run, _)| *run)
+    }
+
+    pub(super) fn status(&self) -> Option<&Status> {
+        self.last.as_ref().filter(|_| self.is_present).map(|(_, status)| status)
+    }
+
+    pub(super) fn ping(&self, now: Instant) -> Ping {
+        Ping { sent_at: now, echo: self.ping.map(|(sent_at, arrived)| (sent_at, now.since(arrived))) }
+    }
+
+    pub(super) fn handle_status(&mut self, now: Instant, run: Run, status: Status, ping: Ping) {
+        self.is_status_due |= !self.is_present;
+        self.is_present = true;
+        self.last = Some((run, status));
+        self.ping = Some((ping.sent_at, now));
+        if let Some((sent_at, held)) = ping.echo {
+            self.echoed = self.echoed.max(sent_at);
+            self.round_trip = now.since(sent_at.max(self.since)).saturating_sub(held);
+        }
+    }
+
+    pub(super) fn tick(&mut self, now: Instant, commit: u64) {
+        // Ping and echo each wait for a heartbeat.
+        let overdue = now.since(self.echoed).saturating_sub(2 * HEARTBEAT);
+        self.delay = (self.delay * 7 + self.round_trip.max(overdue)) / 8;
+        self.is_present &= self.ping.is_some_and(|(_, arrived)| now.since(arrived) < SILENCE_MAX);
+        let applied = self.status().and_then(|status| status.copy).map_or(0, |copy| copy.applied);
+        self.pace.check(now, applied, commit);
+        self.is_status_due = true;
+    }
+}
+
+/// The members of today's release that the group knows of.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Peers(pub(super) BTreeMap<UserName, Peer>);
+
+impl Peers {
+    /// Returns whether that is news.
+    pub(super) fn set_reachable(&mut self, now: Instant, name: UserName, is_reachable: bool) -> bool {
+        let known = self.0.get(&name);
+        if known.is_some_and(|peer| peer.is_reachable) == is_reachable {
+            return false;
+        }
+        let last = known.and_then(|peer| peer.last);
+        self.0.insert(name, Peer { is_reachable, ..Peer::new(now, last) });
+        true
+    }
+
+    pub(super) fn run(&self, name: UserName) -> Option<Run> {
+        self.0.get(&name)?.run()
+    }
+
+    /// Returns the status of a member in reach.
+    pub(super) fn status(&self, name: UserName) -> Option<&Status> {
+        self.0.get(&name)?.status()
+    }
+
+    pub(super) fn present(&self) -> impl Iterator<Item = (UserName, &Status)> {
+        self.0.iter().filter_map(|(&name, peer)| Some((name, peer.status()?)))
+    }
+
+    pub(super) fn delay(&self, name: UserName) -> Duration {
+        self.0.get(&name).map_or(Duration::ZERO, |peer| peer.delay)
+    }
+
+    pub(super) fn lags(&self, name: UserName) -> bool {
+        self.0.get(&name).is_some_and(|peer| peer.pace.lags)
+    }
+}

@@ -1,0 +1,98 @@
+//! Sends this member's requests to the leader.
+
+use std::time::Duration;
+
+use super::Engine;
+use crate::base::id::UserName;
+use crate::replica::classic::Classic;
+use crate::replica::errors::BadChange;
+use crate::replica::limits::LATE;
+use crate::replica::message::Propose;
+use crate::replica::requests::{Allowed, Outcome, Proposed};
+
+impl Engine {
+    /// Proposes the waiting commands and barriers, as far as there is room.
+    pub(super) fn propose(&mut self) {
+        loop {
+            if self.local.requests.has_waiting() && self.status().is_ok() {
+                if self.is_classic() {
+                    return Classic::propose(&mut self.local);
+                }
+                if let Some(allowed) = self.allowed() {
+                    self.local.requests.propose(self.local.term, allowed);
+                }
+            }
+            // A leader takes its own proposals at once. If it is the only voter, that may make room for more.
+            let Some(propose) = self.poll_proposal(self.local.me) else { return };
+            self.handle_propose(self.local.run, propose);
+            self.lead();
+        }
+    }
+
+    /// Returns what the others can take, once that is known.
+    ///
+    /// The first command of a new version stops all members with an older one. So it is refused while one is in reach.
+    fn allowed(&self) -> Option<Allowed> {
+        let version = self.local.version;
+        if self.local.log.as_ref()?.committed().version >= version {
+            return Some(Allowed { version: Some(version), ids: true });
+        }
+        let is_known = self.has_heard_all() && self.mandate(|_, _| true).is_ok();
+        let all_have_it = self.fellows().all(|(_, status)| status.version >= version);
+        is_known.then_some(Allowed { version: all_have_it.then_some(version), ids: true })
+    }
+
+    /// Proposes the first waiting change of the voters, once the leader is likely to take it.
+    pub(super) fn propose_change(&mut self) {
+        let Some((ticket, change)) = self.local.requests.waiting_change() else { return };
+        if self.status().is_err() || self.electorates().count() > 1 {
+            return;
+        }
+        if self.is_classic() {
+            return Classic::propose(&mut self.local);
+        }
+        match self.check_change(change) {
+            Ok(_) => self.local.requests.add_proposal(
+                self.local.term,
+                ticket..ticket + 1,
+                Proposed::Change(change),
+            ),
+            Err(BadChange::NoHolder | BadChange::NoMajority) => {}
+            Err(reason) => self.local.requests.finish(ticket, Outcome::Declined(reason)),
+        }
+    }
+
+    /// Sends all proposals again if one is overdue, since the leader has dropped those after a lost one.
+    pub(super) fn repeat_proposals(&mut self) {
+        let overdue_after =
+            LATE + 4 * self.leader().map_or(Duration::ZERO, |leader| self.peers.delay(leader));
+        let proposals = &mut self.local.requests.proposals;
+        let first = proposals.iter().find(|proposal| !proposal.is_logged);
+        if first.and_then(|it| it.sent_at).is_some_and(|at| self.now.since(at) > overdue_after) {
+            // The group's order loses no classic proposal.
+            for proposal in proposals.iter_mut().filter(|it| !it.is_logged && it.term > 0) {
+                proposal.sent_at = None;
+            }
+        }
+    }
+
+    /// Returns the next proposal to send, if `to` is the leader.
+    pub(super) fn poll_proposal(&mut self, to: UserName) -> Option<Propose> {
+        self.leader().filter(|&leader| leader == to)?;
+        let term = self.local.term;
+        let mut after = None;
+        for proposal in self.local.requests.proposals.iter_mut().filter(|it| it.term == term) {
+            if proposal.sent_at.is_none() {
+                proposal.sent_at = Some(self.now);
+                return Some(Propose {
+                    term,
+                    number: proposal.number,
+                    after,
+                    content: proposal.content.clone(),
+                });
+            }
+            after = Some(proposal.number);
+        }
+        None
+    }
+}

@@ -1,0 +1,149 @@
+//! Which members count, and whether they are enough.
+//!
+//! An entry is committed once a majority has stored it. A voter that has lost its memory or its disk has forgotten what it
+//! stored. So an election needs a majority, and in it so many *holders* that one of them was in every other majority.
+
+use std::time::Duration;
+
+use super::Engine;
+use crate::base::id::UserName;
+use crate::replica::entry::Lineage;
+use crate::replica::errors::{BadChange, NoQuorum};
+use crate::replica::message::{Stance, Status};
+use crate::replica::voters::{Change, Voters};
+
+/// The ground on which members may elect a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mandate {
+    /// Enough of them are holders.
+    Memory,
+    /// They are all voters, and know of no request.
+    FirstStart,
+    /// The operator accepts a loss, and asks for this era.
+    Forced(u64),
+}
+
+impl Engine {
+    /// Returns the committed voters.
+    pub(super) fn voters(&self) -> &Voters {
+        self.local.log.as_ref().map_or(&self.founders, |log| &log.committed().voters)
+    }
+
+    /// Returns the lists of which each must agree: while a change is not committed, the old and the new one.
+    pub(super) fn electorates(&self) -> impl Iterator<Item = &Voters> {
+        let latest = self.local.log.as_ref().map(|log| &log.latest().voters);
+        [self.voters()].into_iter().chain(latest.filter(|&latest| latest != self.voters()))
+    }
+
+    pub(super) fn is_voter(&self, name: UserName) -> bool {
+        self.electorates().any(|voters| voters.has(name))
+    }
+
+    /// Whether one of two copies may replace the other. A directory is tied to its first start.
+    pub(super) fn is_related(&self, one: Lineage, other: Lineage) -> bool {
+        let is_recovered = one.era != other.era && self.local.storage.is_none();
+        one.founders == other.founders && (one.origin == other.origin || is_recovered)
+    }
+
+    /// Whether this member and another one have used copies that have nothing to do with each other.
+    pub(super) fn is_stranger(&self, status: &Status) -> bool {
+        let Some((mine, theirs)) = self.local.lineage().zip(status.copy) else { return false };
+        self.local.is_used() && theirs.is_used && !self.is_related(mine, theirs.lineage)
+    }
+
+    /// Returns the other members in reach that take part in this one's terms.
+    pub(super) fn fellows(&self) -> impl Iterator<Item = (UserName, &Status)> {
+        self.peers
+            .present()
+            .filter(|(_, status)| status.stance != Stance::Classic && !self.is_stranger(status))
+    }
+
+    /// Whether a member is in reach, and a holder of this one's lineage.
+    pub(super) fn holds(&self, name: UserName) -> bool {
+        if name == self.local.me {
+            return self.local.stored_header().is_holder;
+        }
+        let copy = self.peers.status(name).and_then(|status| status.copy);
+        copy.is_some_and(|copy| copy.is_holder && Some(copy.lineage) == self.local.lineage())
+    }
+
+    /// Returns on which ground this member and the fellows that `agree` could elect a leader.
+    pub(super) fn mandate(&self, agrees: impl Fn(UserName, &Status) -> bool) -> Result<Mandate, NoQuorum> {
+        let agreeing: Vec<_> =
+            self.fellows().filter(|(name, status)| agrees(*name, status)).map(|it| it.0).collect();
+        let counts = |name| name == self.local.me || agreeing.contains(&name);
+        for voters in self.electorates() {
+            let present = voters.count(counts);
+            if present < voters.majority() {
+                return Err(self.discord().unwrap_or(NoQuorum::Minority { present, voters: voters.len() }));
+            }
+        }
+        if self.electorates().all(|it| it.count(|name| counts(name) && self.holds(name)) >= it.witnesses()) {
+            return Ok(Mandate::Memory);
+        }
+        if !self.has_heard_all() || self.fellows().any(|(_, status)| status.is_fetching) {
+            return Err(NoQuorum::Forming);
+        }
+        let is_used =
+            self.knows_of_use || self.local.is_used() || self.fellows().any(|(_, it)| it.knows_of_use);
+        if !is_used {
+            self.check_founders()?;
+            if self.voters().iter().all(counts) {
+                return Ok(Mandate::FirstStart);
+            }
+        }
+        let forced = self.fellows().filter_map(|(_, status)| status.forced).chain(self.forced()).max();
+        let lack = if is_used { NoQuorum::Forgotten } else { NoQuorum::FirstStart };
+        forced.map(Mandate::Forced).ok_or_else(|| self.discord().unwrap_or(lack))
+    }
+
+    /// Returns why members in reach do not count, if there are such.
+    fn discord(&self) -> Option<NoQuorum> {
+        if self.peers.present().any(|(name, status)| self.is_voter(name) && self.is_stranger(status)) {
+            Some(NoQuorum::OtherState)
+        } else if self.view.as_ref().is_some_and(|view| view.classic.is_needed()) {
+            Some(NoQuorum::OtherVersion)
+        } else if self.local.log.is_none() {
+            self.check_founders().err()
+        } else {
+            None
+        }
+    }
+
+    /// Checks that all who take themselves or are taken for voters would found the same replica.
+    fn check_founders(&self) -> Result<(), NoQuorum> {
+        for (_, status) in self.fellows().filter(|(name, status)| status.is_voter || self.is_voter(*name)) {
+            if status.founders != self.founders.hash() {
+                return Err(NoQuorum::OtherVoters);
+            }
+            if status.version != self.local.version {
+                return Err(NoQuorum::OtherVersion);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a member is so unwell that a majority does much better without it. It should not lead then.
+    pub(super) fn shuns(&self, member: UserName) -> bool {
+        let is_fit = |name| match self.peers.status(name) {
+            Some(status) => status.is_fit,
+            None => name != self.local.me || self.is_fit(),
+        };
+        let delay = if is_fit(member) { self.peers.delay(member) } else { Duration::MAX };
+        let Some(bound) = delay.checked_sub(self.ballot.tolerance) else { return false };
+        let is_better =
+            |name| name != member && self.holds(name) && is_fit(name) && self.peers.delay(name) < bound / 4;
+        self.electorates().all(|voters| voters.count(is_better) >= voters.majority())
+    }
+
+    /// Returns the voters after a change, if they could go on at once.
+    pub(super) fn check_change(&self, change: Change) -> Result<Voters, BadChange> {
+        let voters = self.voters().changed(change)?;
+        match change {
+            _ if voters == *self.voters() => Ok(voters),
+            Change::Add(name) if !self.holds(name) || self.peers.lags(name) => Err(BadChange::NoHolder),
+            _ if voters.count(|name| self.holds(name)) < voters.majority() => Err(BadChange::NoMajority),
+            _ => Ok(voters),
+        }
+    }
+}

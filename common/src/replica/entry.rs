@@ -1,0 +1,129 @@
+//! The entries of a log, and what they decide besides the application's state. These types are on the wire and on disk.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::limits::{NUMBER_MAX, PACKED_MAX};
+use super::packed::is_whole;
+use super::voters::Voters;
+use crate::base::id::UserName;
+
+/// The size that an entry counts besides its content. It covers its encoding and its place in memory.
+const ENTRY_BYTES: usize = 128;
+
+/// A random number for one run of a replica, from its start to its end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Run(pub(super) u64);
+
+/// The history that a log belongs to. Within it, committed entries with one index are equal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Lineage {
+    /// The hash of the first voters.
+    pub(super) founders: u64,
+    /// A random number from the first start. The classic protocol has none, which is 0.
+    pub(super) origin: u64,
+    /// Rises with each forced recovery, and with each change to the classic protocol.
+    pub(super) era: u64,
+}
+
+/// One step of a log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    /// The term of the leader that has appended it, or 0 in the classic protocol.
+    pub(super) term: u64,
+    pub(super) author: Option<Author>,
+    pub(super) content: Content,
+}
+
+/// The member that has proposed an entry, and its number for the proposal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Author {
+    pub(super) run: Run,
+    pub(super) number: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Content {
+    Requests(Batch),
+    Voters(Voters),
+    /// Begins a term, admits a holder, or declines a change of the voters.
+    Mark {
+        is_extended: bool,
+    },
+    /// The last entry of its era. The classic protocol continues from here.
+    HandOver,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Batch {
+    pub(super) packed: Bytes,
+    /// The version of the application that has encoded the commands, if there are any.
+    pub(super) version: u32,
+    /// Whether a command has an id.
+    pub(super) has_ids: bool,
+}
+
+impl Batch {
+    pub(super) fn is_valid(&self) -> bool {
+        self.packed.len() <= PACKED_MAX && is_whole(&self.packed)
+    }
+}
+
+impl Entry {
+    pub(super) fn packed(&self) -> Bytes {
+        match &self.content {
+            Content::Requests(batch) => batch.packed.clone(),
+            _ => Bytes::new(),
+        }
+    }
+
+    pub(super) fn size(&self) -> u64 {
+        let content = match &self.content {
+            Content::Requests(batch) => batch.packed.len(),
+            Content::Voters(voters) => voters.len() * size_of::<UserName>(),
+            Content::Mark { .. } | Content::HandOver => 0,
+        };
+        (ENTRY_BYTES + content) as u64
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        self.term < NUMBER_MAX && !matches!(&self.content, Content::Requests(batch) if !batch.is_valid())
+    }
+}
+
+/// What the entries up to some index have decided.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Ledger {
+    pub(super) voters: Voters,
+    /// The highest version of the application that has changed the state.
+    pub(super) version: u32,
+    /// Whether there was any request. Until then, another first start loses nothing.
+    pub(super) is_used: bool,
+    /// Whether the replicas depend on something that the classic protocol lacks.
+    pub(super) is_extended: bool,
+    /// Whether the classic protocol orders the further entries.
+    pub(super) is_classic: bool,
+}
+
+impl Ledger {
+    pub(super) fn new(voters: Voters, version: u32) -> Ledger {
+        Ledger { voters, version, is_used: false, is_extended: version > 0, is_classic: false }
+    }
+
+    pub(super) fn add(&mut self, entry: &Entry) {
+        match &entry.content {
+            Content::Requests(batch) => {
+                self.is_used = true;
+                self.is_extended |= batch.has_ids || batch.version > 0;
+                self.version = self.version.max(batch.version);
+            }
+            Content::Voters(voters) => {
+                self.is_used = true;
+                self.is_extended |= *voters != self.voters;
+                self.voters = voters.clone();
+            }
+            Content::Mark { is_extended } => self.is_extended |= is_extended,
+            Content::HandOver => self.is_classic = true,
+        }
+    }
+}

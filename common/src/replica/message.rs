@@ -1,0 +1,250 @@
+//! The messages from one replica to another: a first byte, and then an [`Envelope`] in the format of `postcard`.
+//!
+//! They arrive in their order, but any of them may be lost.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::entry::{Entry, Lineage, Run};
+use super::limits::{NUMBER_MAX, PART_BYTES};
+use super::requests::Proposed;
+use super::snapshot::Head;
+use crate::base::id::ViewId;
+use crate::base::time::Instant;
+
+/// The first byte. A classic note has another one.
+const MARK: u8 = 0xFD;
+
+/// A message, with the runs that it is from and for. So nothing that was said to a member reaches its successor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Envelope {
+    pub(super) from: Run,
+    pub(super) to: Option<Run>,
+    pub(super) message: Message,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Message {
+    Status(Box<Status>, Ping),
+    Propose(Propose),
+    Append(Append),
+    Ack(Ack),
+    Fetch(Fetch),
+    Part(Part),
+    /// The state cannot be saved, for this reason.
+    CannotSave(String),
+}
+
+/// What a member tells all others, with each heartbeat and when it changes. It also asks for votes, and gives them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Status {
+    pub(super) term: u64,
+    pub(super) stance: Stance,
+    pub(super) vote: Option<Run>,
+    pub(super) copy: Option<Holding>,
+    /// The hash of the voters in its options, and its application's version.
+    pub(super) founders: u64,
+    pub(super) version: u32,
+    /// The era of a recovery that its operator asks for.
+    pub(super) forced: Option<u64>,
+    pub(super) is_voter: bool,
+    /// Whether it has met a used copy since its start.
+    pub(super) knows_of_use: bool,
+    /// Whether it needs something that the classic protocol lacks.
+    pub(super) is_extended: bool,
+    /// Whether its application and its disk keep up well enough for it to lead.
+    pub(super) is_fit: bool,
+    pub(super) is_fetching: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Stance {
+    /// It has no leader, or wants another one.
+    Seeking,
+    Candidate,
+    Following,
+    Leading,
+    /// It runs the classic protocol, and takes no part in terms.
+    Classic,
+}
+
+/// The description of a member's copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Holding {
+    pub(super) lineage: Lineage,
+    pub(super) end: LogEnd,
+    /// The first entry that it can send.
+    pub(super) first: u64,
+    pub(super) commit: u64,
+    /// The commit point that it would have after a power cut.
+    pub(super) stored_commit: u64,
+    pub(super) applied: u64,
+    pub(super) is_used: bool,
+    pub(super) is_holder: bool,
+}
+
+/// The end of a log. A greater one is more up to date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct LogEnd {
+    pub(super) term: u64,
+    /// For term 0, the last view in which the classic protocol has elected the log.
+    pub(super) view: Option<ViewId>,
+    pub(super) index: u64,
+}
+
+/// Measures the round trip of messages, with their repairs and queues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Ping {
+    pub(super) sent_at: Instant,
+    /// The receiver's last `sent_at`, and how long ago that arrived.
+    pub(super) echo: Option<(Instant, Duration)>,
+}
+
+/// Asks the leader of a term for an entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Propose {
+    pub(super) term: u64,
+    pub(super) number: u64,
+    /// The proposal that must precede it.
+    pub(super) after: Option<u64>,
+    pub(super) content: Proposed,
+}
+
+/// A leader's entries from `first` on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Append {
+    pub(super) term: u64,
+    pub(super) first: u64,
+    pub(super) entries: Vec<Entry>,
+    pub(super) commit: u64,
+    /// The entry with which the receiver becomes a holder.
+    pub(super) admission: Option<u64>,
+}
+
+/// How much of the leader's log a follower has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Ack {
+    pub(super) term: u64,
+    pub(super) matched: u64,
+    pub(super) stored: u64,
+    pub(super) is_holder: bool,
+    /// Whether the entries after `matched` must be sent again.
+    pub(super) has_gap: bool,
+}
+
+/// Asks for a snapshot that includes the entry `least`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Fetch {
+    pub(super) lineage: Lineage,
+    pub(super) least: u64,
+    /// The id of the snapshot that the member has begun to get, and how many parts it has.
+    pub(super) resume: Option<(u64, u64)>,
+}
+
+/// A part of a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Part {
+    /// The snapshot's id. Two with the same head may differ in their bytes.
+    pub(super) id: u64,
+    pub(super) index: u64,
+    pub(super) bytes: Bytes,
+    /// The last part has the head.
+    pub(super) head: Option<Head>,
+}
+
+impl Envelope {
+    /// Returns the envelope in these bytes, if it is a valid one.
+    pub fn decode(bytes: &[u8]) -> Option<Envelope> {
+        let envelope: Envelope = postcard::from_bytes(bytes.strip_prefix(&[MARK])?).ok()?;
+        envelope.message.is_valid().then_some(envelope)
+    }
+
+    /// Returns the envelope's bytes, after a prefix.
+    pub fn encode(&self, prefix: &[u8]) -> Vec<u8> {
+        let size = postcard::experimental::serialized_size(self).unwrap_or(0);
+        let mut bytes = Vec::with_capacity(prefix.len() + 1 + size);
+        bytes.extend_from_slice(prefix);
+        bytes.push(MARK);
+        postcard::to_io(self, bytes).unwrap_or_default()
+    }
+}
+
+impl Message {
+    fn is_valid(&self) -> bool {
+        match self {
+            Message::Status(status, _) => status.term < NUMBER_MAX,
+            Message::Propose(Propose { content: Proposed::Requests(batch), .. }) => batch.is_valid(),
+            Message::Append(append) => {
+                append.first < NUMBER_MAX && append.entries.iter().all(Entry::is_valid)
+            }
+            Message::Ack(ack) => ack.stored <= ack.matched && ack.matched < NUMBER_MAX,
+            Message::Part(Part { bytes, head, .. }) => {
+                bytes.len() <= PART_BYTES && head.as_ref().is_none_or(|it| it.index.max(it.term) < NUMBER_MAX)
+            }
+            Message::Propose(_) | Message::Fetch(_) | Message::CannotSave(_) => true,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::limits::MESSAGE_MAX;
+    use crate::base::rng::Rng;
+    use crate::replica::entry::{Author, Batch, Content, Ledger};
+    use crate::replica::limits::COMMAND_MAX;
+    use crate::replica::packed::{CommandId, Packed};
+    use crate::replica::voters::Voters;
+
+    /// Returns messages with these numbers, and commands or parts of this size.
+    fn envelopes(n: u64, size: usize) -> [Envelope; 5] {
+        let mut packed = Vec::new();
+        Packed::Once(CommandId::new("ann", u64::MAX), &vec![7; size]).append_to(&mut packed);
+        let batch = Batch { packed: packed.into(), version: u32::MAX, has_ids: true };
+        let author = Some(Author { run: Run(u64::MAX), number: n });
+        let entries = vec![Entry { term: n, author, content: Content::Requests(batch.clone()) }];
+        let lineage = Lineage { founders: n, origin: n, era: n };
+        let voters = Voters::new((0..10).map(|it| format!("{it}").repeat(50).parse().unwrap()).collect());
+        let head = Some(Head { lineage, index: n, term: n, ledger: Ledger::new(voters, 1), version: 1 });
+        let messages = [
+            Message::Propose(Propose {
+                term: n,
+                number: n,
+                after: Some(n),
+                content: Proposed::Requests(batch),
+            }),
+            Message::Append(Append { term: n, first: n, entries, commit: n, admission: Some(n) }),
+            Message::Ack(Ack { term: n, matched: n, stored: n, is_holder: true, has_gap: false }),
+            Message::Fetch(Fetch { lineage, least: n, resume: Some((n, n)) }),
+            Message::Part(Part { id: n, index: n, bytes: vec![1; size.min(PART_BYTES)].into(), head }),
+        ];
+        messages.map(|message| Envelope { from: Run(u64::MAX), to: Some(Run(u64::MAX)), message })
+    }
+
+    #[test]
+    fn messages_survive_and_damaged_ones_decode_only_to_valid_messages() {
+        let mut rng = Rng::from_seed(1);
+        for _ in 0..1_000 {
+            for envelope in envelopes(rng.below(NUMBER_MAX) >> rng.below(60), rng.below(200) as usize) {
+                let mut bytes = envelope.encode(&[]);
+                assert_eq!(Envelope::decode(&bytes), Some(envelope));
+                let at = rng.below(bytes.len() as u64) as usize;
+                assert_eq!(Envelope::decode(&bytes[..at]), None);
+                bytes[at] = rng.bits() as u8;
+                if let Some(damaged) = Envelope::decode(&bytes) {
+                    assert_eq!(Envelope::decode(&damaged.encode(&[])), Some(damaged));
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_largest_messages_fit() {
+        for envelope in envelopes(NUMBER_MAX - 1, COMMAND_MAX) {
+            let bytes = envelope.encode(&[]);
+            assert!(bytes.len() <= MESSAGE_MAX && Envelope::decode(&bytes).is_some());
+        }
+    }
+}

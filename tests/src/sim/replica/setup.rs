@@ -1,0 +1,83 @@
+//! What a seed decides before its run begins.
+
+use std::time::Duration;
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::rng::Rng;
+use decury::replica::LogLimits;
+
+use crate::sim::HostId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Memory,
+    Durable,
+    /// One voter always lacks the capability for a leader, like a member of release 0.2.0.
+    Classic,
+    /// Hosts are upgraded and rolled back.
+    Upgrading,
+}
+
+/// The settings that all hosts of a run share.
+#[derive(Clone, Debug)]
+pub(super) struct Setup {
+    pub(super) kind: Kind,
+    pub(super) group: GroupName,
+    pub(super) hosts: usize,
+    pub(super) voters: Vec<UserName>,
+    /// The members that clients add to the voters, and remove.
+    pub(super) changing: Vec<UserName>,
+    pub(super) suspect_after: Duration,
+    pub(super) patience: Duration,
+    /// The longest time between two turns of a client, and the open calls from which it waits.
+    pub(super) pause: Duration,
+    pub(super) open_max: usize,
+    /// The longest time of a write to a healthy disk.
+    pub(super) sync: Duration,
+    pub(super) limits: LogLimits,
+    /// Bytes that are added to the state.
+    pub(super) padding: usize,
+    /// The number of private messages that each run of a host drops, as a conversation does that breaks off.
+    pub(super) losses: u8,
+}
+
+pub(super) fn names(hosts: usize) -> Vec<UserName> {
+    (0..hosts).filter_map(|host| HostId(host).to_string().parse().ok()).collect()
+}
+
+pub(super) fn choose<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    choices[rng.below(choices.len() as u64) as usize]
+}
+
+impl Setup {
+    pub(super) fn draw(rng: &mut Rng) -> Setup {
+        use Kind::{Classic, Durable, Memory, Upgrading};
+        let kind = choose(rng, &[Durable, Durable, Durable, Durable, Memory, Memory, Classic, Upgrading]);
+        let voters = choose(rng, &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]);
+        let changes = matches!(kind, Memory | Durable) && rng.chance(1, 2);
+        let hosts = voters + rng.below(2) as usize + usize::from(changes);
+        let mut changing = names(if changes { hosts } else { 0 });
+        // While two voters stay, any one host may forget.
+        if changes && voters >= 2 && rng.chance(2, 3) {
+            changing.drain(voters - 2..voters);
+        }
+        let small = LogLimits { snapshot: 3_000, kept: 10_000, backlog: 20_000 };
+        let millis = |rng: &mut Rng, choices: &[u64]| Duration::from_millis(choose(rng, choices));
+        Setup {
+            kind,
+            group: "registers".parse().unwrap_or_else(|error| unreachable!("{error}")),
+            hosts,
+            voters: names(voters),
+            changing,
+            suspect_after: millis(rng, &[300, 500, 1_000]),
+            patience: millis(rng, &[200, 2_000, 5_000]),
+            pause: millis(rng, &[40, 100, 400]),
+            // The checker's time grows exponentially with the calls that overlap.
+            open_max: 8,
+            sync: millis(rng, &[1, 10, 50]),
+            limits: choose(rng, &[small, LogLimits::default()]),
+            padding: choose(rng, &[0, 0, 70_000, 400_000]),
+            losses: if matches!(kind, Memory | Durable) { 10 } else { 2 },
+        }
+    }
+}
