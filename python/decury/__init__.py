@@ -11,8 +11,9 @@ The module `decury.aio` has the same calls for asyncio. Warnings go to the logge
 """
 
 from . import _native, aio, chat
-from ._blocking import Group, Node
-from .errors import BindError, Closed, Error, Failed, InvalidArgument, NoSuchMember, Refused, Stuck, Timeout
+from ._blocking import Group, Node, Replica
+from ._replica import ReplicaInfo, StateMachine
+from .errors import (BindError, Busy, Closed, DirectoryError, Error, Failed, InvalidArgument, NoQuorum, NoSuchMember, Refused, Stopped, Stuck, Timeout, Unknown,)
 from .events import (
     Back,
     Direct,
@@ -35,8 +36,10 @@ __version__ = _native.VERSION
 __all__ = [
     "Back",
     "BindError",
+    "Busy",
     "Closed",
     "Direct",
+    "DirectoryError",
     "Error",
     "Event",
     "Failed",
@@ -47,16 +50,22 @@ __all__ = [
     "InvalidArgument",
     "MergeRefused",
     "Message",
+    "NoQuorum",
     "NoSuchMember",
     "Node",
     "Order",
     "OrderConflict",
     "Refused",
+    "Replica",
+    "ReplicaInfo",
+    "StateMachine",
+    "Stopped",
     "Stuck",
     "Suspected",
     "Timeout",
     "Transitional",
     "Undelivered",
+    "Unknown",
     "View",
     "WaitingFor",
     "aio",

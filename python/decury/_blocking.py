@@ -1,16 +1,19 @@
 """The calls that block their thread. Other threads run meanwhile, and Ctrl-C ends them."""
 
 import contextlib
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from ._lifetime import HURRIED
+from ._replica import BaseReplica, S, encode, unsigned
 from .errors import Closed, Timeout
 from .events import Event, GivenUp
 
 if TYPE_CHECKING:
     from typing_extensions import Self
+
+_T = TypeVar("_T")
 
 
 class Group(BaseGroup):
@@ -69,3 +72,49 @@ class Node(BaseNode[Group]):
     def __exit__(self, kind: type[BaseException] | None, *_details: object) -> None:
         with contextlib.suppress(Timeout):
             self._close().wait(HURRIED if kind is KeyboardInterrupt else None)
+
+
+class Replica(BaseReplica[S]):
+    """One member's copy of a `StateMachine` that behaves like a single one, through crashes and partitions.
+
+    All threads may use it. After `Unknown`, `Timeout` or Ctrl-C, a command may still take effect.
+    """
+
+    def submit(self, command: object, timeout: float | None = None) -> Any:
+        """Applies a command at all members, and returns its result. It is anything with up to 64,000 bytes of JSON."""
+        return self._replica.submit(encode(command)).wait(timeout)
+
+    def submit_once(self, caller: str, number: int, command: object, timeout: float | None = None) -> tuple[bool, Any]:
+        """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
+
+        If this or a higher number of the caller was applied before, it has no effect, and returns False and None.
+        """
+        return self._replica.submit_once(caller, unsigned("number", number), encode(command)).wait(timeout)
+
+    def read(self, reader: Callable[[S], _T], timeout: float | None = None) -> _T:
+        """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
+        return self._replica.read(lambda: reader(self._state)).wait(timeout)
+
+    def peek(self, reader: Callable[[S], _T], timeout: float | None = None) -> _T:
+        """Calls `reader` with this member's state, which may be old. It needs no quorum."""
+        return self._replica.peek(lambda: reader(self._state)).wait(timeout)
+
+    def changed(self, since: int = 0, timeout: float | None = None) -> int:
+        """Waits for a change of the state or the voters after this index. Returns the index for the next call."""
+        return self._replica.changed(unsigned("since", since)).wait(timeout)
+
+    def add_voter(self, member: str, timeout: float | None = None) -> None:
+        """Makes a member a voter, once it holds the state. Start its replica first."""
+        self._replica.add_voter(member).wait(timeout)
+
+    def remove_voter(self, member: str, timeout: float | None = None) -> None:
+        """Takes a member's vote away, whether it runs or not."""
+        self._replica.remove_voter(member).wait(timeout)
+
+    def recover(self, timeout: float | None = None) -> None:
+        """Continues with the newest copy in reach after most voters have lost theirs. That may lose commands."""
+        self._replica.recover().wait(timeout)
+
+    def shutdown(self, timeout: float | None = None) -> None:
+        """Stops this member's replica, and closes its directory. Closing the node does that too."""
+        self._replica.shutdown().wait(timeout)

@@ -79,6 +79,7 @@ class BaseNode(Generic[G]):
         suspect_after: float | None = None,
         rest_when_idle: bool = False,
         multicast: bool = False,
+        tracker_token: str | None = None,
     ) -> None:
         """Opens the node's socket, and starts its thread.
 
@@ -92,13 +93,15 @@ class BaseNode(Generic[G]):
             suspect_after: The seconds after which a silent member is removed. By default, 2.
             rest_when_idle: Whether silence is free. A crash in a silent group then shows only within a minute.
             multicast: Whether to send by IP multicast to the members that have this option too, and receive it.
+            tracker_token: The token of a closed tracker.
         """
         _news.start()
         _check("bind", bind, str, '"0.0.0.0:7401"')
         _check("tracker", tracker, str, '"tracker.example:7400"')
+        _check("tracker_token", tracker_token, str, 'os.environ["TOKEN"]')
         _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
         peers = _texts("peers", peers, "192.0.2.2:7401")
-        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast)
+        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast, tracker_token)
         self._owned = _lifetime.Owned(node)
         _lifetime.watch(self, node)
 

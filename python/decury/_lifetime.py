@@ -37,7 +37,7 @@ class Owned(Generic[_N]):
 # The garbage collector changes these at any time and in any thread, so they have no lock, and each step is atomic.
 _open: set[_native.Node] = set()
 _closing: "collections.deque[_native.Call[list[GivenUp]]]" = collections.deque()
-_sockets: dict[int, os.stat_result] = {}
+_descriptors: dict[int, os.stat_result] = {}
 
 _NO_TASK = _native.Waker(2**64 - 1)
 _imported_in = os.getpid()
@@ -136,15 +136,28 @@ def _other_threads() -> list[threading.Thread]:
     return [thread for thread in threading.enumerate() if thread.is_alive() and not thread.daemon and thread not in own]
 
 
+def _all_descriptors() -> list[int]:
+    return [int(name) for name in os.listdir("/dev/fd")] if os.path.isdir("/dev/fd") else []
+
+
+def note_files(directory: str | os.PathLike[str]) -> None:
+    """Finds the descriptors of the files that a replica has just locked."""
+    files = [os.stat(os.path.join(directory, name)) for name in ("replica.lock", "replica.redb")]
+    for descriptor in _all_descriptors():
+        with contextlib.suppress(OSError):
+            if any(os.path.samestat(file, os.fstat(descriptor)) for file in files):
+                _descriptors[descriptor] = os.fstat(descriptor)
+
+
 def _note_socket(address: str) -> None:
     """Finds the descriptor of the UDP socket that a node has just bound."""
     host, _, port = address.rpartition(":")
     names = {(bound, int(port)) for bound in (host.strip("[]").partition("%")[0], "0.0.0.0", "::")}
-    for descriptor in map(int, os.listdir("/dev/fd") if os.path.isdir("/dev/fd") else ()):
+    for descriptor in _all_descriptors():
         with contextlib.suppress(OSError):
             # Wrapping a blocking socket could change its mode.
             if not os.get_blocking(descriptor) and _udp_name(descriptor) in names:
-                _sockets[descriptor] = os.fstat(descriptor)
+                _descriptors[descriptor] = os.fstat(descriptor)
 
 
 def _udp_name(descriptor: int) -> object:
@@ -156,12 +169,12 @@ def _udp_name(descriptor: int) -> object:
 
 
 def _leave_to_parent() -> None:
-    """Closes a child's copies of the sockets, which would keep the ports. The library never touches them there."""
-    for descriptor, socket in _sockets.items():
+    """Closes a child's copies of sockets and files, which would keep ports and locks. Nothing uses them there."""
+    for descriptor, noted in _descriptors.items():
         with contextlib.suppress(OSError):
-            if os.path.samestat(socket, os.fstat(descriptor)):
+            if os.path.samestat(noted, os.fstat(descriptor)):
                 os.close(descriptor)
-    _sockets.clear()
+    _descriptors.clear()
     _open.clear()
     _closing.clear()
 

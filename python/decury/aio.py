@@ -1,22 +1,23 @@
-"""The same calls for asyncio. A call that is cancelled, as by `asyncio.timeout`, has no effect."""
+"""The same calls for asyncio. A group's call that is cancelled, as by `asyncio.timeout`, has no effect."""
 
 import asyncio
 import contextlib
 import itertools
 import weakref
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, TypeVar
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _native, _news
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from ._lifetime import HURRIED
+from ._replica import BaseReplica, S, encode, unsigned
 from .errors import Closed, Stuck
 from .events import Event, GivenUp
 
 if TYPE_CHECKING:
     from typing_extensions import Self
 
-__all__ = ["Group", "Node"]
+__all__ = ["Group", "Node", "Replica"]
 
 _T = TypeVar("_T")
 
@@ -154,3 +155,49 @@ class Node(BaseNode[Group]):
             await asyncio.wait_for(
                 self.close(), HURRIED if kind in (asyncio.CancelledError, KeyboardInterrupt) else None
             )
+
+
+class Replica(BaseReplica[S]):
+    """One member's copy of a `StateMachine` that behaves like a single one, through crashes and partitions.
+
+    After `Unknown` or a cancellation, a command may still take effect.
+    """
+
+    async def submit(self, command: object) -> Any:
+        """Applies a command at all members, and returns its result. It is anything with up to 64,000 bytes of JSON."""
+        return await _finish(self._replica.submit(encode(command)))
+
+    async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
+        """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
+
+        If this or a higher number of the caller was applied before, it has no effect, and returns False and None.
+        """
+        return await _finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
+
+    async def read(self, reader: Callable[[S], _T]) -> _T:
+        """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
+        return await _finish(self._replica.read(lambda: reader(self._state)))
+
+    async def peek(self, reader: Callable[[S], _T]) -> _T:
+        """Calls `reader` with this member's state, which may be old. It needs no quorum."""
+        return await _finish(self._replica.peek(lambda: reader(self._state)))
+
+    async def changed(self, since: int = 0) -> int:
+        """Waits for a change of the state or the voters after this index. Returns the index for the next call."""
+        return await _finish(self._replica.changed(unsigned("since", since)))
+
+    async def add_voter(self, member: str) -> None:
+        """Makes a member a voter, once it holds the state. Start its replica first."""
+        await _finish(self._replica.add_voter(member))
+
+    async def remove_voter(self, member: str) -> None:
+        """Takes a member's vote away, whether it runs or not."""
+        await _finish(self._replica.remove_voter(member))
+
+    async def recover(self) -> None:
+        """Continues with the newest copy in reach after most voters have lost theirs. That may lose commands."""
+        await _finish(self._replica.recover())
+
+    async def shutdown(self) -> None:
+        """Stops this member's replica, and closes its directory. Closing the node does that too."""
+        await _finish(self._replica.shutdown())

@@ -26,7 +26,10 @@ class Stuck(Error):
 
 
 class Refused(Error):
-    """The group is full or has a member of this name, or this node has left it because of `leave_if_stuck`."""
+    """The group is full or has a member of this name, or this node has left it because of `leave_if_stuck`.
+
+    From a replica: the voters cannot change in this way.
+    """
 
 
 class Closed(Error):
@@ -35,3 +38,29 @@ class Closed(Error):
 
 class Failed(Error):
     """The node's thread or the system has failed. Any message may be lost."""
+
+
+class NoQuorum(Error):
+    """No majority of a replica could take the request in time. It has no effect."""
+
+    reason: str
+    """One of forming, minority, other_voters, first_start, forgotten, catching_up, slow, other_version, other_state."""
+
+
+class Unknown(Error):
+    """A replica's command may or may not take effect. One of `submit_once` can be repeated."""
+
+
+class Busy(Error):
+    """Too many requests are under way at a replica. This one has no effect."""
+
+
+class Stopped(Error):
+    """The replica was shut down, or has failed."""
+
+
+class DirectoryError(Stopped, OSError):
+    """The replica cannot use its directory, which stays as it is."""
+
+    reason: str
+    """One of full, damaged, locked, foreign, newer, system."""

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use decury::{Error, GroupError};
+use decury::{DirectoryProblem, Error, GroupError, NoQuorum, ReplicaError};
 use pyo3::prelude::*;
 
 pub(crate) fn raise(class: &str, error: impl Display) -> PyErr {
@@ -38,4 +38,49 @@ pub(crate) fn of_group(error: GroupError) -> PyErr {
         _ => "Failed",
     };
     raise(class, error)
+}
+
+pub(crate) fn of_replica(error: ReplicaError) -> PyErr {
+    let (class, reason) = match error {
+        ReplicaError::Node(error) => return of_node(error),
+        ReplicaError::NoQuorum(reason) => ("NoQuorum", Some(name_of_lack(reason))),
+        ReplicaError::Directory(ref error) => ("DirectoryError", Some(name_of_problem(&error.problem))),
+        ReplicaError::Unknown => ("Unknown", None),
+        ReplicaError::Busy => ("Busy", None),
+        ReplicaError::Change(_) => ("Refused", None),
+        ReplicaError::Stopped(_) => ("Stopped", None),
+        ReplicaError::Size(_) | ReplicaError::Voters(_) | ReplicaError::Reentered => {
+            ("InvalidArgument", None)
+        }
+        _ => ("Failed", None),
+    };
+    let exception = raise(class, error);
+    let failure =
+        reason.and_then(|reason| Python::attach(|py| exception.value(py).setattr("reason", reason).err()));
+    failure.unwrap_or(exception)
+}
+
+fn name_of_lack(reason: NoQuorum) -> &'static str {
+    match reason {
+        NoQuorum::Forming => "forming",
+        NoQuorum::Minority { .. } => "minority",
+        NoQuorum::OtherVoters => "other_voters",
+        NoQuorum::FirstStart => "first_start",
+        NoQuorum::Forgotten => "forgotten",
+        NoQuorum::CatchingUp => "catching_up",
+        NoQuorum::OtherVersion => "other_version",
+        NoQuorum::OtherState => "other_state",
+        _ => "slow",
+    }
+}
+
+fn name_of_problem(problem: &DirectoryProblem) -> &'static str {
+    match problem {
+        DirectoryProblem::Full => "full",
+        DirectoryProblem::Damaged => "damaged",
+        DirectoryProblem::Locked => "locked",
+        DirectoryProblem::Foreign { .. } => "foreign",
+        DirectoryProblem::Newer => "newer",
+        _ => "system",
+    }
 }

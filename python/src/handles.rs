@@ -4,7 +4,7 @@ use std::sync::{Mutex, PoisonError};
 
 use decury::base::limits::HISTORY_MAX;
 use decury::{GroupKey, GroupOptions, Order, TrySendError, UserName, UserSecret};
-use decury_tracker::meeting::Meeting;
+use decury_tracker::meeting::{Meeting, MeetingOptions};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
@@ -13,7 +13,7 @@ use crate::call::{Call, duration, on_thread};
 use crate::errors::{invalid, of_group, of_node};
 use crate::events;
 
-fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
+pub(crate) fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
     let explain = |_| {
         invalid(format_args!("a key has 32 bytes, not {}; secrets.token_bytes(32) makes one", bytes.len()))
     };
@@ -22,7 +22,7 @@ fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
 
 #[pyclass(frozen, module = "decury._native")]
 pub(crate) struct Node {
-    node: decury::Node,
+    pub(crate) node: decury::Node,
     meeting: Mutex<Option<Meeting>>,
     process: u32,
 }
@@ -51,7 +51,13 @@ impl Node {
         suspect_after: Option<f64>,
         rest_when_idle: bool,
         multicast: bool,
+        tracker_token: Option<&str>,
     ) -> PyResult<Node> {
+        let mut tracker = tracker.map(MeetingOptions::from);
+        if let Some(token) = tracker_token {
+            let options = tracker.ok_or_else(|| invalid("tracker_token needs a tracker"))?;
+            tracker = Some(options.token(token.parse().map_err(invalid)?));
+        }
         let mut builder = peers.iter().fold(decury::Node::builder(name), |builder, peer| builder.peer(peer));
         builder = bind.into_iter().fold(builder, decury::NodeBuilder::bind);
         if discover {

@@ -1,12 +1,13 @@
 //! The module `decury._native`. The Python package beside it adds the types, the documentation and asyncio.
 //!
-//! No thread of the library ever takes Python's lock, and no call holds it while it waits.
+//! Only the threads that use a replica's state take Python's lock, and no call holds it while it waits.
 
 mod call;
 mod errors;
 mod events;
 mod handles;
 mod news;
+mod replica;
 
 use decury::chat;
 use pyo3::prelude::*;
@@ -32,6 +33,7 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<news::Waker>()?;
     module.add_class::<handles::Node>()?;
     module.add_class::<handles::Group>()?;
+    module.add_class::<replica::Replica>()?;
     module.add_function(wrap_pyfunction!(news::next_news, module)?)?;
     module.add_function(wrap_pyfunction!(chat_write, module)?)?;
     module.add_function(wrap_pyfunction!(chat_read, module)?)

@@ -1,0 +1,137 @@
+"""The calls of a replica that never wait, which blocking code and asyncio share."""
+
+import json
+import logging
+import os
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, Protocol, TypeVar
+
+from . import _lifetime, _native
+from ._handles import BaseNode, _check, _texts
+from .errors import InvalidArgument
+
+
+class StateMachine(Protocol):
+    """A state that changes only through commands. The replica calls these methods on a thread of its own."""
+
+    def apply(self, command: Any, /) -> object:
+        """Changes the state, and returns the result for the member that has submitted the command.
+
+        The command has been through JSON, so tuples are lists and keys are texts. All members must come to the same
+        state: use no clock, random numbers, files or order of a set. An exception stops the replica at every member,
+        and again at each start from a directory until the program is corrected. So return failures as results.
+        """
+
+    def save(self) -> bytes:
+        """Returns the whole state, in any format."""
+
+    def load(self, saved: bytes, /) -> None:
+        """Replaces the whole state with what `save` has returned."""
+
+
+S = TypeVar("S", bound=StateMachine)
+
+
+@dataclass(frozen=True, slots=True)
+class ReplicaInfo:
+    """A replica as one member sees it. What it knows of the others may be some seconds old."""
+
+    voters: tuple[str, ...]
+    holders: tuple[str, ...]
+    """The members in reach that hold the state, whether they vote or not."""
+    lagging: tuple[str, ...]
+    """The voters out of reach, and the members that are over a second behind or answer much later than the rest."""
+    leader: str | None
+    applied: int
+    """The index of the last entry that this member has applied. An entry has any number of commands and reads."""
+    committed: int
+    version: int
+    """The highest version that has changed the state."""
+
+
+class _Adapter:
+    """The program's state as the library calls it."""
+
+    def __init__(self, state: StateMachine) -> None:
+        if isinstance(state, type):
+            raise TypeError(f"the state is an object, as in {state.__name__}()")
+        for method in ("apply", "save", "load"):
+            if not callable(getattr(state, method, None)):
+                raise TypeError(f"the state needs a method {method}; see help(decury.StateMachine)")
+        self._state: Any = state
+
+    def apply(self, command: str) -> object:
+        try:
+            return self._state.apply(json.loads(command))
+        except Exception:
+            logging.getLogger("decury").exception("apply has failed")
+            raise
+
+    def save(self) -> bytes:
+        saved = self._state.save()
+        if not isinstance(saved, bytes | bytearray | memoryview):
+            raise TypeError(f"save returns bytes, not {type(saved).__name__}")
+        return bytes(saved)
+
+    def load(self, saved: bytes) -> None:
+        if self._state.load(saved) is not None:
+            raise TypeError("load changes its own object, and returns None")
+
+
+def encode(command: object) -> str:
+    return json.dumps(command, ensure_ascii=False, separators=(",", ":"))
+
+
+def unsigned(argument: str, number: int, bits: int = 64) -> int:
+    if not isinstance(number, int) or not 0 <= number < 2**bits:
+        raise InvalidArgument(f"{argument} is a whole number from 0 to 2**{bits} - 1, not {number!r}")
+    return number
+
+
+class BaseReplica(Generic[S]):
+    def __init__(
+        self,
+        node: BaseNode[Any],
+        group: str,
+        state: S,
+        *,
+        voters: Sequence[str],
+        directory: str | os.PathLike[str] | None = None,
+        version: int = 0,
+        key: bytes | None = None,
+        give_up_after: float = 10,
+    ) -> None:
+        """Starts this node's replica, and returns once its directory is read. The first start needs all voters.
+
+        Args:
+            node: This member's node.
+            group: The name of a group that only the replicas use.
+            state: The state for a first start. From now on, use it only through `read` and `peek`.
+            voters: The nodes of which more than half must store each command. It matters only for the first start.
+            directory: This member's own directory. Without one, the state lives in memory.
+            version: Raise it when a build can submit or save something that the former one cannot read.
+            key: 32 secret bytes that close the group. Without them, any node that reaches a member can join.
+            give_up_after: The seconds after which a request raises `NoQuorum` or `Unknown`.
+        """
+        _check("key", key, bytes, "secrets.token_bytes(32)")
+        voters = _texts("voters", voters, "ann")
+        version = unsigned("version", version, 32)
+        replica = _native.Replica(node._node, group, _Adapter(state), voters, directory, version, key, give_up_after)
+        self._node = node
+        self._state = state
+        self._owned = _lifetime.Owned(replica)
+        if directory is not None:
+            _lifetime.note_files(directory)
+
+    @property
+    def _replica(self) -> _native.Replica:
+        return self._owned.get()
+
+    def status(self) -> None:
+        """Raises `NoQuorum`, or the reason why the replica has stopped, unless it believes that it can commit now."""
+        self._replica.status()
+
+    def info(self) -> ReplicaInfo:
+        """Returns the voters, the holders, the applied index and who lags."""
+        return self._replica.info()

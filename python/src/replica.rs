@@ -1,0 +1,164 @@
+//! The library's `Replica`, with a state machine in Python. Its commands are JSON.
+
+use std::io::{self, Read, Write};
+use std::panic::resume_unwind;
+use std::path::PathBuf;
+
+use decury::{GroupKey, ReplicaOptions, StateMachine};
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedBytes;
+use pyo3::types::PyBytes;
+
+use crate::call::{Call, duration, on_thread};
+use crate::errors::of_replica;
+use crate::events::names;
+use crate::handles::{Node, secret};
+
+/// The adapter of `decury._replica` around the program's state.
+struct State(Py<PyAny>);
+
+impl State {
+    fn call<T>(&self, work: impl FnOnce(&Bound<'_, PyAny>) -> PyResult<T>) -> io::Result<T> {
+        let result = Python::try_attach(|py| work(self.0.bind(py)).map_err(|error| error.to_string()));
+        result.unwrap_or_else(|| Err("Python is ending".to_owned())).map_err(io::Error::other)
+    }
+}
+
+impl StateMachine for State {
+    type Command = String;
+    type Output = Py<PyAny>;
+
+    fn apply(&mut self, command: String) -> Py<PyAny> {
+        let output = self.call(|state| state.call_method1("apply", (command,)).map(Bound::unbind));
+        // This stops the replica as a panic does, but prints nothing.
+        output.unwrap_or_else(|error| resume_unwind(Box::new(error.to_string())))
+    }
+
+    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        to.write_all(&self.call(|state| Ok(state.call_method0("save")?.extract::<PyBackedBytes>()?))?)
+    }
+
+    /// Only an existing state knows the program's class.
+    fn load(_: &mut dyn Read) -> io::Result<State> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    fn replace_with_saved(self, from: &mut dyn Read) -> io::Result<State> {
+        let mut saved = Vec::new();
+        from.read_to_end(&mut saved)?;
+        self.call(|state| state.call_method1("load", (PyBytes::new(state.py(), &saved),)).map(drop))?;
+        Ok(self)
+    }
+}
+
+/// A replica, and the process that has started it.
+#[pyclass(frozen, module = "decury._native")]
+pub(crate) struct Replica(decury::Replica<State>, u32);
+
+impl Drop for Replica {
+    fn drop(&mut self) {
+        if self.1 != std::process::id() {
+            std::mem::forget(self.0.clone());
+        }
+    }
+}
+
+fn without_result(call: impl Future<Output = Result<(), decury::ReplicaError>> + Send + 'static) -> Call {
+    Call::new(async { call.await.map(|()| None::<bool>).map_err(of_replica) })
+}
+
+#[pymethods]
+impl Replica {
+    #[new]
+    #[allow(clippy::too_many_arguments, reason = "they are keywords in Python")]
+    fn new(
+        py: Python<'_>,
+        node: &Node,
+        group: &str,
+        state: Py<PyAny>,
+        voters: Vec<String>,
+        directory: Option<PathBuf>,
+        version: u32,
+        key: Option<&[u8]>,
+        give_up_after: f64,
+    ) -> PyResult<Replica> {
+        let mut options =
+            ReplicaOptions::new(voters).version(version).give_up_after(duration(give_up_after)?);
+        if let Some(directory) = directory {
+            options = options.directory(directory);
+        }
+        if let Some(key) = key {
+            options = options.key(GroupKey::from_bytes(secret(key)?));
+        }
+        let replica = py.detach(|| decury::Replica::start(&node.node, group, options, State(state)));
+        Ok(Replica(replica.map_err(of_replica)?, std::process::id()))
+    }
+
+    fn submit(&self, command: String) -> Call {
+        let call = self.0.submit(&command);
+        Call::new(async { call.await.map_err(of_replica) })
+    }
+
+    fn submit_once(&self, caller: &str, number: u64, command: String) -> Call {
+        let call = self.0.submit_once(caller, number, &command);
+        Call::new(async { call.await.map(|output| (output.is_some(), output)).map_err(of_replica) })
+    }
+
+    fn read(&self, reader: Py<PyAny>) -> Call {
+        let replica = self.0.clone();
+        Call::new(async move {
+            replica.read(|_| Python::attach(|py| reader.call0(py))).await.map_err(of_replica)?
+        })
+    }
+
+    /// It has a thread of its own, so that Ctrl-C and asyncio go on while `apply` is slow.
+    fn peek(&self, reader: Py<PyAny>) -> PyResult<Call> {
+        if let Err(error @ decury::ReplicaError::Reentered) = self.0.status() {
+            return Err(of_replica(error));
+        }
+        let replica = self.0.clone();
+        let peeked = on_thread(move || replica.peek(|_| Python::try_attach(|py| reader.call0(py))))?;
+        Ok(Call::new(async { peeked.await.map_err(of_replica)?.transpose() }))
+    }
+
+    fn changed(&self, since: u64) -> Call {
+        let replica = self.0.clone();
+        Call::new(async move { replica.changed(since).await.map_err(of_replica) })
+    }
+
+    fn status(&self) -> PyResult<()> {
+        self.0.status().map_err(of_replica)
+    }
+
+    fn info<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        let info = self.0.info().map_err(of_replica)?;
+        let fields = (
+            names(py, &info.voters)?,
+            names(py, &info.holders)?,
+            names(py, &info.lagging)?,
+            info.leader.map(|name| name.to_string()),
+            info.applied,
+            info.committed,
+            info.version,
+        );
+        py.import("decury._replica")?.call_method1("ReplicaInfo", fields)
+    }
+
+    fn add_voter(&self, member: &str) -> Call {
+        without_result(self.0.add_voter(member))
+    }
+
+    fn remove_voter(&self, member: &str) -> Call {
+        without_result(self.0.remove_voter(member))
+    }
+
+    fn recover(&self) -> Call {
+        let replica = self.0.clone();
+        without_result(async move { replica.recover().await })
+    }
+
+    fn shutdown(&self) -> Call {
+        let replica = self.0.clone();
+        without_result(async move { replica.shutdown().await })
+    }
+}

@@ -1,0 +1,130 @@
+import asyncio
+import json
+import re
+import sys
+import threading
+from pathlib import Path
+
+import pytest
+from conftest import sees
+from test_processes import PROGRAM, python, run
+
+import decury
+
+
+class Lines:
+    def __init__(self):
+        self.lines = []
+        self.gate = threading.Lock()
+
+    def apply(self, line):
+        with self.gate:
+            self.lines.append(line.strip())
+        return len(self.lines)
+
+    def save(self):
+        return json.dumps(self.lines).encode()
+
+    def load(self, saved):
+        self.lines = json.loads(saved)
+
+
+def lines(state):
+    return list(state.lines)
+
+
+def replica(node, **options):
+    return decury.Replica(node, "lines", Lines(), **{"voters": ["ann"], "give_up_after": 60, **options})
+
+
+def test_state_and_voters_move_to_another_member_and_outlast_its_restart(start, tmp_path):
+    ann = start("ann")
+    at_ann = replica(ann)
+    assert at_ann.submit("grüße 👋") == 1
+    assert at_ann.submit_once("job", 1, "once") == (True, 2)
+    bob = start("bob", ann)
+    at_bob = replica(bob, directory=tmp_path)
+    at_bob.add_voter("bob")
+    at_bob.remove_voter("ann")
+    ann.close()
+    bob.close()
+
+    at_bob = replica(start("bob"), directory=str(tmp_path))
+    assert at_bob.submit_once("job", 1, "once") == (False, None)
+    assert at_bob.read(lines) == at_bob.peek(lines) == ["grüße 👋", "once"]
+    assert (at_bob.info().voters, at_bob.info().leader, at_bob.status()) == (("bob",), "bob", None)
+
+
+def test_asyncio_keeps_the_order_and_runs_while_apply_hangs():
+    async def main():
+        async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
+            state = Lines()
+            at_ann = decury.aio.Replica(node, "lines", state, voters=["ann"], give_up_after=60)
+            assert await asyncio.gather(*(at_ann.submit(str(n)) for n in range(300))) == list(range(1, 301))
+            seen = await at_ann.changed()
+            with state.gate:
+                calls = asyncio.gather(at_ann.submit("late"), at_ann.read(lines), at_ann.changed(seen))
+                assert (await asyncio.wait([calls], timeout=0.1))[1] == {calls}
+            count, read, index = await calls
+            assert (count, read[-1], await at_ann.peek(lines)) == (301, "late", read) and index > seen
+
+    asyncio.run(main())
+
+
+def test_errors_are_typed_and_say_why(start, tmp_path):
+    at_ann = replica(start("ann"), directory=tmp_path)
+    with pytest.raises(decury.DirectoryError) as locked:
+        replica(start("ann"), directory=tmp_path)
+    with pytest.raises(decury.NoQuorum) as alone:
+        replica(start("bob"), give_up_after=0.1).submit("x")
+    assert (locked.value.reason, alone.value.reason) == ("locked", "minority")
+    for call, error, words in [
+        (lambda: decury.Replica(start("cid"), "lines", {}, voters=["cid"]), TypeError, "a method apply"),
+        (lambda: replica(start("cid"), version=-1), ValueError, "whole number"),
+        (lambda: at_ann.submit({1}), TypeError, "JSON"),
+        (lambda: at_ann.submit("x" * 70_000), ValueError, "split it"),
+        (lambda: at_ann.remove_voter("ann"), decury.Refused, "needs a voter"),
+        (lambda: at_ann.read(lambda state: state.lines[0]), IndexError, "range"),
+        (lambda: at_ann.read(lambda state: at_ann.peek(lines)), ValueError, "same thread"),
+        (lambda: at_ann.submit(5), decury.Unknown, "status"),
+        (at_ann.status, decury.Stopped, "AttributeError"),
+    ]:
+        with pytest.raises(error, match=words):
+            call()
+
+
+def test_the_map_of_the_readme_is_short_and_outlasts_a_kill(tmp_path):
+    readme = Path(__file__).parents[1].joinpath("README.md").read_text()
+    example = re.findall("```python\n(.*?)```", readme, re.DOTALL)[2]
+    assert len(example.splitlines()) < 25
+    for line, answer in [("a=1\n", "ok\n"), ("a\n", "1\n")]:
+        alone = example.replace(', "bob", "cid"', "")
+        with run(sys.executable, "-uc", alone, "ann", "127.0.0.1:0", cwd=tmp_path) as process:
+            process.stdin.write(line)
+            assert process.stdout.readline() == answer
+
+
+def test_a_program_ends_quietly_in_the_middle_of_apply():
+    code = """
+import contextlib, decury
+class Busy:
+    def apply(self, command):
+        while True: pass
+    save = load = apply
+replica = decury.Replica(decury.Node("ann", bind="127.0.0.1:0"), "busy", Busy(), voters=["ann"])
+with contextlib.suppress(decury.Timeout):
+    replica.submit(1, timeout=0.3)
+"""
+    with python(code) as process:
+        assert (process.stderr.read(), process.wait()) == ("", 0)
+
+
+def test_nodes_meet_at_a_closed_tracker(start, tmp_path):
+    environment = {"XDG_STATE_HOME": tmp_path, "XDG_CONFIG_HOME": tmp_path}
+    token = tmp_path / "token"
+    token.touch(0o600)
+    token.write_text("a long and secret token\n")
+    with run(PROGRAM, "tracker", "--listen", "127.0.0.1:0", "--token-file", token, env=environment) as tracker:
+        options = {"tracker": tracker.stdout.readline().split()[-1], "tracker_token": token.read_text()}
+        groups = [start(name, **options).open("lobby") for name in ("ann", "bob")]
+        assert sorted(sees(groups[0], 2).members) == ["ann", "bob"]
