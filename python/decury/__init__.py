@@ -13,7 +13,22 @@ The module `decury.aio` has the same calls for asyncio. Warnings go to the logge
 from . import _native, aio, chat
 from ._blocking import Group, Node, Replica
 from ._replica import ReplicaInfo, StateMachine
-from .errors import (BindError, Busy, Closed, DirectoryError, Error, Failed, InvalidArgument, NoQuorum, NoSuchMember, Refused, Stopped, Stuck, Timeout, Unknown,)
+from .errors import (
+    BindError,
+    Busy,
+    Closed,
+    DirectoryError,
+    Error,
+    Failed,
+    InvalidArgument,
+    NoQuorum,
+    NoSuchMember,
+    Refused,
+    Stopped,
+    Stuck,
+    Timeout,
+    Unknown,
+)
 from .events import (
     Back,
     Direct,

@@ -81,7 +81,7 @@ class Replica(BaseReplica[S]):
     """
 
     def submit(self, command: object, timeout: float | None = None) -> Any:
-        """Applies a command at all members, and returns its result. It is anything with up to 64,000 bytes of JSON."""
+        """Applies a command at all members, and returns its result. It is anything with up to 64,997 bytes of JSON."""
         return self._replica.submit(encode(command)).wait(timeout)
 
     def submit_once(self, caller: str, number: int, command: object, timeout: float | None = None) -> tuple[bool, Any]:

@@ -101,7 +101,9 @@ class BaseNode(Generic[G]):
         _check("tracker_token", tracker_token, str, 'os.environ["TOKEN"]')
         _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
         peers = _texts("peers", peers, "192.0.2.2:7401")
-        node = _native.Node(name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast, tracker_token)
+        node = _native.Node(
+            name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast, tracker_token
+        )
         self._owned = _lifetime.Owned(node)
         _lifetime.watch(self, node)
 

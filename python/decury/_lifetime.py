@@ -12,7 +12,7 @@ import weakref
 from typing import Generic, TypeVar
 
 from . import _native
-from .errors import Error, Failed
+from .errors import Error, Failed, Timeout
 from .events import GivenUp
 
 _N = TypeVar("_N")
@@ -38,6 +38,9 @@ class Owned(Generic[_N]):
 _open: set[_native.Node] = set()
 _closing: "collections.deque[_native.Call[list[GivenUp]]]" = collections.deque()
 _descriptors: dict[int, os.stat_result] = {}
+
+in_state: set[int] = set()
+"""The library's threads that are in a method of a replica's state."""
 
 _NO_TASK = _native.Waker(2**64 - 1)
 _imported_in = os.getpid()
@@ -99,6 +102,20 @@ def _close_all() -> None:
         _abandon(node, waits=False)
     while _closing:
         _wait(_closing.popleft())
+    _release_states()
+
+
+def _release_states() -> None:
+    """Waits for the methods of states that still run, and interrupts those that take long."""
+    try:
+        _native.release_states().wait(HURRIED)
+    except Timeout:
+        import ctypes
+
+        for thread in in_state.copy():
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(SystemExit))
+        with contextlib.suppress(Timeout):
+            _native.release_states().wait(HURRIED)
 
 
 def _hook_multiprocessing() -> bool:
@@ -175,6 +192,7 @@ def _leave_to_parent() -> None:
             if os.path.samestat(noted, os.fstat(descriptor)):
                 os.close(descriptor)
     _descriptors.clear()
+    in_state.clear()
     _open.clear()
     _closing.clear()
 

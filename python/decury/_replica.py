@@ -3,6 +3,7 @@
 import json
 import logging
 import os
+import threading
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
@@ -59,23 +60,30 @@ class _Adapter:
         for method in ("apply", "save", "load"):
             if not callable(getattr(state, method, None)):
                 raise TypeError(f"the state needs a method {method}; see help(decury.StateMachine)")
-        self._state: Any = state
+        self._state = state
+
+    def _call(self, method: str, *arguments: object) -> object:
+        _lifetime.in_state.add(threading.get_ident())
+        try:
+            return getattr(self._state, method)(*arguments)
+        finally:
+            _lifetime.in_state.discard(threading.get_ident())
 
     def apply(self, command: str) -> object:
         try:
-            return self._state.apply(json.loads(command))
+            return self._call("apply", json.loads(command))
         except Exception:
             logging.getLogger("decury").exception("apply has failed")
             raise
 
     def save(self) -> bytes:
-        saved = self._state.save()
+        saved = self._call("save")
         if not isinstance(saved, bytes | bytearray | memoryview):
             raise TypeError(f"save returns bytes, not {type(saved).__name__}")
         return bytes(saved)
 
     def load(self, saved: bytes) -> None:
-        if self._state.load(saved) is not None:
+        if self._call("load", saved) is not None:
             raise TypeError("load changes its own object, and returns None")
 
 

@@ -164,7 +164,7 @@ class Replica(BaseReplica[S]):
     """
 
     async def submit(self, command: object) -> Any:
-        """Applies a command at all members, and returns its result. It is anything with up to 64,000 bytes of JSON."""
+        """Applies a command at all members, and returns its result. It is anything with up to 64,997 bytes of JSON."""
         return await _finish(self._replica.submit(encode(command)))
 
     async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:

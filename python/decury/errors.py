@@ -41,7 +41,7 @@ class Failed(Error):
 
 
 class NoQuorum(Error):
-    """No majority of a replica could take the request in time. It has no effect."""
+    """No majority of a replica could take the request in time. It has no effect, and `reason` says why."""
 
     reason: str
     """One of forming, minority, other_voters, first_start, forgotten, catching_up, slow, other_version, other_state."""
@@ -60,7 +60,7 @@ class Stopped(Error):
 
 
 class DirectoryError(Stopped, OSError):
-    """The replica cannot use its directory, which stays as it is."""
+    """The replica cannot use its directory, which stays as it is. `reason` says why."""
 
     reason: str
     """One of full, damaged, locked, foreign, newer, system."""

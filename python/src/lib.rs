@@ -34,6 +34,7 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<handles::Node>()?;
     module.add_class::<handles::Group>()?;
     module.add_class::<replica::Replica>()?;
+    module.add_function(wrap_pyfunction!(replica::release_states, module)?)?;
     module.add_function(wrap_pyfunction!(news::next_news, module)?)?;
     module.add_function(wrap_pyfunction!(chat_write, module)?)?;
     module.add_function(wrap_pyfunction!(chat_read, module)?)

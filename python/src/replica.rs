@@ -3,6 +3,7 @@
 use std::io::{self, Read, Write};
 use std::panic::resume_unwind;
 use std::path::PathBuf;
+use std::sync::{PoisonError, RwLock};
 
 use decury::{GroupKey, ReplicaOptions, StateMachine};
 use pyo3::prelude::*;
@@ -14,12 +15,30 @@ use crate::errors::of_replica;
 use crate::events::names;
 use crate::handles::{Node, secret};
 
+/// Whether Python is ending. The library's threads hold the lock while they run Python's code.
+static IS_ENDING: RwLock<bool> = RwLock::new(false);
+
+fn attach<T>(work: impl FnOnce(Python<'_>) -> T) -> Option<T> {
+    let is_ending = IS_ENDING.read().unwrap_or_else(PoisonError::into_inner);
+    if *is_ending { None } else { Python::try_attach(work) }
+}
+
+/// Waits until the library's threads have left Python for good. It would kill them at its end, and crash the process.
+#[pyfunction]
+pub(crate) fn release_states() -> PyResult<Call> {
+    let released = on_thread(|| *IS_ENDING.write().unwrap_or_else(PoisonError::into_inner) = true)?;
+    Ok(Call::new(async {
+        released.await;
+        Ok(None::<bool>)
+    }))
+}
+
 /// The adapter of `decury._replica` around the program's state.
 struct State(Py<PyAny>);
 
 impl State {
     fn call<T>(&self, work: impl FnOnce(&Bound<'_, PyAny>) -> PyResult<T>) -> io::Result<T> {
-        let result = Python::try_attach(|py| work(self.0.bind(py)).map_err(|error| error.to_string()));
+        let result = attach(|py| work(self.0.bind(py)).map_err(|error| error.to_string()));
         result.unwrap_or_else(|| Err("Python is ending".to_owned())).map_err(io::Error::other)
     }
 }
@@ -117,7 +136,7 @@ impl Replica {
             return Err(of_replica(error));
         }
         let replica = self.0.clone();
-        let peeked = on_thread(move || replica.peek(|_| Python::try_attach(|py| reader.call0(py))))?;
+        let peeked = on_thread(move || replica.peek(|_| attach(|py| reader.call0(py))))?;
         Ok(Call::new(async { peeked.await.map_err(of_replica)?.transpose() }))
     }
 

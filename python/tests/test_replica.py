@@ -104,6 +104,26 @@ def test_the_map_of_the_readme_is_short_and_outlasts_a_kill(tmp_path):
             assert process.stdout.readline() == answer
 
 
+def test_a_change_does_not_count_on_a_voter_that_has_just_crashed(start):
+    voters = ["ann", "bob", "cid"]
+    ann = start("ann")
+    at_ann = replica(ann, voters=voters)
+    at_bob = replica(start("bob", ann), voters=voters, give_up_after=1)
+    code = f"""
+import decury
+class Nothing:
+    apply = save = load = lambda *_: None
+node = decury.Node("cid", bind="127.0.0.1:0", peers=[{ann.address!r}])
+replica = decury.Replica(node, "lines", Nothing(), voters={voters}, give_up_after=60)
+input(replica.read(lambda _: "ready\\n"))
+"""
+    with python(code) as cid:
+        assert cid.stdout.readline() == "ready\n"
+    with pytest.raises((decury.Refused, decury.NoQuorum)):
+        at_bob.remove_voter("bob")
+    assert at_ann.submit("goes on") == 1
+
+
 def test_a_program_ends_quietly_in_the_middle_of_apply():
     code = """
 import contextlib, decury

@@ -14,7 +14,7 @@ pub enum NoQuorum {
     Forming,
     /// No more than half of the voters are in reach.
     #[error(
-        "only {present} of {voters} voters are in reach; start the others, or check their peers and keys"
+        "only {present} of {voters} voters are in reach; start the others, even empty, or check their peers and keys"
     )]
     #[non_exhaustive]
     Minority {
@@ -29,12 +29,12 @@ pub enum NoQuorum {
     /// No voter in reach has applied a command. One that is missing may have.
     #[error(
         "the first start needs all voters, because a missing one may have the state; start or reconnect the others \
-         (`recover` begins without them, and erases what they have)"
+         (`recover` begins without them, and gives up what they have)"
     )]
     FirstStart,
     /// So many voters have restarted or are out of reach that the others may lack acknowledged commands.
     #[error(
-        "too few voters in reach have kept their memory; reconnect those that have (`recover` continues with the \
+        "too few voters in reach have kept the state; reconnect those that have (`recover` continues with the \
          newest copy in reach, and may lose acknowledged commands)"
     )]
     Forgotten,
@@ -64,6 +64,9 @@ pub enum BadChange {
         "the new voter is out of reach or has not caught up; start its replica first, and check its name"
     )]
     NoHolder,
+    /// The member to remove is no voter. After an unknown outcome, that means success.
+    #[error("that member is no voter; check its name, unless it was removed before")]
+    NoVoter,
     /// The only voter cannot be removed.
     #[error("a replica needs a voter; add another one first")]
     LastVoter,

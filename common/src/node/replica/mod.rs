@@ -284,6 +284,8 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
 
     /// Returns whether this member believes that it can commit now. It notices a partition only after some seconds.
     ///
+    /// During an [upgrade](ReplicaOptions::version), a member whose own commands are still refused counts as healthy.
+    ///
     /// # Errors
     ///
     /// [`ReplicaError::NoQuorum`] with the reason. After the end, [`ReplicaError::Stopped`] or
@@ -318,13 +320,13 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         self.change(member, Change::Add)
     }
 
-    /// Takes a member's vote away, whether it runs or not. If it has none, nothing changes.
+    /// Takes a member's vote away, whether it runs or not.
     ///
     /// It stays a member until it is shut down.
     ///
     /// # Errors
     ///
-    /// As for [`Replica::add_voter`].
+    /// As for [`Replica::add_voter`]. [`BadChange::NoVoter`](crate::BadChange::NoVoter) if it has no vote.
     pub fn remove_voter(
         &self,
         member: &str,

@@ -71,7 +71,9 @@ impl Engine {
             |&name: &UserName| self.holds(name) || classic.is_some_and(|holders| holders.contains(&name));
         let lags = |name: &UserName| {
             let is_behind = if *name == self.local.me { self.pace.lags } else { self.peers.lags(*name) };
-            !holds(name) || is_behind || self.shuns(*name)
+            let is_present = *name == self.local.me || self.peers.status(*name).is_some();
+            let is_missing = !holds(name) && (self.knows_of_use || self.local.is_used() || !is_present);
+            is_missing || is_behind || self.shuns(*name)
         };
         ReplicaInfo {
             voters: self.voters().iter().collect(),

@@ -86,6 +86,8 @@ pub struct Engine {
     uploads: Uploads,
     /// The ticket of a forced recovery, and the era that it asks for.
     recovery: Option<(u64, u64)>,
+    /// The ticket of the change of the voters whose turn it is, and since when.
+    change_since: Option<(u64, Instant)>,
     knows_of_use: bool,
     pace: Pace,
     /// This member's status when it last took stock, and whether anything but the log has changed since.
@@ -116,6 +118,7 @@ impl Engine {
             download: None,
             uploads: Uploads::default(),
             recovery: None,
+            change_since: None,
             knows_of_use: false,
             pace: Pace::default(),
             announced: None,
@@ -303,7 +306,7 @@ impl Engine {
         if self.local.requests.deadline().is_some_and(|at| at <= now) {
             let status = self.status();
             let change = self.local.requests.waiting_change().filter(|_| status.is_ok());
-            let obstacle = change.and_then(|(_, change)| self.check_change(change).err());
+            let obstacle = change.and_then(|(_, change)| self.check_own_change(change).err());
             self.local.requests.expire(now, status.err().unwrap_or(NoQuorum::Slow), obstacle);
         }
     }

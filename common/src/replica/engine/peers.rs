@@ -131,6 +131,10 @@ impl Peers {
         self.0.get(&name).map_or(Duration::ZERO, |peer| peer.delay)
     }
 
+    pub(super) fn has_answered_since(&self, name: UserName, since: Instant) -> bool {
+        self.0.get(&name).is_some_and(|peer| peer.echoed >= since)
+    }
+
     pub(super) fn lags(&self, name: UserName) -> bool {
         self.0.get(&name).is_some_and(|peer| peer.pace.lags)
     }

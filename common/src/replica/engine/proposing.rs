@@ -9,6 +9,7 @@ use crate::replica::errors::BadChange;
 use crate::replica::limits::LATE;
 use crate::replica::message::Propose;
 use crate::replica::requests::{Allowed, Outcome, Proposed};
+use crate::replica::voters::Change;
 
 impl Engine {
     /// Proposes the waiting commands and barriers, as far as there is room.
@@ -51,14 +52,31 @@ impl Engine {
         if self.is_classic() {
             return Classic::propose(&mut self.local);
         }
-        match self.check_change(change) {
-            Ok(_) => self.local.requests.add_proposal(
+        if self.change_since.is_none_or(|(known, _)| known != ticket) {
+            self.change_since = Some((ticket, self.now));
+        }
+        match self.check_own_change(change) {
+            Ok(()) => self.local.requests.add_proposal(
                 self.local.term,
                 ticket..ticket + 1,
                 Proposed::Change(change),
             ),
             Err(BadChange::NoHolder | BadChange::NoMajority) => {}
             Err(reason) => self.local.requests.finish(ticket, Outcome::Declined(reason)),
+        }
+    }
+
+    /// Checks a change against fresh answers. A voter that has just crashed is still in reach, and a change that counted on
+    /// it would stop the replica.
+    pub(super) fn check_own_change(&self, change: Change) -> Result<(), BadChange> {
+        let voters = self.check_change(change)?;
+        let since = self.change_since.map_or(self.now, |(_, since)| since);
+        let answers = |name| name == self.local.me || self.peers.has_answered_since(name, since);
+        let has_majority = voters.count(|name| answers(name) && self.holds(name)) >= voters.majority();
+        match change {
+            _ if !has_majority || !self.leader().is_some_and(answers) => Err(BadChange::NoMajority),
+            Change::Remove(name) if !self.voters().has(name) => Err(BadChange::NoVoter),
+            _ => Ok(()),
         }
     }
 

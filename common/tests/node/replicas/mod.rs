@@ -161,6 +161,7 @@ fn voters_that_have_forgotten_do_not_outvote_one_that_remembers() {
     let (ann, bob) = (node("ann", &[&cid]), node("bob", &[&cid]));
     let [at_bob, at_cid] = [&bob, &cid].map(|node| start(node, VOTERS));
     until_refused(&at_cid, |reason| reason == NoQuorum::FirstStart);
+    assert_eq!(names(&at_cid.info().unwrap().lagging), ["ann"]);
     let at_ann = start(&ann, VOTERS);
     at_bob.submit(&" was here".to_owned()).wait().unwrap();
     assert_eq!(text(&at_cid), "ann was here");

@@ -73,5 +73,6 @@ fn changes_that_would_stop_the_replica_are_declined() {
     assert!(matches!(at_ann.add_voter("a b").wait(), Err(ReplicaError::Node(decury::Error::Name { .. }))));
 
     let alone = start(&node("ann", &[]), &["ann"]);
+    assert!(matches!(alone.remove_voter("nan").wait(), Err(ReplicaError::Change(BadChange::NoVoter))));
     assert!(matches!(alone.remove_voter("ann").wait(), Err(ReplicaError::Change(BadChange::LastVoter))));
 }

@@ -23,6 +23,7 @@ const HEADER: u64 = u64::MAX;
 const SNAPSHOT: TableDefinition<u64, &[u8]> = TableDefinition::new("snapshot");
 /// Only a start reads, so the cache just has to hold the ends of the log.
 const CACHE_BYTES: usize = 2 << 20;
+const PAGE_BYTES: u64 = 4_096;
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Owner {
@@ -112,6 +113,10 @@ fn create(file: File, owner: Owner) -> Result<(), Failure> {
 }
 
 fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), Failure> {
+    // redb would print a panic for a file that is cut short.
+    if !path.metadata()?.len().is_multiple_of(PAGE_BYTES) {
+        return Err(DAMAGED);
+    }
     let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).open(path)?;
     redb.check_integrity()?;
     let stored = read(&redb, owner)?;
