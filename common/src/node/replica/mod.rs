@@ -94,7 +94,7 @@ pub use options::ReplicaOptions;
 /// | members, voters included | 10 |
 /// | an encoded command | 65,000 bytes |
 /// | requests under way at a member | 65,536, or 16 MiB |
-/// | the state | any size that fits in memory twice, since it is saved there for a snapshot or a transfer |
+/// | the state | any size that fits in memory twice, since it is saved there for a snapshot or a transfer; a start also holds a copy of the directory |
 /// | commands kept for a member that is behind | 32 MiB, and 256 MiB during a transfer; beyond that it gets the state |
 /// | callers of [`submit_once`](Replica::submit_once) | the latest 65,536 |
 ///

@@ -116,7 +116,7 @@ fn a_damaged_directory_is_refused_at_every_start_or_opens_whole() {
             replica.shutdown().wait().unwrap();
         } else {
             assert_eq!(problem(open(&ann, &["ann"], &place)), DirectoryProblem::Damaged);
-            assert!(fs::read(&file).unwrap().get(4_096..) == bytes.get(4_096..));
+            assert!(fs::read(&file).unwrap() == bytes);
             refused += 1;
         }
     }

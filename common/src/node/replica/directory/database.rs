@@ -1,10 +1,12 @@
 //! The format of a replica's database: three tables of redb, with values in the format of `postcard`.
 
 use std::fs::File;
+use std::io::{BufReader, Read as _};
 use std::ops::Range;
 use std::path::Path;
 
-use redb::{ReadableDatabase as _, ReadableTable as _, TableDefinition};
+use redb::backends::InMemoryBackend;
+use redb::{ReadableDatabase as _, ReadableTable as _, StorageBackend as _, TableDefinition};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +25,7 @@ const HEADER: u64 = u64::MAX;
 const SNAPSHOT: TableDefinition<u64, &[u8]> = TableDefinition::new("snapshot");
 /// Only a start reads, so the cache just has to hold the ends of the log.
 const CACHE_BYTES: usize = 2 << 20;
-const PAGE_BYTES: u64 = 4_096;
+const PAGE_BYTES: usize = 4_096;
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Owner {
@@ -112,14 +114,28 @@ fn create(file: File, owner: Owner) -> Result<(), Failure> {
     Ok(transaction.commit()?)
 }
 
-fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), Failure> {
-    // redb would print a panic for a file that is cut short.
-    if !path.metadata()?.len().is_multiple_of(PAGE_BYTES) {
-        return Err(DAMAGED);
+/// Opens a copy in memory. redb writes to every database that it opens, and a refused file must stay as it is.
+fn open_copy(path: &Path) -> Result<redb::Database, Failure> {
+    let file = File::open(path)?;
+    let length = file.metadata()?.len();
+    let copy = InMemoryBackend::new();
+    copy.set_len(length)?;
+    let mut file = BufReader::with_capacity(CACHE_BYTES, file);
+    let mut page = [0; PAGE_BYTES];
+    for offset in (0..length).step_by(PAGE_BYTES) {
+        file.read_exact(&mut page)?;
+        copy.write(offset, &page)?;
     }
-    let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).open(path)?;
+    let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).create_with_backend(copy)?;
     redb.check_integrity()?;
-    let stored = read(&redb, owner)?;
+    Ok(redb)
+}
+
+fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), Failure> {
+    let stored = read(&open_copy(path)?, owner)?;
+    let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).open(path)?;
+    // This makes the same repairs as in the copy.
+    redb.check_integrity()?;
     let first = stored.entries.keys().next().copied().unwrap_or(0);
     Ok((Database { redb, entries: first..first + stored.entries.len() as u64 }, stored))
 }
