@@ -6,7 +6,18 @@ from typing import Any, Generic, TypeVar, final
 from ._replica import ReplicaInfo
 from .events import Event, GivenUp
 
-__all__ = ["VERSION", "Call", "Group", "Node", "Replica", "Waker", "chat_read", "chat_write", "next_news", "release_states"]
+__all__ = [
+    "VERSION",
+    "Call",
+    "Group",
+    "Node",
+    "Replica",
+    "Waker",
+    "chat_read",
+    "chat_write",
+    "next_news",
+    "release_states",
+]
 
 _T = TypeVar("_T")
 
