@@ -45,7 +45,8 @@ struct Failure(DirectoryProblem);
 impl<E: Into<redb::Error>> From<E> for Failure {
     fn from(error: E) -> Failure {
         Failure(match error.into() {
-            redb::Error::Io(error) => error.into(),
+            // redb's own errors of this type are about the content, such as a page beyond the end.
+            redb::Error::Io(error) if error.raw_os_error().is_some() => error.into(),
             redb::Error::DatabaseAlreadyOpen => DirectoryProblem::Locked,
             _ => DirectoryProblem::Damaged,
         })
