@@ -36,7 +36,10 @@ impl Uploads {
 
     /// Has the state saved if a member waits for it.
     pub(super) fn advance(&self, local: &mut Local) {
-        let can_serve = |upload: &Upload| matches!(upload, Upload::Waiting(it) if Some(it.lineage) == local.lineage() && it.least <= local.commit());
+        let can_serve = |upload: &Upload| match upload {
+            Upload::Waiting(fetch) => Some(fetch.lineage) == local.lineage() && fetch.least <= local.commit(),
+            Upload::Sending { .. } | Upload::Failed(_) => false,
+        };
         if !local.is_saving() && self.0.values().any(can_serve) {
             local.save();
         }

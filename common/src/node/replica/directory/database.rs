@@ -5,7 +5,7 @@ use std::io::{BufReader, Read as _};
 use std::ops::Range;
 use std::path::Path;
 
-use redb::backends::InMemoryBackend;
+use redb::backends::{FileBackend, InMemoryBackend};
 use redb::{ReadableDatabase as _, ReadableTable as _, StorageBackend as _, TableDefinition};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -104,8 +104,14 @@ impl Database {
     }
 }
 
+fn builder() -> redb::Builder {
+    let mut builder = redb::Builder::new();
+    builder.set_cache_size(CACHE_BYTES).set_check_integrity_on_open(true);
+    builder
+}
+
 fn create(file: File, owner: Owner) -> Result<(), Failure> {
-    let redb = redb::Builder::new().create_file(file)?;
+    let redb = builder().create_with_backend(FileBackend::new(file))?;
     let transaction = redb.begin_write()?;
     transaction.open_table(LOG)?.insert(HEADER, &*encode(&Header::default())?)?;
     let mut facts = transaction.open_table(FACTS)?;
@@ -127,16 +133,13 @@ fn open_copy(path: &Path) -> Result<redb::Database, Failure> {
         file.read_exact(&mut page)?;
         copy.write(offset, &page)?;
     }
-    let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).create_with_backend(copy)?;
-    redb.check_integrity()?;
-    Ok(redb)
+    Ok(builder().create_with_backend(copy)?)
 }
 
 fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), Failure> {
     let stored = read(&open_copy(path)?, owner)?;
-    let mut redb = redb::Builder::new().set_cache_size(CACHE_BYTES).open(path)?;
     // This makes the same repairs as in the copy.
-    redb.check_integrity()?;
+    let redb = builder().open(path)?;
     let first = stored.entries.keys().next().copied().unwrap_or(0);
     Ok((Database { redb, entries: first..first + stored.entries.len() as u64 }, stored))
 }
