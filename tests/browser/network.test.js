@@ -1,5 +1,6 @@
 // Phones reach a host in many kinds of network. The tests build these in a network namespace of their own.
 
+import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { ip, isolate } from './namespace.js';
 
@@ -56,6 +57,17 @@ async function inNamespace() {
     const node = await start();
     node.types('!visitors on');
     await node.says(/no phone can reach it/);
+  });
+
+  test('a visitor who is admitted just as the address of --bind goes joins', async () => {
+    plug('wlan0', '192.168.1.20/24');
+    const node = await start('--bind', '192.168.1.20:0');
+    await knock(await codeAt(node, '192.168.1.20'), 'Pia');
+    await node.says(/"knock".*"user":"pia"/);
+    ip('address add 192.168.2.30/24 dev wlan0', 'address delete 192.168.1.20/24 dev wlan0');
+    node.types('!admit Pia');
+    const [outcome] = await node.says(/"event":"view".*"pia"|the session of the visitor .*/);
+    assert.match(outcome, /"view"/);
   });
 
   for (const bind of ['[::]:0', '192.168.1.20:0']) {

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use decury::base::list::List;
 use decury::base::time::Instant;
 use decury::identity::{UserKey, UserSecret};
-use decury::io::{Driver, random_bytes};
+use decury::io::{Driver, is_own, random_bytes};
 use decury_cli::private_file;
 
 use super::config::session_config;
@@ -101,8 +101,10 @@ fn options(host: &NodeArgs, invitations: &[Invitation]) -> NodeArgs {
     (args.host, args.invitation, args.tracker_key, args.tracker_token) = (None, None, None, None);
     let socket = invitations.first().and_then(|invitation| invitation.addresses.first()).copied();
     args.bind.set_port(0);
-    if !host.bind.ip().is_unspecified() && socket.is_some_and(|socket| socket.ip() != host.bind.ip()) {
-        // The host has lost the address of `--bind`.
+    let asked = host.bind.ip();
+    let has_moved = !asked.is_unspecified() && socket.is_some_and(|socket| socket.ip() != asked);
+    // The host takes a moment to notice that it has lost the address of `--bind`.
+    if has_moved || !is_own(asked) {
         args.bind.set_ip(Ipv6Addr::UNSPECIFIED.into());
     }
     args.advertise.retain(|address| address.port() == 0);
