@@ -4,6 +4,7 @@
 //! of a running node.
 
 mod archive;
+mod interruption;
 mod sealed;
 mod snapshot;
 
@@ -26,6 +27,7 @@ use crate::identity::file::cipher;
 use crate::identity::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
 use crate::store::data_dir::default_path;
 use crate::store::{FORMAT, STORE_FILE};
+use interruption::Interruption;
 use sealed::{Opener, Sealer};
 
 /// A task with all data of the user.
@@ -80,6 +82,8 @@ pub(crate) enum BackupError {
     Running(UserName),
     #[error("{0} has data in {1} already, and nothing was changed; --replace moves that aside")]
     Occupied(UserName, PathBuf),
+    #[error("interrupted; nothing was changed")]
+    Interrupted,
     #[error(transparent)]
     Data(#[from] DataError),
     #[error(transparent)]
@@ -108,21 +112,24 @@ pub(crate) fn write(
     let beside = std::path::absolute(file).map_err(unwritable)?.with_file_name("");
     fs::metadata(&beside).map_err(unwritable)?;
     let phrase = args.phrase.for_export(file, ask)?;
+    let interruption = Interruption::catch().map_err(unwritable)?;
     let mut part =
         NamedTempFile::with_prefix_in(".decury-", &beside).map_err(|it| unwritable(it.kind().into()))?;
-    let advice = match phrase {
+    let mut out = interruption.guard(&mut part);
+    let pack = || match phrase {
         Some(phrase) => {
             let salt: [u8; sealed::SALT] = random_bytes()?;
-            part.write_all(&[sealed::HEAD, &salt].concat()).map_err(unwritable)?;
-            let sealer = Sealer::new(&mut part, cipher(&phrase, &salt));
+            out.write_all(&[sealed::HEAD, &salt].concat()).map_err(unwritable)?;
+            let sealer = Sealer::new(out, cipher(&phrase, &salt));
             archive::pack(&directory, name, sealer, file)?.finish().map_err(unwritable)?;
-            "only the pass phrase opens it"
+            Ok("only the pass phrase opens it")
         }
         None => {
-            archive::pack(&directory, name, &mut part, file)?;
-            "it has your secret key and no pass phrase, so keep it to yourself"
+            archive::pack(&directory, name, out, file)?;
+            Ok("it has your secret key and no pass phrase, so keep it to yourself")
         }
     };
+    let advice = interruption.overrule(pack())?;
     part.as_file().sync_all().map_err(unwritable)?;
     let part = part.into_temp_path();
     rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)?;
@@ -137,7 +144,8 @@ pub(crate) fn restore(
     ask: &Ask,
 ) -> Result<(UserName, String), BackupError> {
     let source = Source::open(args, ask)?;
-    let name = source.read(None)?;
+    let name = archive::unpack(source.content()?, None)
+        .map_err(|error| BackupError::Damaged(args.file.clone(), error))?;
     if given.is_some_and(|given| given != name) {
         return Err(BackupError::OtherUser(name));
     }
@@ -151,8 +159,10 @@ pub(crate) fn restore(
     if !former.is_empty() && !args.replace {
         return Err(BackupError::Occupied(name, directory));
     }
+    let interruption = Interruption::catch().map_err(unwritable)?;
     let unpacked = TempDir::with_prefix_in(".restore-", &directory).map_err(unwritable)?;
-    source.read(Some(unpacked.path()))?;
+    let content = interruption.guard(source.content()?);
+    interruption.overrule(archive::unpack(content, Some(unpacked.path())).map_err(unwritable))?;
     FORMAT.open(&unpacked.path().join(STORE_FILE), |_| Ok(()))?;
 
     let mut words = format!("restored the data of {name} in {}", directory.display());
@@ -210,29 +220,21 @@ impl<'a> Source<'a> {
         let Some(salt) = head.strip_prefix(sealed::HEAD) else { return Ok(source) };
         for phrase in args.phrase.for_import(path, ask)? {
             source.key = Some(cipher(&phrase, salt));
-            if source.content().map_err(unreadable)?.read(&mut [0]).is_ok() {
+            if source.content()?.read(&mut [0]).is_ok() {
                 return Ok(source);
             }
         }
         Err(BackupError::WrongPassPhrase(path.clone()))
     }
 
-    fn content(&self) -> io::Result<Box<dyn Read + '_>> {
+    fn content(&self) -> Result<Box<dyn Read + '_>, BackupError> {
         let start = self.key.as_ref().map_or(0, |_| sealed::HEAD.len() + sealed::SALT);
-        (&self.file).seek(io::SeekFrom::Start(start as u64))?;
+        let unreadable = |error| BackupError::Read(self.path.to_owned(), error);
+        (&self.file).seek(io::SeekFrom::Start(start as u64)).map_err(unreadable)?;
         let file = BufReader::new(&self.file);
         Ok(match &self.key {
             Some(key) => Box::new(Opener::new(file, key.clone())),
             None => Box::new(file),
-        })
-    }
-
-    /// Checks all of it, and perhaps unpacks it. Returns its user.
-    fn read(&self, into: Option<&Path>) -> Result<UserName, BackupError> {
-        let content = self.content().map_err(|error| BackupError::Read(self.path.to_owned(), error))?;
-        archive::unpack(content, into).map_err(|error| match into {
-            Some(directory) => BackupError::Write(directory.to_owned(), error),
-            None => BackupError::Damaged(self.path.to_owned(), error),
         })
     }
 }

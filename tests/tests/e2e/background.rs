@@ -94,7 +94,7 @@ impl Drop for Ann<'_> {
     }
 }
 
-fn one_line(end: Ended, code: i32) -> String {
+pub(crate) fn one_line(end: Ended, code: i32) -> String {
     let [line] = &end.said.errors[..] else { panic!("{:?}", end.said.errors) };
     assert_eq!(end.code, Some(code), "{line}");
     line.clone()

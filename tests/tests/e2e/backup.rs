@@ -1,9 +1,11 @@
 //! `decury backup` and `decury restore`.
 
-use std::fs;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
 
-use crate::background::Ann;
+use crate::background::{Ann, one_line};
 use crate::harness::TestWorld;
+use crate::process::PATIENCE;
 
 #[test]
 fn a_backup_of_a_busy_node_brings_back_key_messages_and_files() {
@@ -68,4 +70,27 @@ fn a_restore_replaces_nothing_in_silence_and_a_damaged_file_changes_nothing() {
         assert!(ann.fails(&["restore", "damaged"], 1).contains("nothing was changed"));
         assert!(!ann.data.exists());
     }
+}
+
+#[test]
+fn an_interrupted_backup_leaves_no_copy_of_the_key() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    ann.runs(&["--join", "lobby", "send", "--wait", "0s", "lobby", "before"], 3);
+    // This file takes no room, and keeps the backup busy.
+    fs::create_dir_all(ann.data.join("visitors")).unwrap();
+    fs::File::create(ann.data.join("visitors/film")).unwrap().set_len(1 << 38).unwrap();
+    fs::create_dir(world.data("stick")).unwrap();
+    let files = || fs::read_dir(world.data("stick")).unwrap().count();
+
+    let mut backup = ann.begins(&["backup", "stick/saved"]);
+    let deadline = Instant::now() + PATIENCE;
+    while files() == 0 {
+        assert!(Instant::now() < deadline, "the backup does not begin");
+        thread::sleep(Duration::from_millis(5));
+    }
+    backup.signal("INT");
+    assert!(one_line(backup.ended(), 1).ends_with("interrupted; nothing was changed"));
+    assert_eq!(files(), 0);
 }
