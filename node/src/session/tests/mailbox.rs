@@ -7,7 +7,7 @@ use decury_tracker::store::memory::SimulatedDisk;
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
 use super::{SECOND, answered, code, is_notice, is_stored, post_parts, quit};
-use crate::model::{Command, ErrorCode, SessionEvent};
+use crate::model::{Change, Chat, Command, ErrorCode, PeopleCommand, Response, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
 ///
@@ -162,6 +162,22 @@ fn a_message_that_was_sent_and_not_confirmed_waits_at_the_tracker() {
     world.wait(0, |event| matches!(event, SessionEvent::Error { id: Some(_), .. }));
     world.kill(1);
     world.wait(0, is_stored);
+}
+
+#[test]
+fn a_letter_that_comes_with_its_withdrawal_is_not_shown() {
+    let mut world = with_accounts(&["ann", "bob"]);
+    quit(&mut world, 1);
+    world.type_line(0, "!p bob regretted");
+    world.wait(0, is_stored);
+    let (chat, response) = (Some(Chat::User("bob".parse().unwrap())), Response::Amend(Change::Unsend));
+    world.submit(0, Command::People(PeopleCommand::Respond { chat, message: None, response }));
+    world.pass(SECOND);
+    quit(&mut world, 0);
+    let bob = returns(&mut world, 1);
+    world.pass(SECOND);
+    assert_eq!(super::stories::stored(&mut world, bob, "@ann"), ["(withdrawn)"]);
+    assert_eq!(received(&world, bob), [("(withdrawn)".to_owned(), true)]);
 }
 
 #[test]
