@@ -16,6 +16,7 @@ mod pace;
 mod packet;
 mod speed;
 mod task;
+mod unoffered;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
@@ -37,6 +38,7 @@ use known_files::KnownFiles;
 use outgoing::OutgoingFiles;
 use packet::{FilePacket, OfferTag, PieceRequest};
 pub use task::{FileReply, FileTask, FoundFile};
+use unoffered::{DescribedFile, UnofferedFiles};
 
 /// Files that a session remembers, besides those on their way.
 const FILES_MAX: usize = 1_000;
@@ -45,8 +47,7 @@ const FILES_MAX: usize = 1_000;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
     known: KnownFiles,
-    /// Files that the user offers as soon as the disk has read them.
-    unread: BTreeMap<u32, UnreadFile>,
+    unoffered: UnofferedFiles,
     /// The files whose offers may still be refused, by input line.
     unsent: BTreeMap<u64, u32>,
     /// The latest withdrawn offers. The store may report a withdrawal before the offer is shown.
@@ -57,13 +58,6 @@ pub(crate) struct Files {
     unfetched: BTreeSet<u32>,
     cache: FileCache,
     tasks: VecDeque<FileTask>,
-}
-
-/// A file that the user wants to offer.
-#[derive(Clone, Debug)]
-struct UnreadFile {
-    re: Option<u64>,
-    chat: Chat,
 }
 
 impl Files {
@@ -115,7 +109,7 @@ impl Files {
         let Some(&chat) = joined.or(chats.last()) else { return };
         let number = self.known.next_number();
         self.tasks.push_back(FileTask::Describe { number, path });
-        self.unread.insert(number, UnreadFile { re, chat });
+        self.unoffered.push(number, re, chat);
     }
 
     /// Withdraws a file if an event refuses the message with its offer.
@@ -281,7 +275,14 @@ impl Files {
                 self.pump(core, now);
                 self.plan_cache(core, now);
             }
-            FileReply::Described { number, path, found } => self.handle_described(core, number, path, found),
+            FileReply::Described { number, path, found } => {
+                self.unoffered.handle_described(number, path, found);
+                while let Some(file) = self.unoffered.pop() {
+                    self.offer(core, file);
+                }
+                // An export waits for offers, also for those that fail.
+                core.push(Effect::RetryLines);
+            }
             FileReply::Read { number, to, request, bytes } => match bytes {
                 Some(bytes) => self.outgoing.handle_read(core, now, to, &request, &bytes),
                 None => self.handle_changed(core, now, number, to, request),
@@ -351,14 +352,8 @@ impl Files {
         }
     }
 
-    fn handle_described(
-        &mut self,
-        core: &mut Core,
-        number: u32,
-        path: PathBuf,
-        found: Result<FoundFile, String>,
-    ) {
-        let Some(UnreadFile { re, chat }) = self.unread.remove(&number) else { return };
+    fn offer(&mut self, core: &mut Core, file: DescribedFile) {
+        let DescribedFile { number, re, chat, path, found } = file;
         match found {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
@@ -372,8 +367,6 @@ impl Files {
                 core.error(re, ErrorCode::NoSuchFile, format!("{}: {why}; file not sent", path.display()));
             }
         }
-        // An export waits for offers, also for those that fail.
-        core.push(Effect::RetryLines);
     }
 
     /// Handles that a file is gone or has changed since it was offered or has arrived. Others no longer get it, since that
@@ -533,12 +526,12 @@ impl Part for Files {
 
     /// Whether no file waits to be offered.
     fn is_idle(&self, _: &Core) -> bool {
-        self.unread.is_empty()
+        self.unoffered.is_empty()
     }
 
     /// Abandons the files that are not offered yet, and names those that no one has fetched.
     fn give_up(&mut self, core: &mut Core, _: Instant) {
-        std::mem::take(&mut self.unread).into_values().for_each(|file| core.abandoned(file.re));
+        self.unoffered.abandon().for_each(|re| core.abandoned(re));
         for number in std::mem::take(&mut self.unfetched) {
             if let Some(file) = self.known.get(number).filter(|file| file.is_there()) {
                 core.notice(None, Notice::FileOnlyHere { name: file.offer.name.clone() });

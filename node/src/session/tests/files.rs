@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::world::SessionWorld;
 use crate::model::{Chat, Command, FileReport, FileState, SessionEvent};
-use crate::user_files::{ScratchDir, is_same};
+use crate::user_files::{ScratchDir, UserFileDisk, is_same};
 
 fn report(event: &SessionEvent) -> Option<&FileReport> {
     match event {
@@ -171,6 +171,27 @@ fn only_people_who_got_the_offer_get_the_file() {
     assert_eq!((cid.part_size(), cid.size("plan.pdf")), (0, 0));
     accept(&mut world, 1, &bob);
     wait_for(&mut world, 1, FileState::Complete);
+}
+
+#[test]
+fn a_conversation_gets_its_files_in_order_whichever_is_read_first() {
+    let ann = ScratchDir::new();
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    world.nodes[0].does_file_tasks = false;
+    offer(&mut world, 0, "lobby", &ann.join("missing"));
+    for (to, name) in [("lobby", "first"), ("lobby", "second"), ("bob", "private"), ("lobby", "third")] {
+        offer(&mut world, 0, to, &ann.write(name, 100));
+    }
+    let tasks: Vec<_> = std::iter::from_fn(|| world.nodes[0].session.poll_file_task()).collect();
+    for task in tasks.into_iter().rev() {
+        let reply = UserFileDisk::default().handle(task).unwrap();
+        world.nodes[0].session.handle_file_reply(world.now, reply);
+        world.pass(Duration::from_secs(1));
+    }
+    let offers = world.nodes[1].events.iter().filter_map(report);
+    let names: Vec<&str> = offers.map(|file| file.offer.name.as_str()).collect();
+    assert_eq!(names, ["private", "first", "second", "third"]);
 }
 
 #[test]

@@ -65,6 +65,8 @@ pub(super) struct SessionNode {
     records: u64,
     pub(super) disk: TestDisk,
     user_files: UserFileDisk,
+    /// Whether the world does the session's tasks with users' files. Otherwise, the test does.
+    pub(super) does_file_tasks: bool,
     /// Records that wait for room on the disk.
     waiting: Vec<(u64, StoreTask)>,
     /// All events that the node has reported.
@@ -221,6 +223,7 @@ impl SessionWorld {
             records: 0,
             disk: TestDisk::Working,
             user_files: UserFileDisk::default(),
+            does_file_tasks: true,
             waiting: Vec::new(),
             events: Vec::new(),
             is_read: true,
@@ -446,7 +449,9 @@ impl SessionWorld {
             self.nodes[node].events.push(event);
         }
         let it = &mut self.nodes[node];
-        while let Some(task) = it.session.poll_file_task() {
+        while it.does_file_tasks
+            && let Some(task) = it.session.poll_file_task()
+        {
             busy = true;
             if let Some(reply) = it.user_files.handle(task) {
                 it.session.handle_file_reply(now, reply);
