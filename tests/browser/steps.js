@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, afterEach, before, beforeEach } from 'node:test';
-import { World, startBrowser } from './world.js';
+import { LIGHT_BROWSER, World, startBrowser } from './world.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let browser;
 export let world;
 
-before(async () => { browser = await startBrowser(); });
+before(async () => { browser = await startBrowser((whole) => LIGHT_BROWSER ?? whole); });
 after(() => browser?.close());
 beforeEach(() => { world = new World(browser); });
 afterEach(() => world.end());

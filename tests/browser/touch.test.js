@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE, host, suitsFingers, visitor } from './phone.js';
 import { button, log, says, sees, world, write } from './steps.js';
+import { World, startBrowser } from './world.js';
 
 async function phoneInLobby() {
   const node = await world.node('ann', '--join', 'lobby');
@@ -117,7 +118,10 @@ test('a linked phone sends a file and downloads it again, each with its progress
   assert.deepEqual(readFileSync(await download.path()), buffer);
 });
 
-test('over HTTPS, a service worker notifies, and the manifest keeps the secret', async () => {
+test('over HTTPS, a service worker notifies, and the manifest keeps the secret', async (t) => {
+  const browser = await startBrowser();
+  const withNotifications = new World(browser);
+  t.after(() => withNotifications.end().then(() => browser.close()));
   const certify = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=camp -out chain.pem -keyout key.pem';
   execFileSync('openssl', certify.split(' '), { cwd: world.path(''), stdio: 'ignore' });
   const ann = await world.node('ann', '--join', 'lobby', '--web-cert', 'chain.pem', '--web-key', 'key.pem');
@@ -130,7 +134,7 @@ test('over HTTPS, a service worker notifies, and the manifest keeps the secret',
       window.hasNotified = true;
     };
   });
-  const phone = await world.page(ann, { ...PHONE, prepare, permissions: ['notifications'] });
+  const phone = await withNotifications.page(ann, { ...PHONE, prepare, permissions: ['notifications'] });
   await button(phone, 'Settings').tap();
   await phone.getByText('A closed page gets no notifications').waitFor();
   await button(phone, 'Notifications: off').tap();

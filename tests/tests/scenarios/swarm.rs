@@ -43,6 +43,7 @@ fn plans_that_broke_a_promise_once_do_not_any_more() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn people_amend_messages_and_remove_each_other_under_faults() {
     let mut reached = people::Reached::new();
     for seed in 1..=12 {
