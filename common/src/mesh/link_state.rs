@@ -6,7 +6,7 @@
 //! loss heals without an acknowledgement.
 //!
 //! A peer that reads brief heartbeats gets a set until it has echoed a heartbeat that carried it. So other nodes pass it
-//! on only to peers without a direct link to its origin.
+//! on only to peers without a direct link to its origin, and to those that they do not hear.
 //!
 //! A forged set may have any number. Its origin receives it as well, and continues from that number. Numbers wrap
 //! around, so no forger can use them up.

@@ -252,7 +252,12 @@ impl Mesh {
         if is_back || !met && peer.met {
             peer.rest.asked_since = Some(now);
             if peer.outside_way().is_some() {
-                peer.flood.add_all(now, self.timing.flood_gap(), &self.links, peer.is_brief.then_some(node));
+                peer.flood.add_all(
+                    now,
+                    self.timing.flood_gap(),
+                    &self.links,
+                    peer.reports_links().then_some(node),
+                );
             }
             if !peer.is_direct() {
                 peer.test_link(now, self.timing.pace());
@@ -324,6 +329,10 @@ impl Mesh {
         let mut has_lost_link = false;
         for (&node, peer) in &mut self.peers {
             if peer.link_expires_at(&self.timing).is_some_and(|at| at <= now) {
+                if peer.reports_links() && peer.is_in_touch() {
+                    // It may lack sets that were left to their origins.
+                    peer.flood.add_all(now, self.timing.flood_gap(), &self.links, None);
+                }
                 peer.link.go_down();
                 peer.note_proof(now, self.me < node);
                 has_lost_link |= peer.is_in_touch();
@@ -564,7 +573,7 @@ impl Mesh {
     /// Schedules a new set for all peers but its origin, the one that sent it, and those that its origin tells itself.
     fn flood_links(&mut self, now: Instant, origin: Incarnation, by: Incarnation) {
         for (&node, peer) in &mut self.peers {
-            let is_told = peer.is_brief && self.links.is_told_by(node, origin);
+            let is_told = peer.reports_links() && self.links.is_told_by(node, origin);
             if peer.wanted && node != origin && node != by && !is_told {
                 peer.flood.add(now, self.timing.flood_gap(), origin);
             }
@@ -597,7 +606,7 @@ impl Mesh {
                         now,
                         self.timing.flood_gap(),
                         &self.links,
-                        peer.is_brief.then_some(*node),
+                        peer.reports_links().then_some(*node),
                     );
                 }
             }

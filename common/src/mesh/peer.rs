@@ -248,6 +248,13 @@ impl Peer {
         self.is_direct() || self.outside_way().is_some()
     }
 
+    /// Whether its own set shows which sets it gets from their origins, so that this node can leave those out.
+    ///
+    /// Without a direct link, that set may be old: the nodes of a one-way ring would each hold back what the next needs.
+    pub(super) fn reports_links(&self) -> bool {
+        self.is_brief && self.link.is_up()
+    }
+
     /// Allows the outside relay at this address, and uses it at once if nothing else works.
     pub(super) fn allow_outside(&mut self, address: SocketAddr) {
         if self.outside.replace(address).is_none() {

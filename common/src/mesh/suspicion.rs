@@ -27,7 +27,7 @@ impl Mesh {
                         now,
                         self.timing.flood_gap(),
                         &self.links,
-                        peer.is_brief.then_some(node),
+                        peer.reports_links().then_some(node),
                     );
                 }
                 has_changed = true;

@@ -94,6 +94,21 @@ fn ring_of_ten_that_goes_one_way() {
     }
 }
 
+/// Each member still takes the next one for well connected, and must pass on the news about links all the same.
+#[test]
+fn a_settled_group_survives_with_only_one_way_rings() {
+    let links = [ring(&N[..4]), chain(&[N[3], N[4], N[5], N[0]])].concat();
+    for phase in 0..4 {
+        let mut stage = GroupStage::with(6, Order::Causal);
+        talk_undisturbed(&mut stage, &N[..6], 5 + phase);
+        stage.pass(millis(37 * phase));
+        stage.cut_all_but(&N[..6], &links);
+        stage.pass(seconds(3));
+        assert_eq!(stage.suspicions(), 0, "phase {phase}");
+        stage.ends_as_it_is();
+    }
+}
+
 /// A link dies and heals repeatedly. Each time, the route changes within a second.
 #[test]
 fn a_dying_link_is_avoided_and_used_again_within_a_second() {
