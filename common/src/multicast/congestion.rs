@@ -66,6 +66,7 @@ pub(super) struct CongestionLimit {
     least: [Option<Duration>; 2],
     period_ends: Instant,
     last_trip: Duration,
+    heartbeat_trip: Option<Duration>,
     /// Number of rounds in a row without a higher rate.
     flat: u32,
 }
@@ -96,6 +97,7 @@ impl CongestionLimit {
             least: [None; 2],
             period_ends: now + LEAST_FOR,
             last_trip: Duration::ZERO,
+            heartbeat_trip: None,
             flat: 0,
         }
     }
@@ -144,6 +146,11 @@ impl CongestionLimit {
         self.last_trip = trip;
     }
 
+    /// Sets the round trip of heartbeats. If all members begin to send at once, only those have seen empty queues.
+    pub(super) fn set_heartbeat_trip(&mut self, trip: Duration) {
+        self.heartbeat_trip = Some(trip);
+    }
+
     /// Notes that this number of bytes is acknowledged.
     ///
     /// `newest` is the newest of them that was sent only once: when it left, and its stamp.
@@ -187,7 +194,8 @@ impl CongestionLimit {
         let trip = self.least.iter().flatten().min().copied().unwrap_or_default() + SLACK;
         let carried = u128::from(now.max(before)) * trip.as_micros() / 1_000_000;
         let carried = u64::try_from(carried).unwrap_or(u64::MAX);
-        let is_doubtful = self.flat < FLAT_ROUNDS || self.last_trip > trip;
+        let longest = self.heartbeat_trip.map_or(trip, |idle| trip.min(idle + SLACK));
+        let is_doubtful = self.flat < FLAT_ROUNDS || self.last_trip > longest;
         let tried = if is_doubtful { self.tried - self.tried / 8 } else { self.limit() + self.limit() / 8 };
         self.tried = tried.max(self.usual);
         let wanted = if self.flat < FLAT_ROUNDS { carried.max(self.limit * 2) } else { carried };

@@ -113,6 +113,7 @@ impl Flight {
 
     pub(super) fn set_rtt(&mut self, rtt: Rtt) {
         self.timing.set(rtt);
+        self.congestion.set_heartbeat_trip(rtt.smoothed);
     }
 
     /// Sets the room that the peer has for this member's data, in bytes.

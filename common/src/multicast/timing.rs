@@ -25,6 +25,8 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(1);
 pub(super) struct Timing {
     mesh: Option<Rtt>,
     acks: Option<Rtt>,
+    /// The time that the last acknowledgement took.
+    latest: Duration,
 }
 
 impl Timing {
@@ -35,6 +37,7 @@ impl Timing {
     /// Adds the time that an acknowledgement took. It includes the queues under load, which heartbeats do not show.
     pub(super) fn sample(&mut self, took: Duration) {
         self.acks = Some(Rtt::update(self.acks, took));
+        self.latest = took;
     }
 
     /// Returns the smoothed time until an acknowledgement.
@@ -43,9 +46,11 @@ impl Timing {
     }
 
     /// Returns how long after its sending a fragment counts as lost if a later one is acknowledged.
+    ///
+    /// The latest round trip counts too, as in RFC 9002, 6.1.2: the smoothed one lags behind a growing queue.
     pub(super) fn patience(&self) -> Duration {
         let smoothed = self.smoothed();
-        smoothed + (smoothed / 4).max(REORDERING_MIN)
+        smoothed.max(self.latest) + (smoothed / 4).max(REORDERING_MIN)
     }
 
     /// Returns how long after its sending a fragment counts as lost without any acknowledgement.
@@ -61,7 +66,7 @@ impl Timing {
     /// Returns the same by heartbeats alone, if they have measured it. A frozen view has no acknowledgements, so their
     /// estimate may stem from a queue that is long gone.
     pub(super) fn timeout_while_frozen(&self) -> Duration {
-        Timing { mesh: self.mesh, acks: self.acks.filter(|_| self.mesh.is_none()) }.timeout()
+        Timing { acks: self.acks.filter(|_| self.mesh.is_none()), ..*self }.timeout()
     }
 
     /// Returns the same timeout after `times` timeouts in a row.
@@ -74,6 +79,15 @@ impl Timing {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_growing_queue_leaves_time_for_reordering() {
+        let mut timing = Timing::default();
+        for took in (1..=20).map(Duration::from_millis) {
+            timing.sample(took);
+            assert!(timing.patience() >= took + REORDERING_MIN, "{took:?}");
+        }
+    }
 
     #[test]
     fn a_timeout_exceeds_the_round_trip_and_backs_off_to_a_second() {

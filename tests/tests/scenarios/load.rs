@@ -64,7 +64,7 @@ fn a_burst_of_ten_members_does_not_collapse_into_repetitions() {
         let mut stage = narrow(10, (order, buffer), CARRIES);
         let took = burst(&mut stage, 10, EACH, SIZE);
         let (again, sent) = repeated(&stage, 10);
-        assert!(again * 50 < sent, "{order}, {buffer}: {again} of {sent} fragments were sent again");
+        assert!(again * 100 < sent, "{order}, {buffer}: {again} of {sent} fragments were sent again");
         let least = millis((9 * EACH * SIZE) as u64 / CARRIES);
         assert!(took < least * 2, "{order}, {buffer}: took {took:?}, the lines alone {least:?}");
         stage.ends_as_it_is();
