@@ -80,6 +80,9 @@ impl Database {
     }
 
     fn commit(&mut self, Write { header, snapshot, kept, entries }: Write) -> Result<(), Failure> {
+        // With a reader, redb frees the replaced pages in the next commit. Otherwise that takes a pass of its own, and
+        // another page to sync.
+        let _reader = self.redb.begin_read()?;
         let transaction = self.redb.begin_write()?;
         if let Some(snapshot) = snapshot {
             transaction.open_table(FACTS)?.insert("head", &*encode(&snapshot.head)?)?;
