@@ -3,9 +3,9 @@
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::UdpSocket;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -105,9 +105,11 @@ impl Example {
     }
 }
 
-/// Returns an address that was free a moment ago.
+/// Returns an address that stays free: each process has its own host, and the system assigns no port this low.
 fn free_address() -> String {
-    UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+    static PORT: AtomicU16 = AtomicU16::new(20_000);
+    let [_, high, middle, low] = std::process::id().to_be_bytes();
+    format!("127.{}.{middle}.{low}:{}", 128 | high, PORT.fetch_add(1, Ordering::Relaxed))
 }
 
 #[test]
@@ -146,8 +148,7 @@ fn chat_carries_lines_both_ways_and_ends_with_its_input() {
 
 /// Returns a function that starts the voter with a number, which knows the addresses of all three.
 fn voters(example: &str, has_map_directory: bool) -> impl Fn(usize) -> Example {
-    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
-    let at = sockets.map(|socket| socket.local_addr().unwrap().to_string());
+    let at = [(); 3].map(|()| free_address());
     let place = tempfile::tempdir().unwrap();
     move |n| {
         let name = ["ann", "bob", "cid"][n];
