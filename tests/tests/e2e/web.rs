@@ -20,7 +20,7 @@ pub(crate) struct SocketPage {
 
 impl SocketPage {
     /// Connects to the page that a node serves.
-    fn open(node: &RunningNode) -> SocketPage {
+    pub(crate) fn open(node: &RunningNode) -> SocketPage {
         let url = node.until("the address of the page", |said| {
             let line = said.errors.iter().find(|line| line.contains(" in your browser"))?;
             Some(line.split(' ').nth(1)?.to_owned())

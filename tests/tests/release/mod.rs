@@ -2,8 +2,10 @@
 //!
 //! The tests in `mixed` need the releases' programs. `scripts/release-check` builds those, and runs them.
 
+mod builds;
 mod library;
 mod library_0_2;
+mod library_0_3;
 mod mixed;
 mod stored;
 mod versions;

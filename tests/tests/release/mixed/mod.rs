@@ -1,67 +1,28 @@
 //! Runs the programs of the releases together with today's.
 
+mod background;
+mod devices;
+mod replicas;
+mod sync;
+
 use std::fs;
-use std::net::UdpSocket;
-use std::path::PathBuf;
 use std::process::Command;
 
 use serde_json::Value;
 
+use super::builds::Build::{self, Current, V0_1, V0_2, V0_3};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
-use crate::process::{Process, program};
+use crate::process::Process;
 
-/// The variable that names a directory with the programs of each release, by commit.
-const PROGRAMS: &str = "RELEASED_PROGRAMS";
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
-#[derive(Clone, Copy, Debug)]
-enum Build {
-    V0_1,
-    V0_2,
-    Current,
-}
-use Build::{Current, V0_1, V0_2};
-
 /// Each release with today's build, in both roles.
-const BOTH_WAYS: [(Build, Build); 4] = [(V0_1, Current), (Current, V0_1), (V0_2, Current), (Current, V0_2)];
+const BOTH_WAYS: [(Build, Build); 6] =
+    [(V0_1, Current), (Current, V0_1), (V0_2, Current), (Current, V0_2), (V0_3, Current), (Current, V0_3)];
 
-impl Build {
-    fn program(self, name: &str) -> Command {
-        let current = program(name);
-        let commit = match self {
-            V0_1 => "b024a02",
-            V0_2 => "3ca1add",
-            Current => return current,
-        };
-        let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");
-        let mut released = Command::new(PathBuf::from(directory).join(commit).join(name));
-        for (variable, value) in current.get_envs() {
-            match value {
-                Some(value) => released.env(variable, value),
-                None => released.env_remove(variable),
-            };
-        }
-        released
-    }
-
-    fn tracker(self, world: &TestWorld, arguments: &[&str]) -> RunningTracker {
-        let mut command = self.program("tracker");
-        command.args(["--listen", "127.0.0.1:0", "--data"]).arg(world.data(&format!("tracker-{self:?}")));
-        world.run_tracker(command.args(arguments))
-    }
-
-    fn start(self, world: &TestWorld, name: &str, arguments: &[&str]) -> RunningNode {
-        let node = world.start_as(self.program("node"), name, name, &[&["--ui", "json"], arguments].concat());
-        node.event("ready", |event| event["event"] == "ready");
-        node
-    }
-
-    /// Starts a node that is signed in at the tracker, and joins `lobby`.
-    fn node(self, world: &TestWorld, name: &str, tracker: &RunningTracker, order: &str) -> RunningNode {
-        self.start(world, name, &["--tracker", &tracker.address, "--join", &format!("lobby:{order}")])
-    }
-}
+/// The same for the features that have come with 0.3.0.
+const BOTH_WAYS_SINCE_0_3: [(Build, Build); 2] = [(V0_3, Current), (Current, V0_3)];
 
 fn all_see(nodes: &[RunningNode]) {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
@@ -131,9 +92,16 @@ fn groups_with_0_2_survive_a_merge_and_a_crash_in_every_order() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_both_releases_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([Current, V0_1, V0_2, Current]);
-    merge_and_crash([V0_2, Current, V0_1, V0_2]);
+fn groups_with_0_3_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_3, Current, Current, V0_3]);
+    merge_and_crash([Current, V0_3, V0_3, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([Current, V0_1, V0_2, V0_3]);
+    merge_and_crash([V0_2, Current, V0_1, V0_3]);
 }
 
 /// The first build also runs the tracker.
@@ -208,7 +176,7 @@ fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
     for (at, (one, other)) in
-        [V0_1, V0_2, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+        [V0_1, V0_2, V0_3, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
         eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
         let world = TestWorld::new();
@@ -316,6 +284,7 @@ fn etcd(world: &TestWorld) -> (Process, String) {
 fn a_cluster_is_updated_one_tracker_at_a_time() {
     update_cluster(V0_1);
     update_cluster(V0_2);
+    update_cluster(V0_3);
 }
 
 fn update_cluster(release: Build) {
@@ -407,8 +376,8 @@ fn release_0_1_follows_a_removal_with_the_invitation_that_it_gets() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn amendments_removals_tokens_and_bans_work_with_0_2() {
-    for (one, other) in [(V0_2, Current), (Current, V0_2)] {
+fn amendments_removals_tokens_and_bans_work_with_0_2_and_0_3() {
+    for (one, other) in [(V0_2, Current), (Current, V0_2), (V0_3, Current), (Current, V0_3)] {
         let world = TestWorld::new();
         let token = world.data("token");
         fs::write(&token, "sesame").unwrap();
@@ -455,82 +424,4 @@ fn amendments_removals_tokens_and_bans_work_with_0_2() {
             eve.until("its events", |said| Some(said.lines.iter().all(|event| event["text"] != "after")))
         );
     }
-}
-
-/// Types a line at the example `replicated_map`, again while that has no quorum, and returns its answer.
-fn ask_map(map: &Process, line: &str) -> String {
-    for _ in 0..10 {
-        let count = map.until("its lines", |said| Some(said.lines.len()));
-        map.types(format!("{line}\n").into_bytes());
-        let answer = map.until("an answer", |said| said.lines.get(count).cloned());
-        if let Some(result) = answer.as_str().unwrap().strip_prefix(&format!("{line} ")) {
-            return result.to_owned();
-        }
-    }
-    panic!("the replica keeps refusing");
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn replicas_are_updated_and_rolled_back_one_at_a_time() {
-    let world = TestWorld::new();
-    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
-    let addresses = sockets.map(|socket| socket.local_addr().unwrap().to_string());
-    let start = |build: Build, n: usize| {
-        let name = ["ann", "bob", "cid"][n];
-        let mut command = build.program("examples/replicated_map");
-        world.spawn(name, command.arg(name).args(&addresses[n..]).args(&addresses[..n]))
-    };
-    let mut maps = [start(V0_2, 0), start(V0_2, 1), start(Current, 2)];
-    // The state needs many messages.
-    let large = "x".repeat(50_000);
-    for key in 0..10 {
-        ask_map(&maps[key % 3], &format!("large{key}={large}"));
-    }
-    // Each build has to load the state once while only the other one holds it.
-    for (round, (build, n)) in
-        [(Current, 2), (Current, 0), (Current, 1), (V0_2, 0), (V0_2, 2)].into_iter().enumerate()
-    {
-        maps[n].kill();
-        ask_map(&maps[(n + 1) % 3], &format!("missed={round}"));
-        maps[n] = start(build, n);
-        assert_eq!(ask_map(&maps[n], "missed"), format!("is {round}"));
-        assert!(ask_map(&maps[n], "large9") == format!("is {large}"));
-        ask_map(&maps[n], &format!("back={round}"));
-        for map in &maps {
-            assert_eq!(ask_map(map, "back"), format!("is {round}"));
-        }
-    }
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn replicas_of_the_release_get_directories_and_then_an_old_one_stays_out() {
-    let world = TestWorld::new();
-    let sockets = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
-    let addresses = sockets.map(|socket| socket.local_addr().unwrap().to_string());
-    let start = |build: Build, n: usize, is_durable: bool| {
-        let name = ["ann", "bob", "cid"][n];
-        let mut command = build.program("examples/replicated_map");
-        command.envs(is_durable.then(|| ("MAP_DIRECTORY", world.data(name))));
-        world.spawn(name, command.arg(name).args(&addresses[n..]).args(&addresses[..n]))
-    };
-    let mut maps = [0, 1, 2].map(|n| start(V0_2, n, false));
-    for map in &maps {
-        ask_map(map, "answer=42");
-    }
-    // The last old member can get its directory in the same step.
-    for (n, is_durable) in [(0, false), (1, false), (2, true), (0, true), (1, true)] {
-        maps[n].kill();
-        maps[n] = start(Current, n, is_durable);
-        assert_eq!(ask_map(&maps[n], "answer"), "is 42");
-    }
-    for map in &mut maps {
-        map.kill();
-    }
-    let maps = [start(V0_2, 0, false), start(Current, 1, true), start(Current, 2, true)];
-    maps[0].types(b"answer=0\n".to_vec());
-    let refusal = maps[0].until("an answer", |said| said.lines.first().cloned());
-    assert!(refusal.as_str().unwrap().contains("no quorum"), "{refusal}");
-    assert_eq!(ask_map(&maps[1], "answer"), "is 42");
 }

@@ -1,0 +1,144 @@
+//! Replicas of the releases and of today, in the example `replicated_map`.
+
+use std::fs;
+use std::net::UdpSocket;
+
+use super::{Build, Current, V0_2, V0_3};
+use crate::harness::TestWorld;
+use crate::process::Process;
+
+const NAMES: [&str; 3] = ["ann", "bob", "cid"];
+
+/// The addresses of the three voters, which stay the same when one restarts.
+struct Voters<'a> {
+    world: &'a TestWorld,
+    addresses: [String; 3],
+}
+
+impl Voters<'_> {
+    fn new(world: &TestWorld) -> Voters<'_> {
+        let sockets = NAMES.map(|_| UdpSocket::bind(&world.bind).unwrap());
+        Voters { world, addresses: sockets.map(|socket| socket.local_addr().unwrap().to_string()) }
+    }
+
+    fn start(&self, build: Build, n: usize, is_durable: bool) -> Process {
+        let mut command = build.program("examples/replicated_map");
+        command.arg(NAMES[n]).args(&self.addresses[n..]).args(&self.addresses[..n]);
+        if is_durable {
+            command.env("MAP_DIRECTORY", self.world.data(NAMES[n]));
+        }
+        self.world.spawn(NAMES[n], &mut command)
+    }
+}
+
+/// Types a line at the example `replicated_map`, again while that has no quorum, and returns its answer.
+fn ask_map(map: &Process, line: &str) -> String {
+    for _ in 0..10 {
+        let count = map.until("its lines", |said| Some(said.lines.len()));
+        map.types(format!("{line}\n").into_bytes());
+        let answer = map.until("an answer", |said| said.lines.get(count).cloned());
+        if let Some(result) = answer.as_str().unwrap().strip_prefix(&format!("{line} ")) {
+            return result.to_owned();
+        }
+    }
+    panic!("the replica keeps refusing");
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn replicas_are_updated_and_rolled_back_one_at_a_time() {
+    update_and_roll_back(V0_2, false);
+    update_and_roll_back(V0_3, false);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn durable_replicas_are_updated_and_rolled_back_one_at_a_time() {
+    update_and_roll_back(V0_3, true);
+}
+
+fn update_and_roll_back(release: Build, is_durable: bool) {
+    let world = TestWorld::new();
+    let voters = Voters::new(&world);
+    let start = |build, n| voters.start(build, n, is_durable);
+    let mut maps = [start(release, 0), start(release, 1), start(Current, 2)];
+    // The state needs many messages.
+    let large = "x".repeat(50_000);
+    for key in 0..10 {
+        ask_map(&maps[key % 3], &format!("large{key}={large}"));
+    }
+    // Each build has to load the state once while only the other one holds it.
+    for (round, (build, n)) in
+        [(Current, 2), (Current, 0), (Current, 1), (release, 0), (release, 2)].into_iter().enumerate()
+    {
+        maps[n].kill();
+        ask_map(&maps[(n + 1) % 3], &format!("missed={round}"));
+        maps[n] = start(build, n);
+        assert_eq!(ask_map(&maps[n], "missed"), format!("is {round}"));
+        assert!(ask_map(&maps[n], "large9") == format!("is {large}"));
+        ask_map(&maps[n], &format!("back={round}"));
+        for map in &maps {
+            assert_eq!(ask_map(map, "back"), format!("is {round}"));
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn directories_and_snapshots_pass_between_0_3_and_today_after_a_power_cut() {
+    let world = TestWorld::new();
+    let voters = Voters::new(&world);
+    let mut maps = [0, 1, 2].map(|n| voters.start(V0_3, n, true));
+    for map in &maps {
+        ask_map(map, "round=0");
+    }
+    for (round, (build, other)) in (1..).zip([(Current, V0_3), (V0_3, Current)]) {
+        // After a megabyte, a snapshot replaces the log.
+        let large = round.to_string().repeat(50_000);
+        for _ in 0..25 {
+            ask_map(&maps[0], &format!("large={large}"));
+        }
+        ask_map(&maps[0], &format!("round={round}"));
+        // This also makes sure that both directories which stay hold all commands.
+        for map in &maps[..2] {
+            assert_eq!(ask_map(map, "round"), format!("is {round}"));
+        }
+        for map in &mut maps {
+            map.kill();
+        }
+
+        // Two members read what the other build has written. The third starts empty, and gets the state from them.
+        fs::remove_dir_all(world.data("cid")).unwrap();
+        maps = [voters.start(build, 0, true), voters.start(build, 1, true), voters.start(other, 2, true)];
+        for map in &maps {
+            assert_eq!(ask_map(map, "round"), format!("is {round}"));
+            assert!(ask_map(map, "large") == format!("is {large}"));
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn replicas_of_0_2_get_directories_and_then_an_old_one_stays_out() {
+    let world = TestWorld::new();
+    let voters = Voters::new(&world);
+    let start = |build, n, is_durable| voters.start(build, n, is_durable);
+    let mut maps = [0, 1, 2].map(|n| start(V0_2, n, false));
+    for map in &maps {
+        ask_map(map, "answer=42");
+    }
+    // The last old member can get its directory in the same step.
+    for (n, is_durable) in [(0, false), (1, false), (2, true), (0, true), (1, true)] {
+        maps[n].kill();
+        maps[n] = start(Current, n, is_durable);
+        assert_eq!(ask_map(&maps[n], "answer"), "is 42");
+    }
+    for map in &mut maps {
+        map.kill();
+    }
+    let maps = [start(V0_2, 0, false), start(Current, 1, true), start(Current, 2, true)];
+    maps[0].types(b"answer=0\n".to_vec());
+    let refusal = maps[0].until("an answer", |said| said.lines.first().cloned());
+    assert!(refusal.as_str().unwrap().contains("no quorum"), "{refusal}");
+    assert_eq!(ask_map(&maps[1], "answer"), "is 42");
+}

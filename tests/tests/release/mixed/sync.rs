@@ -1,0 +1,77 @@
+//! Sync and carried messages between 0.3.0 and today.
+
+use super::{BOTH_WAYS_SINCE_0_3, Current, V0_3, gets_private, gets_receipt, quit, whisper};
+use crate::harness::{RunningNode, TestWorld};
+use crate::people::ask;
+
+/// Returns the texts of a conversation in the order of reading.
+fn texts(node: &mut RunningNode, chat: &str) -> Vec<String> {
+    let history = ask(node, &format!("!h {chat} 1000"));
+    let messages = history["messages"].as_array().unwrap().iter();
+    messages.map(|message| message["text"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn sync_fills_a_hole_from_the_other_build() {
+    for (source, asker) in BOTH_WAYS_SINCE_0_3 {
+        eprintln!("from {source:?} to {asker:?}");
+        let world = TestWorld::new();
+        let tracker = source.tracker(&world, &[]);
+        let mut ann = source.node(&world, "ann", &tracker, "causal");
+        let cid = asker.node(&world, "cid", &tracker, "causal");
+        ann.sees("lobby", &["ann", "cid"]);
+        cid.sees("lobby", &["ann", "cid"]);
+        quit(cid);
+        ann.counts(1..=150);
+        ann.messages("lobby", 150);
+
+        // A newcomer has only the last hundred messages, so catching up with it leaves a hole.
+        let dee = source.node(&world, "dee", &tracker, "causal");
+        dee.messages("lobby", 100);
+        quit(ann);
+        let mut cid = asker.node(&world, "cid", &tracker, "causal");
+        cid.messages("lobby", 100);
+
+        let _ann = source.node(&world, "ann", &tracker, "causal");
+        assert_eq!(cid.notice("synced")["count"], 50);
+        let first =
+            cid.event("the first line", |event| event["event"] == "backfill" && event["text"] == "ann 1");
+        assert!(first["proven"].is_null(), "{first}");
+        let all: Vec<String> = (1..=150).map(|number| format!("ann {number}")).collect();
+        assert_eq!(texts(&mut cid, "#lobby"), all);
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn a_member_carries_a_message_and_its_receipt_for_the_other_build() {
+    // Each role is once the only one with today's build.
+    for builds in [[Current, V0_3, V0_3], [V0_3, Current, V0_3], [V0_3, V0_3, Current]] {
+        eprintln!("sender, carrier and receiver: {builds:?}");
+        let [sender, carrier, receiver] = builds;
+        let world = TestWorld::new();
+        // With a tracker, its mailbox would take the message.
+        let cid = carrier.start(&world, "cid", &["--no-tracker", "--join", "lobby"]);
+        cid.sees("lobby", &["cid"]);
+        let ready = cid.event("ready", |event| event["event"] == "ready");
+        let via_cid = ["--no-tracker", "--join", "lobby", "--peer", ready["udp"].as_str().unwrap()];
+        let mut ann = sender.start(&world, "ann", &via_cid);
+        let bob = receiver.start(&world, "bob", &via_cid);
+        for node in [&ann, &bob, &cid] {
+            node.sees("lobby", &["ann", "bob", "cid"]);
+        }
+        quit(bob);
+        ann.sees("lobby", &["ann", "cid"]);
+        let id = whisper(&mut ann, "bob", "by hand");
+        assert_eq!(ann.notice("carried")["user"], "bob");
+        quit(ann);
+
+        let bob = receiver.start(&world, "bob", &via_cid);
+        let message = gets_private(&bob, "by hand");
+        assert_eq!(message["from"], "ann");
+        assert_eq!(message["stored"], true);
+        quit(bob);
+        gets_receipt(&sender.start(&world, "ann", &via_cid), &id, "delivered");
+    }
+}

@@ -1,0 +1,70 @@
+//! Opens what the releases have written. `tests/release/VERSION/README.md` describes the files.
+
+mod v0_1;
+mod v0_2;
+mod v0_3;
+mod v0_3_replicas;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use crate::harness::{RunningNode, TestWorld};
+
+/// The data of one release.
+#[derive(Clone, Copy)]
+struct Release(&'static str);
+
+const V0_1: Release = Release("0.1.0");
+const V0_2: Release = Release("0.2.0");
+const V0_3: Release = Release("0.3.0");
+
+impl Release {
+    fn path(self, name: &str) -> PathBuf {
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("release").join(self.0).join(name)
+    }
+
+    /// Returns what the release itself has said about its data.
+    fn facts(self) -> Value {
+        serde_json::from_slice(&fs::read(self.path("facts.json")).unwrap()).unwrap()
+    }
+
+    fn fact(self, name: &str) -> String {
+        self.facts()[name].as_str().unwrap().to_owned()
+    }
+
+    /// Copies a data directory into the test's world.
+    fn restore(self, world: &TestWorld, name: &str) {
+        fs::create_dir(world.data(name)).unwrap();
+        for entry in fs::read_dir(self.path(name)).unwrap().map(Result::unwrap) {
+            let name = format!("{name}/{}", entry.file_name().display());
+            if entry.path().is_dir() {
+                self.restore(world, &name);
+            } else {
+                fs::copy(entry.path(), world.data(&name)).unwrap();
+            }
+        }
+    }
+}
+
+/// Whether `new` has all that `old` has. Later versions may add fields.
+fn covers(new: &Value, old: &Value) -> bool {
+    match (new, old) {
+        (Value::Object(new), Value::Object(old)) => {
+            old.iter().all(|(field, old)| new.get(field).is_some_and(|new| covers(new, old)))
+        }
+        (Value::Array(new), Value::Array(old)) => {
+            new.len() == old.len() && new.iter().zip(old).all(|(new, old)| covers(new, old))
+        }
+        _ => new == old,
+    }
+}
+
+fn fingerprint(node: &RunningNode) -> Value {
+    node.event("ready", |event| event["event"] == "ready")["fingerprint"].clone()
+}
+
+fn address(node: &RunningNode) -> String {
+    node.event("ready", |event| event["event"] == "ready")["udp"].as_str().unwrap().to_owned()
+}

@@ -1,0 +1,190 @@
+//! The data of 0.3.0: synced and carried messages, receipts, a second computer, backups and a device code.
+
+use std::fs;
+use std::net::UdpSocket;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use decury_node::model::DeviceCode;
+use serde_json::{Value, json};
+
+use super::{V0_3, address, covers, fingerprint};
+use crate::background::Ann;
+use crate::harness::{RunningNode, TestWorld};
+use crate::people::ask;
+use crate::process::{PATIENCE, program};
+use crate::web::SocketPage;
+
+const WITH_PAGE: [&str; 3] = ["--no-tracker", "--web", "127.0.0.1:0"];
+
+/// Checks that a node which serves its page has all that the release has reported about this data directory.
+fn assert_whole(node: &mut RunningNode, directory: &str) {
+    let facts = &V0_3.facts()[directory];
+    assert_eq!(fingerprint(node), facts["fingerprint"]);
+    for old in facts["events"].as_array().unwrap() {
+        node.event(&old.to_string(), |new| covers(new, old));
+    }
+    for (question, old) in facts["answers"].as_object().unwrap() {
+        let new = ask(node, question);
+        assert!(covers(&new, old), "{directory} answers {question} with\n{new}\nand the release with\n{old}");
+    }
+    for (chat, old_items) in facts["timelines"].as_object().unwrap() {
+        // This start may have added lines.
+        let mut new_items = timeline(node, chat).into_iter();
+        for old in old_items.as_array().unwrap() {
+            assert!(new_items.any(|new| is_same_item(&new, old)), "{chat} of {directory} lacks {old}");
+        }
+    }
+}
+
+/// Returns what the screens show in a conversation: messages with their receipts, and system lines.
+fn timeline(node: &RunningNode, chat: &str) -> Vec<Value> {
+    let mut page = SocketPage::open(node);
+    page.types(
+        &json!({ "timeline": { "open": { "chat": chat, "around": null, "reach": 100 } } }).to_string(),
+    );
+    page.types(&json!({ "timeline": "next" }).to_string());
+    let update = page.event(|event| event["event"] == "timeline");
+    update["items"][0]["values"].as_array().unwrap_or_else(|| panic!("no items in {update}")).clone()
+}
+
+fn is_same_item(new: &Value, old: &Value) -> bool {
+    if old["content"]["kind"] != "system" {
+        return covers(new, old);
+    }
+    // The words of a system line may improve.
+    new["content"]["kind"] == "system" && new["at"] == old["at"]
+}
+
+/// Restores one of the release's backups as ann's data directory.
+fn restore_backup(world: &TestWorld, file: &str, pass_phrase: Option<String>) {
+    let mut restore = program("decury");
+    restore.arg("restore").arg(V0_3.path(file)).arg("--data").arg(world.data("ann"));
+    if let Some(pass_phrase) = pass_phrase {
+        restore.env("DECURY_PASS_PHRASE", pass_phrase);
+    }
+    let ended = world.run("restore", &mut restore).ended();
+    assert_eq!(ended.code, Some(0), "{:?}", ended.said.errors);
+}
+
+/// Returns the content of the uploaded file in ann's data directory.
+fn upload(world: &TestWorld) -> Option<String> {
+    fs::read_to_string(world.data("ann").join(V0_3.fact("upload_path"))).ok()
+}
+
+#[test]
+fn a_node_has_its_synced_messages_receipts_and_system_lines() {
+    for (directory, user) in [("ann", "ann"), ("laptop", "ann"), ("cid", "cid")] {
+        let world = TestWorld::new();
+        V0_3.restore(&world, directory);
+        let mut node = world.start_in(directory, user, &[&["--ui", "json"], &WITH_PAGE[..]].concat());
+        assert_whole(&mut node, directory);
+    }
+}
+
+#[test]
+fn a_carried_message_reaches_its_receiver() {
+    let world = TestWorld::new();
+    V0_3.restore(&world, "ann");
+    V0_3.restore(&world, "cid");
+    // A carrier drops a parcel after 90 days, so the copy gets today's date.
+    let store = rusqlite::Connection::open(world.data("ann/node.db")).unwrap();
+    assert_eq!(store.execute("UPDATE parcels SET at = unixepoch() * 1000000", []).unwrap(), 1);
+    drop(store);
+
+    let ann = world.node("ann", &["--no-tracker"]);
+    let cid = world.node("cid", &["--no-tracker", "--peer", &address(&ann)]);
+    let message = cid.event("the carried message", |event| event["event"] == "private");
+    assert!(covers(&message, &V0_3.facts()["carried"]), "{message}");
+}
+
+#[test]
+fn a_second_computer_still_follows_the_first() {
+    let world = TestWorld::new();
+    V0_3.restore(&world, "ann");
+    V0_3.restore(&world, "laptop");
+    let desk = world.decury("ann", &["--no-tracker"]);
+    desk.sees("camp", &["ann"]);
+    let mut laptop = world.decury("laptop", &["--no-tracker", "--peer", &address(&desk)]);
+    desk.notice("device_here");
+    // The laptop was off when this was decided and written.
+    laptop.event("the block", |event| event["kind"] == "blocked" && event["user"] == "eve");
+    laptop.event("the missed line", |event| event["text"] == "the laptop is off");
+    laptop.types("!p #camp on again");
+    assert_eq!(desk.event("the new line", |event| event["text"] == "on again")["from"], "ann");
+}
+
+#[test]
+fn decury_remembers_what_to_notify_of() {
+    let world = TestWorld::new();
+    V0_3.restore(&world, "ann");
+    V0_3.restore(&world, "cid");
+    let notifier = world.data("notify-send");
+    let pipe = world.data("notify-send.pipe");
+    fs::write(&notifier, "#!/bin/sh\necho \"$@\" >\"$0.pipe\"\n").unwrap();
+    fs::set_permissions(&notifier, fs::Permissions::from_mode(0o700)).unwrap();
+    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let desktop = world.spawn("the desktop", Command::new("cat").arg(&pipe));
+
+    let tracker = world.tracker();
+    let mut cid = world.node("cid", &["--tracker", &tracker.address]);
+    let ann = Ann::new(&world, &tracker);
+    let started = world.run("start", ann.command(&["start"]).env("PATH", world.data(""))).ended();
+    assert_eq!(started.code, Some(0), "{:?}", started.said.errors);
+    cid.sees("camp", &["ann", "cid"]);
+
+    // Without her choices, the first of these would notify, and the second would not.
+    let id = ask(&mut cid, "!p ann psst")["id"].clone();
+    cid.event("the receipt", |event| event["id"] == id && event["state"] == "delivered");
+    cid.types("!p #camp good morning");
+    let shown = desktop.until("a notification", |said| said.lines.first().cloned());
+    assert!(shown.as_str().unwrap().contains("good morning"), "{shown}");
+}
+
+#[test]
+fn backups_are_restored_whole() {
+    for (file, pass_phrase) in [("plain.decury", None), ("sealed.decury", Some(V0_3.fact("pass_phrase")))] {
+        let world = TestWorld::new();
+        restore_backup(&world, file, pass_phrase);
+        assert_eq!(upload(&world), Some(V0_3.fact("upload_content")), "{file}");
+        let settings = |path| serde_json::from_slice::<Value>(&fs::read(path).unwrap()).unwrap();
+        assert!(covers(
+            &settings(world.data("ann/settings.json")),
+            &settings(V0_3.path("ann/settings.json"))
+        ));
+        assert_whole(&mut world.node("ann", &WITH_PAGE), "ann");
+    }
+}
+
+#[test]
+fn an_upload_is_still_offered_after_a_restore_at_another_path() {
+    let world = TestWorld::new();
+    restore_backup(&world, "plain.decury", None);
+    V0_3.restore(&world, "cid");
+    let ann = world.node("ann", &WITH_PAGE);
+    let mut cid = world.node("cid", &["--no-tracker", "--peer", &address(&ann)]);
+    cid.sees("camp", &["ann", "cid"]);
+    assert_eq!(upload(&world), Some(V0_3.fact("upload_content")), "the start has kept the upload");
+
+    let copy = world.data("copy.txt");
+    cid.types(&format!("!accept 1 {}", copy.display()));
+    cid.downloads(1);
+    assert_eq!(fs::read_to_string(copy).unwrap(), V0_3.fact("upload_content"));
+}
+
+#[test]
+fn a_device_code_leads_to_its_computer() {
+    let text = V0_3.fact("device_code");
+    let mut code: DeviceCode = text.parse().unwrap();
+    assert_eq!(code.name.as_str(), "ann");
+    assert_eq!(code.addresses[..], [V0_3.fact("device_address").parse().unwrap()]);
+    assert_eq!(code.to_string(), text, "no part of it is lost");
+
+    // The node that has shown the code is gone, so a socket takes its place.
+    let world = TestWorld::new();
+    let socket = UdpSocket::bind(&world.bind).unwrap();
+    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    code.addresses[0] = socket.local_addr().unwrap();
+    let _laptop = world.decury("laptop", &[&code.to_string()]);
+    assert!(socket.recv(&mut [0; 2_048]).unwrap() > 0);
+}

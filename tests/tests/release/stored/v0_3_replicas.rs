@@ -1,0 +1,57 @@
+//! The directories that replicas of 0.3.0 have written.
+
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Read, Write};
+
+use decury::{Node, Replica, ReplicaOptions, StateMachine};
+use serde_json::json;
+
+use super::V0_3;
+use crate::harness::TestWorld;
+use crate::process::PATIENCE;
+
+/// The state of the release's example `replicated_map`. Today's example is free to change its formats.
+#[derive(Default)]
+struct Map(BTreeMap<String, String>);
+
+impl StateMachine for Map {
+    type Command = (String, String);
+    type Output = Option<String>;
+
+    fn apply(&mut self, (key, value): (String, String)) -> Option<String> {
+        self.0.insert(key, value)
+    }
+
+    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        Ok(serde_json::to_writer(to, &self.0)?)
+    }
+
+    fn load(from: &mut dyn Read) -> io::Result<Map> {
+        Ok(Map(serde_json::from_reader(BufReader::new(from))?))
+    }
+}
+
+#[test]
+fn any_two_directories_have_the_voters_and_all_acknowledged_commands() {
+    for names in [["ann", "bob"], ["ann", "cid"], ["bob", "cid"]] {
+        let world = TestWorld::new();
+        V0_3.restore(&world, "replicas");
+        let nodes =
+            names.map(|name| Node::builder(name).bind(&world.bind).suspect_after(PATIENCE).start().unwrap());
+        nodes[1].add_peer(&nodes[0].address().to_string()).unwrap();
+        let maps = nodes.each_ref().map(|node| {
+            // The voters must come from the directory, since this list counts only for a first start.
+            let options = ReplicaOptions::new(["nobody"]).give_up_after(PATIENCE);
+            let options = options.directory(world.data("replicas").join(node.name().as_str()));
+            Replica::start(node, "map", options, Map::default()).unwrap()
+        });
+        for map in &maps {
+            assert_eq!(map.read(|map| json!(map.0)).wait().unwrap(), V0_3.facts()["map"], "{names:?}");
+            let voters = map.info().unwrap().voters;
+            assert!(voters.iter().map(|voter| voter.as_str()).eq(["ann", "bob", "cid"]), "{voters:?}");
+        }
+        let former = maps[0].submit(&("answer".to_owned(), "43".to_owned())).wait().unwrap();
+        assert_eq!(former.as_deref(), Some("42"));
+        assert_eq!(maps[1].read(|map| map.0["answer"].clone()).wait().unwrap(), "43");
+    }
+}
