@@ -6,16 +6,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { host, suitsFingers, visitor } from './phone.js';
+import { hasPosition, photo } from './samples.js';
 import { button, lobby, sees, world, write } from './steps.js';
 
 /** @typedef {import('playwright-core').Page} Page */
-
-/** @param {string} name */
-const photo = (name) => readFileSync(new URL(`photos/${name}`, import.meta.url));
-/** The latitude of the photos, 48° 51′: in Exif of both byte orders, in XMP, and in a compressed chunk. */
-const POSITION = ['000000300000000100000033', '300000000100000033000000'].map((hex) => Buffer.from(hex, 'hex')).concat(Buffer.from('48,51'), Buffer.from('zTXt'));
-/** @param {Buffer} bytes */
-const hasPosition = (bytes) => POSITION.some((form) => bytes.includes(form));
 
 /** @type {(page: Page, name: string, buffer: Buffer) => Promise<void>} */
 async function attach(page, name, buffer) {
@@ -28,43 +22,44 @@ const offered = async (node, number) => readFileSync(JSON.parse((await node.says
 
 /**
  * Returns the files in a directory that have a text in their name or content.
- * @type {(directory: string, text: string) => string[]}
+ * @type {(directory: string, text: string | Buffer) => string[]}
  */
 const traces = (directory, text) => readdirSync(directory, { recursive: true }).map((name) => join(directory, name))
   .filter((path) => statSync(path).isFile() && (path.includes(text) || readFileSync(path).includes(text)));
 
-test('a photo loses its position and nothing else, unless the sender chooses the original', async () => {
+/** @type {(page: Page, bytes: Buffer) => Promise<number[]>} The width and the colours, as the browser shows them. */
+const pixels = (page, bytes) => page.evaluate(async (base64) => {
+  const image = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))]));
+  const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
+  canvas.drawImage(image, 0, 0);
+  return [image.width, ...canvas.getImageData(0, 0, image.width, image.height).data];
+}, bytes.toString('base64'));
+
+test('a photo loses its metadata and looks the same, unless the sender chooses the original', async () => {
   const [[node], [page]] = await lobby('ann');
-  const names = ['tagged.jpg', 'tagged.png', 'packed.png', 'tagged.webp', 'tagged.avif', 'tagged.heic', 'tagged.tif'];
+  const names = ['tagged.jpg', 'tagged.png', 'packed.png', 'tagged.webp', 'tagged.avif', 'signed.avif', 'signed.gif', 'signed.jpg'];
   for (const [index, name] of names.entries()) {
     await attach(page, name, photo(name));
-    await page.getByRole('status').getByText(`${name} was sent without its GPS position`).waitFor();
+    await page.getByRole('status').getByText(`${name} was sent without metadata that might reveal where it was taken.`).waitFor();
     const sent = await offered(node, index + 1);
-    assert.deepEqual([hasPosition(photo(name)), hasPosition(sent), sent.includes('Pinhole')], [true, false, true], name);
-    if (/heic|tif/.test(name)) continue;
-    const [before, after] = await page.evaluate((both) => Promise.all(both.map(async (bytes) => {
-      const image = await createImageBitmap(new Blob([new Uint8Array(bytes)]));
-      const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
-      canvas.drawImage(image, 0, 0);
-      return [image.width, ...canvas.getImageData(0, 0, image.width, image.height).data];
-    })), [[...photo(name)], [...sent]]);
-    assert.deepEqual(after, before, name);
+    assert.deepEqual([hasPosition(photo(name)), hasPosition(sent)], [true, false], name);
+    assert.deepEqual(await pixels(page, sent), await pixels(page, photo(name)), name);
   }
   await button(page, 'Send the original').click();
-  assert.deepEqual(await offered(node, names.length + 1), photo('tagged.tif'));
-  const archive = Buffer.concat([Buffer.from('PK'), photo('tagged.jpg')]);
-  await attach(page, 'all.zip', archive);
-  assert.deepEqual(await offered(node, names.length + 2), archive);
+  assert.deepEqual(await offered(node, names.length + 1), photo('signed.jpg'));
 });
 
-test('a photo that is cut off anywhere keeps its length', async () => {
-  const [, [page]] = await lobby('ann');
-  const wrong = await page.evaluate(async (bytes) => {
-    const { withoutPosition } = await import('./geotag.js');
-    const cut = await Promise.all(bytes.map((_, size) => withoutPosition(new File([new Uint8Array(bytes.slice(0, size))], 'cut'))));
-    return cut.findIndex((file, size) => file.size !== size);
-  }, [...photo('tagged.jpg').subarray(0, 400)]);
-  assert.equal(wrong, -1);
+test('a screenshot is sent without a notice, and a photo that cannot be checked only if the sender chooses so', async () => {
+  const [[node], [page]] = await lobby('ann');
+  const screenshot = await page.screenshot();
+  await attach(page, 'screenshot.png', screenshot);
+  assert.deepEqual(await offered(node, 1), screenshot);
+  await page.locator('#log > :not(.sending) .file img').waitFor();
+  await attach(page, 'tagged.tif', photo('tagged.tif'));
+  await page.getByRole('status').getByText('tagged.tif was not sent: the browser cannot check it for a GPS position.').waitFor();
+  await button(page, 'Send the original').click();
+  assert.deepEqual(await offered(node, 2), photo('tagged.tif'));
+  assert.equal(await page.getByText('was sent without').count(), 0);
 });
 
 test('nothing stays of a withdrawn photo but the copy that someone has saved', async (t) => {
@@ -80,7 +75,7 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   await bob.says(/"state":"offered"/);
   bob.types('!accept');
   await bob.says(/"state":"complete"/);
-  assert.equal(traces(world.path('ann'), 'Pinhole').length, 2);
+  assert.equal(traces(world.path('ann'), photo('tagged.jpg').subarray(-32)).length, 2);
   await write(phone, '!unsend last');
   await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was withdrawn.').waitFor()]);
   // No event says when the disk has done its work.

@@ -60,13 +60,17 @@ function startResets(there) {
 }
 
 /**
- * Returns what one person sends. The photos are a small picture with noise behind its end.
+ * Returns what one person sends. The photos are a small picture with noise behind its pixels. The page would remove noise
+ * behind the end marker, and take a byte 0xff for the start of a segment.
  * @param {string} user
  * @param {Buffer} picture
  */
 const contribution = (user, picture) => ({
   lines: Array.from({ length: 50 }, (_, index) => `line ${index} of ${user}`),
-  photos: [1, 2, 3].map((number) => ({ name: `${user}-${number}.jpg`, buffer: Buffer.concat([picture, randomBytes(1000 * PHOTO_KB)]) })),
+  photos: [1, 2, 3].map((number) => ({
+    name: `${user}-${number}.jpg`,
+    buffer: Buffer.concat([picture.subarray(0, -2), randomBytes(1000 * PHOTO_KB).map((byte) => byte % 0xff), picture.subarray(-2)]),
+  })),
 });
 
 /** Notes each text that the page shows twice, be it for a moment. Runs in the browser. */

@@ -2,17 +2,17 @@
 
 import { $, make } from './dom.js';
 import { keepUpload } from './files.js';
-import { withoutPosition } from './geotag.js';
 import { titleOf } from './names.js';
 import { notice } from './notices.js';
 import { postFile } from './outbox.js';
+import { withoutMetadata } from './photo.js';
 import { preview } from './preview.js';
 import { UNREADABLE } from './transfer.js';
 import { toEnd, view } from './view.js';
 
 /** @import { Entry } from './outbox.js' */
 
-/** @type {WeakMap<Entry, { file: File, original: File, sent: File[] }>} The files of one choice share `sent`, the photos that lost their position. */
+/** @type {WeakMap<Entry, { file: File, original: File, sent: File[] }>} The files of one choice share `sent`, the photos that lost their metadata. */
 const posted = new WeakMap();
 /** @type {HTMLInputElement} It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
@@ -26,7 +26,7 @@ async function send(files, chat = view.chat) {
   for (const original of files) {
     const about = { kind: 'file', user: original.name };
     try {
-      const file = await withoutPosition(original);
+      const file = await withoutMetadata(original);
       posted.set(postFile(chat, file), { file, original, sent });
     } catch (error) {
       const choices = [['Send the original', () => postFile(chat, original)]];
@@ -50,8 +50,8 @@ export function fileSent(entry, number) {
   const sendOriginals = () => {
     for (const each of sent.splice(0)) postFile(entry.chat, each);
   };
-  if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without its GPS position.', choices: [['Send the original', sendOriginals]] });
-  else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions.', choices: [['Send the originals', sendOriginals]] });
+  if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without metadata that might reveal where it was taken.', choices: [['Send the original', sendOriginals]] });
+  else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without metadata that might reveal where they were taken.', choices: [['Send the originals', sendOriginals]] });
 }
 
 /**

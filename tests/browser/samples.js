@@ -1,0 +1,32 @@
+// The sample photos, and the parts from which tests build more.
+
+import { readFileSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
+
+/** @param {string} name */
+export const photo = (name) => readFileSync(new URL(`photos/${name}`, import.meta.url));
+
+/** The latitude of the samples, 48° 51′, as text and in Exif of both byte orders. */
+const POSITION = ['48,51', Buffer.from('000000300000000100000033', 'hex'), Buffer.from('300000000100000033000000', 'hex')];
+/** The parts that hold it compressed or in pieces. */
+const WRAPPERS = ['zTXt', 'brob', 'c2pa'];
+
+/** @param {Buffer} bytes */
+export const hasPosition = (bytes) => [...POSITION, ...WRAPPERS].some((form) => bytes.includes(form));
+
+/** @type {(...parts: (string | number[] | Uint8Array)[]) => Buffer} A string has one byte for each character. */
+export const bytes = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part, 'latin1')));
+
+/** @param {number} number */
+export const uint32 = (number) => bytes([number >>> 24, number >>> 16, number >>> 8, number]);
+
+export const segment = (marker, ...content) => bytes([0xff, marker], uint32(2 + bytes(...content).length).subarray(2), ...content);
+export const pngChunk = (type, ...content) => bytes(uint32(bytes(...content).length), type, ...content, uint32(crc32(bytes(type, ...content))));
+export const riffChunk = (type, content) => bytes(type, uint32(content.length).reverse(), content, content.length % 2 ? [0] : []);
+export const box = (type, ...content) => bytes(uint32(8 + bytes(...content).length), type, ...content);
+
+/** @type {(file: Buffer, at: number, ...parts: Buffer[]) => Buffer} */
+export const inserted = (file, at, ...parts) => bytes(file.subarray(0, at), ...parts, file.subarray(at));
+
+/** @type {(file: Buffer, from: string, to: string) => Buffer} */
+export const replaced = (file, from, to) => bytes(file.toString('latin1').replace(from, to));
