@@ -65,6 +65,11 @@ impl Link {
         self.at.is_some_and(|at| now.since(at) < limit)
     }
 
+    /// When the last heartbeat or ping arrived over the link.
+    pub(super) fn heard_at(&self) -> Option<Instant> {
+        self.at
+    }
+
     /// Returns the state that this node announces to others.
     pub(super) fn way(&self) -> u8 {
         match (self.up, self.slow) {

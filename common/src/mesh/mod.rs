@@ -20,6 +20,7 @@ mod carriers;
 mod clock_offset;
 mod departed;
 mod heartbeat;
+mod keepalive;
 mod link;
 mod link_state;
 mod path_validation;
@@ -241,6 +242,11 @@ impl Mesh {
         if let Some(trip) = peer.handle_hello(now, &self.timing, hello) {
             self.timing.note_trip(now, trip);
         }
+        if peer.link.is_up()
+            && let Some(interval) = peer.rest.keepalive.handle_return(now)
+        {
+            log::debug!("keepalives to {node} every {interval:?}, as a router seems to forget the link");
+        }
         peer.note_proof(now, self.me < node);
         if !met && peer.met {
             log::debug!("met {node}: {arrival:?}");
@@ -333,7 +339,7 @@ impl Mesh {
                     // It may lack sets that were left to their origins.
                     peer.flood.add_all(now, self.timing.flood_gap(), &self.links, None);
                 }
-                peer.link.go_down();
+                peer.lose_link(now);
                 peer.note_proof(now, self.me < node);
                 has_lost_link |= peer.is_in_touch();
             }

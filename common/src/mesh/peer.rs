@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::carriers::Carriers;
 use super::clock_offset::{ClockFilter, RoundTrip};
+use super::keepalive::Keepalive;
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::LinkFlood;
 use super::path_validation::PathValidation;
@@ -44,6 +45,7 @@ pub(super) struct Rest {
     pub(super) missed_since: Option<Instant>,
     /// Until when to ask even if the peer answers, so that a link can prove itself.
     pub(super) testing_until: Instant,
+    pub(super) keepalive: Keepalive,
     pub(super) keepalive_at: Instant,
 }
 

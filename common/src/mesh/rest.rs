@@ -10,11 +10,6 @@ use super::peer::{Peer, Rest};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 
-/// The time between two keepalives. Routers forget a silent UDP flow after 30 s at the earliest.
-const KEEPALIVE: Duration = Duration::from_secs(20);
-/// How much longer the node with the higher id waits. The other one's keepalive then serves both.
-const KEEPALIVE_LATER: Duration = Duration::from_secs(4);
-
 impl Peer {
     /// Whether it gets heartbeats only when there is a reason.
     pub(super) fn may_rest(&self) -> bool {
@@ -67,9 +62,19 @@ impl Peer {
         if self.rest.asked_since.is_none_or(is_answered) {
             self.rest.asked_since = None;
             self.rest.missed_since = None;
-            self.rest.keepalive_at =
-                now + KEEPALIVE + if is_lower { Duration::ZERO } else { KEEPALIVE_LATER };
+            self.rest.keepalive_at = self.rest.keepalive.next_after(now, is_lower);
         }
+    }
+
+    /// Takes the link from it down. If a question after silence has shown that, a router may have forgotten the link.
+    pub(super) fn lose_link(&mut self, now: Instant) {
+        if self.may_rest()
+            && let Some(asked_since) = self.rest.asked_since
+            && let Some(heard_at) = self.link.heard_at()
+        {
+            self.rest.keepalive.handle_loss(now, asked_since.since(heard_at));
+        }
+        self.link.go_down();
     }
 }
 

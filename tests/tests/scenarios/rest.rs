@@ -95,6 +95,41 @@ fn a_link_that_has_died_in_silence_is_avoided_without_a_view_change() {
 }
 
 #[test]
+fn a_router_that_forgets_early_splits_a_group_only_until_the_keepalives_have_adapted() {
+    for (members, inside, forgets_after) in
+        [(2, 0, 15), (2, 1, 15), (3, 0, 15), (3, 1, 15), (3, 2, 15), (2, 0, 8), (2, 1, 8)]
+    {
+        let mut stage = resting(members, Order::Causal);
+        let router = Effect::Router { inside: N[inside], forgets_after: seconds(forgets_after) };
+        let rule = stage.world.add_rule(NetworkRule::everywhere(router));
+        stage.gather();
+        let lost_at_first = stage.world.hits(rule);
+        let keepalives = stage.watch(FrameKind::Hello, N[inside], Hosts::ALL);
+        // A line from outside comes just after the router has forgotten the last keepalive.
+        for outside in (0..members).filter(|&host| host != inside).cycle().take(6) {
+            stage.pass(seconds(60));
+            stage.until_hit(keepalives, stage.world.hits(keepalives) + 1);
+            stage.pass(seconds(forgets_after + 1));
+            stage.says(N[outside]);
+        }
+        stage.pass(seconds(60));
+        stage.until_view(&N[..members]);
+        let (lost, views) = (stage.world.hits(rule), stage.views(N[0]));
+        assert!(lost > lost_at_first, "the router has forgotten nothing");
+
+        for silence in 5..=24 {
+            for &author in &N[..members] {
+                stage.pass(seconds(silence));
+                stage.says(author);
+            }
+        }
+        let now = (stage.world.hits(rule), stage.views(N[0]));
+        assert_eq!(now, (lost, views), "host {inside} of {members} behind a router of {forgets_after} s");
+        stage.ends_well();
+    }
+}
+
+#[test]
 fn a_member_that_does_not_rest_notices_crashes_as_always() {
     let rests = Habits { rests: true, ..Habits::default() };
     let mut stage = GroupStage::of_habits(&[rests, rests, Habits::default()], Order::Causal);

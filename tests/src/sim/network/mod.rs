@@ -2,7 +2,7 @@
 
 mod rule;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::rng::Rng;
@@ -31,6 +31,8 @@ struct Active {
     free_at: Instant,
     /// The fate of the current cast on that line, which carries it once for all receivers.
     cast: Option<Fate>,
+    /// When a router last passed a datagram out to each host.
+    sent_to: BTreeMap<HostId, Instant>,
 }
 
 /// A datagram that a rule holds back.
@@ -66,7 +68,15 @@ impl Network {
     pub fn add(&mut self, rule: NetworkRule) -> RuleId {
         self.made += 1;
         let id = RuleId(self.made);
-        self.rules.push(Active { id, rule, hits: 0, held: Vec::new(), free_at: Instant::ZERO, cast: None });
+        self.rules.push(Active {
+            id,
+            rule,
+            hits: 0,
+            held: Vec::new(),
+            free_at: Instant::ZERO,
+            cast: None,
+            sent_to: BTreeMap::new(),
+        });
         id
     }
 
@@ -186,6 +196,15 @@ impl Network {
                 Effect::Narrow { carries, queue } => {
                     let line = (*carries, *queue);
                     squeeze(now, line, bytes.len(), &mut active.free_at, &mut fate)
+                }
+                Effect::Router { inside, forgets_after } => {
+                    if from == *inside {
+                        active.sent_to.insert(to, now);
+                    }
+                    let is_open = active.sent_to.get(&from).is_some_and(|at| now.since(*at) < *forgets_after);
+                    let is_blocked = to == *inside && !is_open;
+                    fate.lost = is_blocked.then_some("the router has forgotten the flow");
+                    is_blocked
                 }
                 Effect::NoRelay => {
                     let passed_on = frames::hops(bytes) > 0;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::rc::Rc;
+use std::time::Duration;
 
 use decury::fault::{Fault, Ratio};
 use decury::wire::{Frame, Section};
@@ -95,6 +96,14 @@ pub enum Effect {
         carries: u64,
         /// Number of bytes that may wait.
         queue: u64,
+    },
+    /// A router in front of a host lets datagrams in only from hosts to which it has sent one lately. The rule must
+    /// cover both directions.
+    Router {
+        /// The host behind it.
+        inside: HostId,
+        /// The time after which it forgets a datagram that went out.
+        forgets_after: Duration,
     },
     /// Relayed datagrams are lost.
     NoRelay,
@@ -207,7 +216,7 @@ impl Effect {
             Effect::Fault(fault) => matches!(fault, Fault::Duplicate(..) | Fault::Late(..)),
             Effect::Frames { action, .. } => *action == FrameAction::Watch,
             Effect::NoMulticast => true,
-            Effect::Narrow { .. } | Effect::NoRelay => false,
+            Effect::Narrow { .. } | Effect::Router { .. } | Effect::NoRelay => false,
         }
     }
 }
