@@ -178,6 +178,7 @@ impl Driver {
             udp.receive(&self.clock, machine);
             if let Some(casts) = &mut self.casts {
                 casts.receive(&self.clock, machine);
+                casts.handle_timeout(self.now);
             }
             self.now = self.clock.now();
         }
@@ -192,7 +193,7 @@ impl Driver {
     pub fn transmit(&mut self, machine: &mut dyn Machine) {
         let (Some(udp), now) = (&mut self.udp, self.now) else { return };
         self.awake |= match &mut self.casts {
-            Some(casts) => udp.transmit_beside(now, machine, Some(&mut |cast| casts.send(now, cast))),
+            Some(casts) => udp.transmit_beside(now, machine, Some(&mut |cast| casts.send(cast))),
             None => udp.transmit(now, machine),
         };
     }

@@ -43,6 +43,7 @@ mod entropy;
 mod interfaces;
 pub mod limits;
 mod local_network;
+mod multicast_group;
 mod overflow;
 mod resolver;
 mod sources;

@@ -20,6 +20,7 @@ use super::limits::{
     SOCKET_BUFFER_BYTES, UDP_BUFFER_BYTES, UDP_BUFFERS, UDP_BUFFERS_PER_TURN, UDP_PAYLOAD_MAX,
     UDP_TRANSMITS_PER_TURN,
 };
+use super::multicast_group::GroupSocket;
 use super::overflow::OverflowWatch;
 use super::sources::AskedAddresses;
 use crate::base::address::{canonical, is_dialable, is_multicast_address};
@@ -73,6 +74,12 @@ struct Blocked {
     sent: usize,
 }
 
+impl GroupSocket for Udp {
+    fn options(&self) -> SockRef<'_> {
+        SockRef::from(&self.socket)
+    }
+}
+
 impl Udp {
     /// Binds to `addr` (port 0: any free one) and registers with the poll under `token`.
     ///
@@ -117,10 +124,6 @@ impl Udp {
     /// Linux reports twice the granted size, which includes its own bookkeeping.
     pub fn receive_buffer(&self) -> usize {
         self.receive_buffer
-    }
-
-    pub(super) fn options(&self) -> SockRef<'_> {
-        SockRef::from(&self.socket)
     }
 
     /// Returns the counters since the start.

@@ -69,7 +69,7 @@ fn add_bridge(lab: &TestLab, host: &str, name: &str, number: usize) {
 }
 
 /// Moves a host's address to a new interface, which is the last one in the kernel's order.
-fn connect_last(lab: &TestLab, host: &str) {
+pub(crate) fn connect_last(lab: &TestLab, host: &str) {
     let address = lab.address(host, 0);
     lab.ip(host, "address flush dev eth0");
     lab.ip(host, "link add lan0 up type bridge");
@@ -96,14 +96,25 @@ fn crowded_lab() -> TestLab {
     for host in ["ann", "bob"] {
         lab.ip(host, "address flush dev eth0");
         lab.filter(host, "output", "udp dport 7468");
-        for number in 0..24 {
-            // Neither name nor address shows that this is no real network.
-            lab.ip(host, &format!("link add a{number} up type veth peer name b{number}"));
-            lab.ip(host, &format!("link set b{number} up"));
-            lab.ip(host, &format!("address add 172.18.{number}.7/24 dev a{number}"));
-        }
+        add_interfaces(&lab, host);
     }
     lab
+}
+
+/// Gives a host 24 more interfaces.
+pub(crate) fn add_interfaces(lab: &TestLab, host: &str) {
+    for number in 0..24 {
+        // Neither name nor address shows that this is no real network.
+        lab.ip(host, &format!("link add a{number} up type veth peer name b{number}"));
+        lab.ip(host, &format!("link set b{number} up"));
+        lab.ip(host, &format!("address add 172.18.{number}.7/24 dev a{number}"));
+    }
+}
+
+pub(crate) fn delete_interfaces(lab: &TestLab, host: &str) {
+    for number in 0..24 {
+        lab.ip(host, &format!("link delete a{number}"));
+    }
 }
 
 fn many_interfaces() {
@@ -121,7 +132,7 @@ fn vanished_interfaces() {
     ann.sees("lobby", &["ann"]);
     library_node::sees(&bob, 1);
     for host in ["ann", "bob"] {
-        (0..24).for_each(|number| lab.ip(host, &format!("link delete a{number}")));
+        delete_interfaces(&lab, host);
         connect_last(&lab, host);
     }
     let _cid = lab.node("cid", &DISCOVER);

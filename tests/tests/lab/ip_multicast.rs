@@ -5,13 +5,20 @@ use std::time::{Duration, Instant};
 
 use crate::harness::RunningNode;
 use crate::hosts::TestLab;
+use crate::interfaces::{add_interfaces, connect_last, delete_interfaces};
 use crate::networks::Tests;
 use crate::partition::all_talk;
 use crate::process::PATIENCE;
 
 /// All tests in this file, by their kind of connection.
 pub(crate) const ALL: &[(&str, Tests)] = &[
-    ("lan", &[("ipv4_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("lan"))]),
+    (
+        "lan",
+        &[
+            ("ipv4_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("lan")),
+            ("multicast_arrives_on_a_new_interface_after_many_have_vanished", vanished_interfaces),
+        ],
+    ),
     ("ipv6", &[("ipv6_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("ipv6"))]),
 ];
 
@@ -54,4 +61,18 @@ fn is_used_while_it_arrives(network: &str) {
     lab.unfilter("cid");
     writes_until_it_reaches(&mut ann, &["bob", "cid"]);
     assert_eq!(ann.views("lobby"), views, "views changed");
+}
+
+/// Bob never writes, so he must notice the new interface as a listener.
+fn vanished_interfaces() {
+    let lab = TestLab::new(3);
+    add_interfaces(&lab, "bob");
+    let arguments = |name| ["--name", name, "--join", "lobby", "--suspect-after", "5s", "--multicast"];
+    let bob = lab.decury("bob", &arguments("bob"));
+    bob.sees("lobby", &["bob"]);
+    delete_interfaces(&lab, "bob");
+    connect_last(&lab, "bob");
+    let [mut ann, _cid] = ["ann", "cid"].map(|name| lab.decury(name, &arguments(name)));
+    ann.sees("lobby", &["ann", "bob", "cid"]);
+    writes_until_it_reaches(&mut ann, &["bob", "cid"]);
 }
