@@ -40,7 +40,7 @@ test('a photo loses its metadata and looks the same, unless the sender chooses t
   const names = ['tagged.jpg', 'tagged.png', 'packed.png', 'tagged.webp', 'tagged.avif', 'signed.avif', 'signed.gif', 'signed.jpg'];
   for (const [index, name] of names.entries()) {
     await attach(page, name, photo(name));
-    await page.getByRole('status').getByText(`${name} was sent without metadata that might reveal where it was taken.`).waitFor();
+    await page.getByRole('status').getByText(`${name} was sent without its GPS position, if any, and other hidden details.`).waitFor();
     const sent = await offered(node, index + 1);
     assert.deepEqual([hasPosition(photo(name)), hasPosition(sent)], [true, false], name);
     assert.deepEqual(await pixels(page, sent), await pixels(page, photo(name)), name);

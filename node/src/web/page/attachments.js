@@ -50,8 +50,8 @@ export function fileSent(entry, number) {
   const sendOriginals = () => {
     for (const each of sent.splice(0)) postFile(entry.chat, each);
   };
-  if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without metadata that might reveal where it was taken.', choices: [['Send the original', sendOriginals]] });
-  else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without metadata that might reveal where they were taken.', choices: [['Send the originals', sendOriginals]] });
+  if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
+  else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions, if any, and other hidden details.', choices: [['Send the originals', sendOriginals]] });
 }
 
 /**
