@@ -4,11 +4,13 @@
 use std::env;
 use std::net::UdpSocket;
 use std::path::Path;
+use std::process::Command;
 
-const TOOLS: [&str; 3] = ["nginx", "openssl", "tmux"];
+const TOOLS: [&str; 2] = ["openssl", "tmux"];
 
 fn main() {
-    println!("cargo::rerun-if-env-changed=PATH");
+    // A change of `PATH` alone is no reason to look again: editors and virtual environments all have their own.
+    println!("cargo::rerun-if-changed=build.rs");
     let search_path = env::var_os("PATH").unwrap_or_default();
     for tool in TOOLS {
         let found =
@@ -17,10 +19,16 @@ fn main() {
         match found {
             Some(file) => watch(&file),
             // Cargo scans a directory with all below it, which can take minutes for the whole of `PATH`.
-            None => watch(Path::new(if tool == "nginx" { "/usr/sbin" } else { "/usr/bin" })),
+            None => watch(Path::new("/usr/bin")),
         }
     }
     set_cfg("ipv6", UdpSocket::bind("[::1]:0").is_ok());
+    set_cfg("root", succeeds("[ $(id -u) = 0 ]"));
+    set_cfg("mounts", succeeds("unshare --map-root-user --mount mount -t tmpfs none /tmp"));
+}
+
+fn succeeds(script: &str) -> bool {
+    Command::new("sh").args(["-c", script]).output().is_ok_and(|output| output.status.success())
 }
 
 fn set_cfg(name: &str, is_there: bool) {

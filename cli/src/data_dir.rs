@@ -8,8 +8,12 @@ use std::time::{Duration, Instant};
 
 use thiserror::Error;
 
+use crate::platform::files::is_deleted;
+use crate::platform::owner::ForeignOwner;
 use crate::private_file;
 
+/// The file that a running program locks.
+const LOCK: &str = "lock";
 /// Time to wait for a locked directory, since a program that was just killed may still be exiting.
 const FREE_WITHIN: Duration = Duration::from_millis(1_000);
 /// Pause between two attempts to lock the directory.
@@ -24,16 +28,35 @@ pub enum DataError {
     /// The system denies access to the directory.
     #[error("cannot use the data directory {0}: {1}; choose another one with --data")]
     Unusable(PathBuf, io::Error),
+    /// The permissions of a file keep even its owner out.
+    #[error("cannot use {0}: permission denied; let its owner read and write it, as with chmod u+rw")]
+    Forbidden(PathBuf),
+    /// The directory, or one of its files, belongs to another user.
+    #[error(transparent)]
+    Foreign(#[from] ForeignOwner),
     /// There is no home directory to put the data directory in.
     #[error("cannot find a place for the data directory ({0}); choose one with --data")]
     Homeless(#[from] etcetera::HomeDirError),
+}
+
+impl DataError {
+    /// Explains an error in using a file of a data directory.
+    pub fn of(error: io::Error, file: &Path) -> DataError {
+        match ForeignOwner::behind(&error, file) {
+            Some(foreign) => DataError::Foreign(foreign),
+            None if file.is_file() && error.kind() == io::ErrorKind::PermissionDenied => {
+                DataError::Forbidden(file.to_owned())
+            }
+            None => DataError::Unusable(file.parent().unwrap_or(file).to_owned(), error),
+        }
+    }
 }
 
 /// A locked data directory. The lock ends when this value is dropped or the process ends in any way.
 #[derive(Debug)]
 pub struct DataDir {
     path: PathBuf,
-    _lock: File,
+    lock: File,
 }
 
 impl DataDir {
@@ -41,7 +64,7 @@ impl DataDir {
     ///
     /// Blocks for up to a second while another program holds the lock.
     pub fn open(path: &Path) -> Result<DataDir, DataError> {
-        let unusable = |error| DataError::Unusable(path.to_owned(), error);
+        let unusable = |error| DataError::of(error, &path.join(LOCK));
         if path.starts_with("~") {
             let shown = path.display();
             log::error!(
@@ -50,12 +73,12 @@ impl DataDir {
         }
         private_file::create_dir_all(path).map_err(unusable)?;
         let lock =
-            private_file::open(&path.join("lock"), File::options().create(true).write(true).truncate(false));
+            private_file::open(&path.join(LOCK), File::options().create(true).write(true).truncate(false));
         let lock = lock.map_err(unusable)?;
         let deadline = Instant::now() + FREE_WITHIN;
         loop {
             match lock.try_lock() {
-                Ok(()) => return Ok(DataDir { path: path.to_owned(), _lock: lock }),
+                Ok(()) => return Ok(DataDir { path: path.to_owned(), lock }),
                 Err(TryLockError::WouldBlock) if Instant::now() < deadline => thread::sleep(LOOK_EVERY),
                 Err(TryLockError::WouldBlock) => return Err(DataError::Taken(path.to_owned())),
                 Err(TryLockError::Error(error)) => return Err(unusable(error)),
@@ -67,11 +90,32 @@ impl DataDir {
     pub fn path(&self) -> &Path {
         &self.path
     }
+
+    /// Whether someone has deleted the file with the lock, so that other programs take the directory for free.
+    pub fn is_lock_deleted(&self) -> bool {
+        is_deleted(&self.lock)
+    }
+}
+
+/// Returns an error if this user may not look into a directory, which would pass for an empty one.
+///
+/// The same holds for these entries of it, which would pass for missing or damaged ones.
+pub fn check_access(path: &Path, entries: &[&str]) -> Result<(), DataError> {
+    for entry in [LOCK].iter().chain(entries).map(|name| path.join(name)) {
+        // Windows opens no directory in this way.
+        if (cfg!(unix) || !entry.is_dir())
+            && let Err(error) = File::open(&entry)
+            && error.kind() == io::ErrorKind::PermissionDenied
+        {
+            return Err(DataError::of(error, &entry));
+        }
+    }
+    Ok(())
 }
 
 /// Whether a running program has locked this directory.
 pub fn is_taken(path: &Path) -> bool {
-    File::open(path.join("lock"))
+    File::open(path.join(LOCK))
         .is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
@@ -89,8 +133,8 @@ mod tests {
 
     #[test]
     fn a_directory_is_private_and_used_by_one_at_a_time() {
-        let parent = std::env::temp_dir().join(format!("decury-data-{}", std::process::id()));
-        let path = parent.join("ann");
+        let parent = tempfile::tempdir().unwrap();
+        let path = parent.path().join("ann");
         let first = DataDir::open(&path).unwrap();
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o700);
         let second = DataDir::open(&path).unwrap_err();
@@ -98,6 +142,5 @@ mod tests {
         assert!(second.to_string().contains("another running program"));
         drop(first);
         assert!(DataDir::open(&path).is_ok());
-        std::fs::remove_dir_all(parent).unwrap();
     }
 }

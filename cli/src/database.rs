@@ -13,6 +13,7 @@ use rusqlite::config::DbConfig;
 use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction};
 use thiserror::Error;
 
+use crate::platform::owner::ForeignOwner;
 use crate::private_file::{self, remove_if_there, with_suffix};
 
 /// The format of a program's file.
@@ -48,6 +49,9 @@ pub enum DatabaseError {
     /// The system denies access to the file.
     #[error("cannot use the data file {0}: {1}")]
     Unusable(PathBuf, String),
+    /// The file, or its log, belongs to another user.
+    #[error(transparent)]
+    Foreign(#[from] ForeignOwner),
 }
 
 impl FileFormat {
@@ -68,6 +72,7 @@ impl FileFormat {
         let explain = |error| explain(path, &error);
         // SQLite gives a new log the permissions of its file.
         for suffix in ["", "-wal", "-shm", "-journal"] {
+            check_owner(&with_suffix(path, suffix))?;
             private_file::repair(&with_suffix(path, suffix));
         }
         self.find_or_create(path)?;
@@ -172,6 +177,15 @@ impl FileFormat {
     }
 }
 
+/// SQLite would only say that it is unable to open the file, or open it and refuse the first change.
+fn check_owner(file: &Path) -> Result<(), ForeignOwner> {
+    let Some(foreign) = ForeignOwner::of(file) else { return Ok(()) };
+    match fs::File::options().read(true).write(true).open(file) {
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => Err(foreign),
+        _ => Ok(()),
+    }
+}
+
 /// Sets whether to merge the log into the file when the connection is closed, as SQLite does by default.
 fn merge_log_on_close(connection: &Connection, merges: bool) -> Result<(), Error> {
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, !merges).map(drop)
@@ -194,8 +208,19 @@ pub fn explain(path: &Path, error: &Error) -> DatabaseError {
         None | Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::Unknown) => {
             DatabaseError::Damaged(path.to_owned(), error.to_string())
         }
+        Some(ErrorCode::CannotOpen) => {
+            DatabaseError::Unusable(path.to_owned(), why_no_log(path).unwrap_or_else(|| error.to_string()))
+        }
         _ => DatabaseError::Unusable(path.to_owned(), error.to_string()),
     }
+}
+
+/// SQLite does not say why it cannot create a file, as on a full disk. Another file beside it meets the same obstacle.
+fn why_no_log(path: &Path) -> Option<String> {
+    let probe = with_suffix(path, "-probe");
+    let created = private_file::create_new(&probe);
+    _ = fs::remove_file(probe);
+    Some(format!("its log cannot be created: {}", created.err()?))
 }
 
 #[cfg(test)]
@@ -208,9 +233,8 @@ mod tests {
 
     #[test]
     fn a_file_is_created_converted_and_otherwise_never_changed() {
-        let directory = std::env::temp_dir().join(format!("decury-database-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
-        let path = directory.join("some.db");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("some.db");
         let fill = |start: &Transaction<'_>| start.execute("INSERT INTO a VALUES (7)", []);
         let read = |start: &Transaction<'_>| {
             start.query_row("SELECT b, c FROM a", [], |row| Ok((row.get(0)?, row.get(1)?)))
@@ -231,6 +255,5 @@ mod tests {
         fs::remove_file(&path).unwrap();
         fs::write(log_of(&path), "x").unwrap();
         assert!(matches!(SECOND.open(&path, read), Err(DatabaseError::Unusable(..))));
-        fs::remove_dir_all(directory).unwrap();
     }
 }

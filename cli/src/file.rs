@@ -37,11 +37,10 @@ pub enum FileError {
     },
 }
 
-/// Reads a file that must exist.
+/// Reads a file that must exist, or a pipe.
 pub(crate) fn read(path: &Path) -> Result<Vec<Setting>, FileError> {
     let unreadable = |error| FileError::Unreadable(path.to_owned(), error);
-    // Checked before the file is opened, because opening a pipe would block.
-    if !path.metadata().map_err(|error| unreadable(error.into()))?.is_file() {
+    if path.is_dir() {
         return Err(FileError::NoFile(path.to_owned()));
     }
     let text = small_text::read(path, FILE_MAX).map_err(unreadable)?;
@@ -70,6 +69,10 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Setting>, FileError> {
 
 /// Reads a file that may be missing. That includes a path that leads through a regular file.
 pub(crate) fn read_if_there(path: &Path) -> Result<Vec<Setting>, FileError> {
+    // No one writes to a pipe that no option names, so opening it would block for ever.
+    if crate::pipe::is_pipe(path) {
+        return Err(FileError::NoFile(path.to_owned()));
+    }
     match read(path) {
         Err(FileError::Unreadable(_, TextError::Unreadable(error)))
             if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>

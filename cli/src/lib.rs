@@ -11,13 +11,12 @@ pub mod data_dir;
 pub mod database;
 pub mod file;
 mod hint;
+pub mod pipe;
 pub mod platform;
 pub mod private_file;
 mod setting;
 pub mod small_text;
 mod switch;
-#[cfg(test)]
-mod temp_dir;
 pub mod typed_path;
 mod variable;
 pub mod version;

@@ -74,7 +74,6 @@ mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
-    use crate::temp_dir::TempDir;
 
     fn mode(path: &Path) -> u32 {
         path.metadata().unwrap().permissions().mode() & 0o777
@@ -82,27 +81,29 @@ mod tests {
 
     #[test]
     fn new_files_are_private_and_old_ones_become_so() {
-        let scratch = TempDir::new();
-        let [new, opened, replaced] = ["new", "opened", "replaced"].map(|name| scratch.join(name));
+        let scratch = tempfile::tempdir().unwrap();
+        let [new, opened, replaced] = ["new", "opened", "replaced"].map(|name| scratch.path().join(name));
         write_new(&new, b"key").unwrap();
         assert_eq!(write_new(&new, b"other").unwrap_err().kind(), ErrorKind::AlreadyExists);
         assert_eq!(fs::read(&new).unwrap(), b"key");
         for name in ["opened", "replaced", "replaced.new"] {
-            fs::set_permissions(scratch.write(name, "old"), Permissions::from_mode(0o666)).unwrap();
+            fs::write(scratch.path().join(name), "old").unwrap();
+            fs::set_permissions(scratch.path().join(name), Permissions::from_mode(0o666)).unwrap();
         }
         open(&opened, File::options().read(true)).unwrap();
         replace(&replaced, |file, _| file.write_all(b"new")).unwrap();
         assert_eq!([&new, &opened, &replaced].map(|path| mode(path)), [0o600; 3]);
-        create_dir_all(&scratch.join("a/b")).unwrap();
-        assert_eq!([mode(&scratch.join("a")), mode(&scratch.join("a/b"))], [0o700; 2]);
+        create_dir_all(&scratch.path().join("a/b")).unwrap();
+        assert_eq!([mode(&scratch.path().join("a")), mode(&scratch.path().join("a/b"))], [0o700; 2]);
     }
 
     #[test]
     fn a_failed_replacement_leaves_only_the_old_file() {
-        let scratch = TempDir::new();
-        let path = scratch.write("key", "old");
+        let scratch = tempfile::tempdir().unwrap();
+        let path = scratch.path().join("key");
+        fs::write(&path, "old").unwrap();
         assert!(replace(&path, |_, _| Err(ErrorKind::StorageFull.into())).is_err());
         assert_eq!(fs::read(&path).unwrap(), b"old");
-        assert_eq!(fs::read_dir(&*scratch).unwrap().count(), 1);
+        assert_eq!(fs::read_dir(&scratch).unwrap().count(), 1);
     }
 }

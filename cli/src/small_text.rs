@@ -1,7 +1,6 @@
 //! The reader of small text files and of variables, as editors and shells of any system save them.
 
-use std::fs::File;
-use std::io::{self, Read as _};
+use std::io;
 use std::path::Path;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
@@ -31,8 +30,7 @@ pub fn read(path: &Path, limit: u64) -> Result<String, TextError> {
 
 /// Reads a file with at most `limit` bytes as it is.
 pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, TextError> {
-    let mut bytes = Vec::new();
-    File::open(path)?.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
+    let bytes = crate::pipe::read(path, limit.saturating_add(1))?;
     if bytes.len() as u64 > limit { Err(TextError::TooLarge(limit)) } else { Ok(bytes) }
 }
 
@@ -66,13 +64,8 @@ fn is_blank(c: char) -> bool {
 }
 
 /// Decodes UTF-8 or UTF-16, and changes nothing else.
-pub fn characters(bytes: &[u8]) -> Result<String, TextError> {
-    let encoding = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).unwrap_or(match bytes {
-        // UTF-16 without a mark, if it begins with an ASCII character.
-        [1..=127, 0, ..] => UTF_16LE,
-        [0, 1..=127, ..] => UTF_16BE,
-        _ => UTF_8,
-    });
+fn characters(bytes: &[u8]) -> Result<String, TextError> {
+    let encoding = encoding_of(bytes);
     match encoding.decode_without_bom_handling_and_without_replacement(bytes) {
         Some(text) if !text.contains('\0') => Ok(text.into_owned()),
         None if encoding == UTF_8 && !bytes.contains(&0) => {
@@ -83,14 +76,29 @@ pub fn characters(bytes: &[u8]) -> Result<String, TextError> {
     }
 }
 
+/// Decodes UTF-8 or UTF-16, with U+FFFD for each byte that does not fit. Only binary data is refused.
+pub fn characters_lossy(bytes: &[u8]) -> Result<String, TextError> {
+    let (text, _) = encoding_of(bytes).decode_without_bom_handling(bytes);
+    if text.contains('\0') { Err(TextError::NoText) } else { Ok(text.into_owned()) }
+}
+
+fn encoding_of(bytes: &[u8]) -> &'static Encoding {
+    Encoding::for_bom(bytes).map(|(encoding, _)| encoding).unwrap_or(match bytes {
+        // UTF-16 without a mark, if it begins with an ASCII character.
+        [1..=127, 0, ..] => UTF_16LE,
+        [0, 1..=127, ..] => UTF_16BE,
+        _ => UTF_8,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::temp_dir::TempDir;
 
     fn text_of(bytes: impl AsRef<[u8]>) -> Result<String, String> {
-        let scratch = TempDir::new();
-        read(&scratch.write("file", bytes), 100).map_err(|error| error.to_string())
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, bytes).unwrap();
+        read(file.path(), 100).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -3,7 +3,6 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use clap::builder::FalseyValueParser;
@@ -43,27 +42,17 @@ fn seconds(text: &str) -> Result<Duration, String> {
 }
 
 /// A directory that is deleted at the end of the test.
-struct ConfigDir(PathBuf);
+struct ConfigDir(tempfile::TempDir);
 
 impl ConfigDir {
     fn new() -> ConfigDir {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("decury-cli-{}-{count}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        ConfigDir(path)
+        ConfigDir(tempfile::tempdir().unwrap())
     }
 
     fn file(&self, text: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.0.join("probe.toml");
+        let path = self.0.path().join("probe.toml");
         std::fs::write(&path, text).unwrap();
         path
-    }
-}
-
-impl Drop for ConfigDir {
-    fn drop(&mut self) {
-        std::fs::remove_dir_all(&self.0).unwrap();
     }
 }
 
@@ -115,7 +104,7 @@ fn the_command_line_wins_over_the_file_and_the_file_over_defaults() {
 #[test]
 fn the_default_file_may_be_missing_but_a_named_one_must_exist() {
     let scratch = ConfigDir::new();
-    let missing = scratch.0.join("none.toml");
+    let missing = scratch.0.path().join("none.toml");
     let nothing = parse(&[], None).unwrap();
     assert_eq!(parse(&[], Some(&missing)).unwrap(), nothing);
     assert_eq!(parse(&[], Some(&missing.join("deeper"))).unwrap(), nothing);
@@ -158,9 +147,9 @@ fn a_file_that_is_no_configuration_gives_a_one_line_error() {
     assert!(refusal(vec![b'#'; 70_000]).contains("limit: 65536 bytes"));
     assert!(refusal(["[".repeat(60_000), "a".to_owned()].concat()).starts_with("error: FILE:1: "));
     let scratch = ConfigDir::new();
-    let error = parse(&["--config", scratch.0.to_str().unwrap()], None).unwrap_err();
+    let error = parse(&["--config", scratch.0.path().to_str().unwrap()], None).unwrap_err();
     assert!(error.contains("is not a regular file"), "{error}");
-    let sparse = scratch.0.join("sparse");
+    let sparse = scratch.0.path().join("sparse");
     std::fs::File::create(&sparse).unwrap().set_len(1 << 30).unwrap();
     let error = parse(&["--config", sparse.to_str().unwrap()], None).unwrap_err();
     assert!(error.contains("limit: 65536 bytes"), "{error}");

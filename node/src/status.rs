@@ -14,6 +14,24 @@ static STATUS: Mutex<(Vec<String>, Option<Screen>)> = Mutex::new((Vec::new(), No
 
 static HIDES_SECRETS: AtomicBool = AtomicBool::new(false);
 
+/// Whether the process that has started this one reads stdout.
+static HAS_STARTER: AtomicBool = AtomicBool::new(false);
+
+/// The line that tells that process that the node is ready.
+pub(crate) const STARTED: &str = "%started";
+
+/// Copies the lines until [`end_start`] to stdout.
+pub(crate) fn copy_to_starter() {
+    HAS_STARTER.store(true, Ordering::Relaxed);
+}
+
+/// Tells the process that has started this one, if any, that the node is ready.
+pub(crate) fn end_start() {
+    if HAS_STARTER.swap(false, Ordering::Relaxed) {
+        _ = writeln!(io::stdout(), "{STARTED}");
+    }
+}
+
 /// Keeps the page's secret out of all further lines on stderr.
 pub(crate) fn hide_secrets() {
     HIDES_SECRETS.store(true, Ordering::Relaxed);
@@ -33,6 +51,9 @@ pub(crate) fn print_status(line: &str) {
     }
     let line = if HIDES_SECRETS.load(Ordering::Relaxed) { &without_secret(line) } else { line };
     _ = io::stderr().write_all(format!("{line}\n").as_bytes());
+    if HAS_STARTER.load(Ordering::Relaxed) {
+        _ = writeln!(io::stdout(), "{line}");
+    }
 }
 
 /// The log's way to a terminal.

@@ -1,6 +1,7 @@
 //! Sends one request to a running tracker, for the subcommands of the program `tracker`.
 
-use std::io;
+use std::fs::{self, File};
+use std::io::{self, IsTerminal as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -9,7 +10,7 @@ use decury::identity::KeyPair;
 use decury::io::{Driver, NoEntropy, random_bytes};
 use thiserror::Error;
 
-use crate::data::{DataPlace, KeyError, is_own_file, operator_keys};
+use crate::data::{DataPlace, KeyError, is_own_file, operator_keys, scratch_file};
 use crate::protocol::frame_stream::StreamProtection;
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
 use crate::protocol::status::TrackerStatus;
@@ -34,6 +35,9 @@ pub enum AskError {
     /// A backup would replace one of the tracker's own files.
     #[error("{0} is one of the tracker's own files; choose another name for the backup")]
     OwnFile(PathBuf),
+    /// A backup would be printed on a terminal.
+    #[error("a backup is no text for a terminal; name a file, or send the output to a pipe")]
+    Terminal,
     /// The tracker has not written a backup.
     #[error(
         "the tracker cannot write {0}; its log says why. For a cluster, use `etcdctl snapshot save FILE`"
@@ -128,6 +132,19 @@ pub fn back_up(trackers: &[SocketAddr], data: &DataPlace, file: &Path) -> Result
         }
         answers => answers.map(drop),
     }
+}
+
+/// Writes a tracker's data to a pipe. The tracker cannot reach that, so the copy passes through its data directory.
+pub fn back_up_to_pipe(trackers: &[SocketAddr], data: &DataPlace, mut pipe: File) -> Result<(), AskError> {
+    if pipe.is_terminal() {
+        return Err(AskError::Terminal);
+    }
+    let path = scratch_file(data, port(trackers))?;
+    back_up(trackers, data, &path)?;
+    let mut copy = File::open(&path)?;
+    // The open file stays readable, and an interruption leaves nothing behind.
+    fs::remove_file(&path)?;
+    io::copy(&mut copy, &mut pipe).map(drop).map_err(AskError::Output)
 }
 
 /// Bans the key of a user.

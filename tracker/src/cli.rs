@@ -68,7 +68,8 @@ enum TrackerCommand {
     Status(QuestionArgs),
     /// Copy the accounts and mailboxes of a running tracker to a file
     Backup {
-        /// The file, which is replaced if it exists. The tracker writes it, so it is on the tracker's machine
+        /// The file, which is replaced if it exists. The tracker writes it, so it is on the tracker's machine. - is the
+        /// standard output
         #[arg(value_name = "FILE")]
         file: PathBuf,
         #[command(flatten)]

@@ -5,11 +5,12 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury::identity::KeyPair;
-use decury::io::random_bytes;
+use decury::io::{random_bytes, random_u64};
 use decury_cli::data_dir::{DataDir, DataError, is_memory};
 use decury_cli::platform::files::state_dir;
-use decury_cli::private_file;
+use decury_cli::platform::owner::ForeignOwner;
 use decury_cli::small_text::{self, TextError};
+use decury_cli::{pipe, private_file};
 use thiserror::Error;
 
 use crate::protocol::tracker_key::TrackerKey;
@@ -38,6 +39,9 @@ pub enum KeyError {
     /// The file cannot be read or written.
     #[error("cannot use the key {0}: {1}")]
     Unusable(PathBuf, io::Error),
+    /// The file belongs to another user.
+    #[error(transparent)]
+    Foreign(#[from] ForeignOwner),
     /// The file has no key in it.
     #[error(
         "the key {0} is damaged; restore it, or delete it to get a new one, which every user must then accept"
@@ -89,6 +93,12 @@ impl DataPlace {
 pub(crate) fn operator_keys(place: &DataPlace, port: u16) -> Result<KeyPair, KeyError> {
     let path = place.path(port)?.ok_or(KeyError::NoOperator)?.join("key");
     read(&path)?.ok_or(KeyError::Missing(path))
+}
+
+/// Returns a new name for a file that the tracker at this port can write, and its operator read.
+pub(crate) fn scratch_file(place: &DataPlace, port: u16) -> Result<PathBuf, KeyError> {
+    let directory = place.path(port)?.ok_or(KeyError::NoOperator)?;
+    Ok(pipe::absolute(&directory.join(format!(".backup-{:016x}", random_u64()?))))
 }
 
 /// Whether a path names one of the files that the tracker at this port works with.
@@ -160,7 +170,10 @@ fn read(path: &Path) -> Result<Option<KeyPair>, KeyError> {
             Err(_) => Err(KeyError::Damaged(path.to_owned())),
         },
         Err(TextError::Unreadable(error)) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(TextError::Unreadable(error)) => Err(KeyError::Unusable(path.to_owned(), error)),
+        Err(TextError::Unreadable(error)) => match ForeignOwner::behind(&error, path) {
+            Some(foreign) => Err(foreign.into()),
+            None => Err(KeyError::Unusable(path.to_owned(), error)),
+        },
         Err(_) => Err(KeyError::Damaged(path.to_owned())),
     }
 }
@@ -185,7 +198,8 @@ mod tests {
 
     #[test]
     fn a_key_stays_the_same_is_private_and_is_never_replaced_silently() {
-        let path = std::env::temp_dir().join(format!("decury-tracker-key-{}", std::process::id()));
+        let parent = tempfile::tempdir().unwrap();
+        let path = parent.path().join("data");
         let place = DataPlace::Directory(path.clone());
         let key = TrackerData::open(&place, 7400).unwrap().key();
         assert_eq!(TrackerData::open(&place, 0).unwrap().key(), key);
@@ -196,7 +210,6 @@ mod tests {
         assert_eq!(read(&path.join("key.former")).unwrap().unwrap().public(), key.0);
         fs::write(path.join("key"), "").unwrap();
         assert!(matches!(TrackerData::open(&place, 7400), Err(KeyError::Damaged(_))));
-        fs::remove_dir_all(path).unwrap();
         let in_memory = TrackerData::open(&DataPlace::OfPort, 0).unwrap();
         assert!(in_memory.directory.is_none() && in_memory.key() != key);
     }

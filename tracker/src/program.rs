@@ -5,13 +5,14 @@ use std::io::{self, BufWriter, Write as _};
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use crate::ask::{AskError, back_up, ban, operate, status};
+use crate::ask::{AskError, back_up, back_up_to_pipe, ban, operate, status};
 use crate::cli::{Cli, OperatorTask, TrackerTask};
 use crate::data::DataPlace;
 use crate::host::{StartError, Tracker, TrackerOptions};
 use crate::protocol::messages::TrackerRequest;
 use crate::protocol::token::TrackerToken;
 use crate::{logger, reports, users};
+use decury_cli::pipe;
 use decury_cli::platform::signals::Signals;
 use serde_json::json;
 use thiserror::Error;
@@ -93,6 +94,9 @@ fn run_operation(
 ) -> Result<(), TrackerFailure> {
     let (sentence, object) = match operation {
         OperatorTask::Backup(file) => {
+            if let Some(output) = pipe::open_to_write(&file)? {
+                return Ok(back_up_to_pipe(trackers, data, output)?);
+            }
             let file = std::path::absolute(file)?;
             back_up(trackers, data, &file)?;
             if file.try_exists().is_ok_and(|exists| !exists) {

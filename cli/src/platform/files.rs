@@ -45,8 +45,11 @@ mod system {
     use std::ffi::OsString;
     use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, Permissions};
     use std::io;
+    use std::os::fd::AsFd as _;
     use std::os::unix::ffi::OsStringExt as _;
-    use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
+    use std::os::unix::fs::{
+        DirBuilderExt as _, FileTypeExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _,
+    };
     use std::path::{Path, PathBuf};
 
     use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
@@ -70,10 +73,36 @@ mod system {
         }
     }
 
-    /// Makes a file's name durable.
+    /// Makes a file's name durable, where the file system can do that.
     pub fn sync_name(path: &Path) -> io::Result<()> {
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-        File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
+        match File::open(directory.unwrap_or(Path::new("."))).and_then(|directory| directory.sync_all()) {
+            Err(error) if cannot_sync(&error) => Ok(()),
+            synced => synced,
+        }
+    }
+
+    /// Network shares refuse to sync a directory, and a drop folder that can only be written cannot be opened for it.
+    fn cannot_sync(error: &io::Error) -> bool {
+        let refusals = [Errno::INVAL, Errno::NOTSUP, Errno::NOSYS, Errno::BADF, Errno::ACCESS, Errno::PERM];
+        Errno::from_io_error(error).is_some_and(|errno| refusals.contains(&errno))
+    }
+
+    pub(crate) fn is_device(found: &Metadata) -> bool {
+        found.file_type().is_char_device() || found.file_type().is_block_device()
+    }
+
+    /// Whether an open file has lost its last name.
+    pub fn is_deleted(file: &File) -> bool {
+        file.metadata().is_ok_and(|about| about.nlink() == 0)
+    }
+
+    pub(crate) fn standard_input() -> io::Result<File> {
+        Ok(io::stdin().as_fd().try_clone_to_owned()?.into())
+    }
+
+    pub(crate) fn standard_output() -> io::Result<File> {
+        Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
     }
 
     /// Converts the decoded path of a `file://` URL.
@@ -107,6 +136,7 @@ mod system {
 mod system {
     use std::fs::{self, File, Metadata, OpenOptions};
     use std::io;
+    use std::os::windows::io::AsHandle as _;
     use std::path::{Path, PathBuf};
 
     pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
@@ -124,6 +154,23 @@ mod system {
     /// A directory cannot be synced. NTFS has a journal for names.
     pub fn sync_name(_: &Path) -> io::Result<()> {
         Ok(())
+    }
+
+    pub(crate) fn is_device(_: &Metadata) -> bool {
+        false
+    }
+
+    /// A directory with an open database cannot be deleted.
+    pub fn is_deleted(_: &File) -> bool {
+        false
+    }
+
+    pub(crate) fn standard_input() -> io::Result<File> {
+        Ok(io::stdin().as_handle().try_clone_to_owned()?.into())
+    }
+
+    pub(crate) fn standard_output() -> io::Result<File> {
+        Ok(io::stdout().as_handle().try_clone_to_owned()?.into())
     }
 
     /// The path begins with a slash before its drive.
@@ -147,6 +194,15 @@ mod system {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The directories of `/proc` refuse it as those of a network share do.
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_directory_that_cannot_be_synced_is_no_error() {
+        assert!(File::open("/proc").unwrap().sync_all().is_err());
+        sync_name(Path::new("/proc/version")).unwrap();
+        assert!(sync_name(Path::new("/proc/missing/file")).is_err());
+    }
 
     #[test]
     fn no_name_is_a_device_or_loses_its_end_on_windows() {

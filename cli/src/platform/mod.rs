@@ -1,8 +1,10 @@
 //! Everything that the programs do differently on Linux, macOS and Windows.
 
+pub mod daemon;
 pub mod desktop;
 pub mod files;
 pub mod local_socket;
+pub mod owner;
 pub mod signals;
 pub mod terminal;
 
@@ -73,26 +75,4 @@ pub fn allow_descriptors(needed: u64) -> Option<u64> {
 #[cfg(windows)]
 pub fn allow_descriptors(_: u64) -> Option<u64> {
     None
-}
-
-/// Lets a child outlive this terminal. The child itself must call [`leave_terminal`].
-#[cfg(unix)]
-pub fn detach(_: &mut std::process::Command) {}
-
-/// Lets a child outlive this console.
-#[cfg(windows)]
-pub fn detach(command: &mut std::process::Command) {
-    const DETACHED_PROCESS: u32 = 0x8;
-    const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
-    std::os::windows::process::CommandExt::creation_flags(
-        command,
-        DETACHED_PROCESS | CREATE_NEW_PROCESS_GROUP,
-    );
-}
-
-/// Keeps the signals of the parent's terminal from this process.
-pub fn leave_terminal() {
-    // This fails only for the leader of a process group, which a detached child is not.
-    #[cfg(unix)]
-    let _ = rustix::process::setsid();
 }

@@ -36,7 +36,7 @@ pub fn size() -> (u16, u16) {
 #[cfg(unix)]
 mod system {
     use std::io::{self, IsTerminal as _};
-    use std::os::fd::AsFd as _;
+    use std::os::unix::fs::FileTypeExt as _;
     use std::time::Duration;
 
     use rustix::event::{PollFd, PollFlags, poll};
@@ -93,7 +93,24 @@ mod system {
 
     /// Returns standard output.
     pub fn stdout() -> io::Result<Stdout> {
-        Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
+        crate::platform::files::standard_output()
+    }
+
+    /// Calls `closed` on a thread of its own once no one reads standard output any more. Otherwise only the next write
+    /// would show that.
+    pub fn after_reader_leaves(closed: impl FnOnce() + Send + 'static) -> io::Result<()> {
+        let watch = move || {
+            // The system reports a closed pipe although no event is asked for.
+            let wait = || poll(&mut [PollFd::new(&io::stdout(), PollFlags::empty())], None);
+            if rustix::io::retry_on_intr(wait).is_ok() {
+                closed();
+            }
+        };
+        let kind = stdout()?.metadata()?.file_type();
+        if kind.is_fifo() || kind.is_socket() {
+            std::thread::Builder::new().name("reader".to_owned()).spawn(watch)?;
+        }
+        Ok(())
     }
 
     /// The settings of the terminal at stdin.
@@ -221,6 +238,11 @@ mod system {
 
     pub fn stdout() -> io::Result<Stdout> {
         Ok(io::stdout())
+    }
+
+    /// Only a write shows that a pipe is closed.
+    pub fn after_reader_leaves(_: impl FnOnce() + Send + 'static) -> io::Result<()> {
+        Ok(())
     }
 
     #[derive(Clone, Debug)]

@@ -13,11 +13,13 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use tar::{Archive, Builder, Header};
 
-use super::{BackupError, snapshot};
-use crate::store::STORE_FILE;
+use super::BackupError;
 use crate::store::data_dir::SETTINGS;
-use crate::web::UPLOADS;
+use crate::store::{STORE_FILE, snapshot};
+use crate::user_files::UPLOADS;
 
+/// The bytes with which gzip begins.
+pub(super) const HEAD: &[u8] = b"\x1f\x8b";
 /// The first entry. It has the user's name.
 const LABEL: &str = "decury-backup-1";
 const LABEL_MAX: u64 = 256;

@@ -1,15 +1,14 @@
 //! `decury backup` and `decury restore`: all data of a user in one file.
 //!
-//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `snapshot` copies the stores
-//! of a running node.
+//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` reads it again.
 
 mod archive;
 mod interruption;
 mod sealed;
-mod snapshot;
+mod source;
 
-use std::fs::{self, File};
-use std::io::{self, BufReader, Read, Seek as _, Write as _};
+use std::fs;
+use std::io::{self, BufWriter, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -18,7 +17,8 @@ use decury::io::{NoEntropy, random_bytes};
 use decury_cli::data_dir::{self, DataDir, DataError};
 use decury_cli::database::DatabaseError;
 use decury_cli::platform::files::{rename_to_new, sync_name};
-use decury_cli::private_file;
+use decury_cli::platform::owner;
+use decury_cli::{pipe, private_file};
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use tempfile::{NamedTempFile, TempDir};
 use thiserror::Error;
@@ -26,9 +26,11 @@ use thiserror::Error;
 use crate::identity::file::cipher;
 use crate::identity::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
 use crate::store::data_dir::default_path;
+use crate::store::snapshot::SnapshotError;
 use crate::store::{FORMAT, STORE_FILE};
 use interruption::Interruption;
 use sealed::{Opener, Sealer};
+use source::Source;
 
 /// A task with all data of the user.
 #[derive(Clone, Debug, Subcommand)]
@@ -42,8 +44,8 @@ pub enum BackupCommand {
 /// The arguments of `backup`.
 #[derive(Clone, Debug, Args)]
 pub struct BackupArgs {
-    /// The file, which must not exist yet
-    file: PathBuf,
+    /// The file, which must not exist yet, or - for the output
+    pub(crate) file: PathBuf,
     #[command(flatten)]
     phrase: PassPhraseArgs,
 }
@@ -51,7 +53,7 @@ pub struct BackupArgs {
 /// The arguments of `restore`.
 #[derive(Clone, Debug, Args)]
 pub struct RestoreArgs {
-    /// A file that `backup` has written
+    /// A file that `backup` has written, or - for the input
     file: PathBuf,
     /// Restore it although you have data here already. That is moved aside, and kept
     #[arg(long)]
@@ -68,6 +70,12 @@ pub(crate) enum BackupError {
     Missing(UserName, PathBuf),
     #[error("{0} exists already; choose another name")]
     Exists(PathBuf),
+    #[error("a backup is no text for a terminal; name a file, or use a pipe. A file that is called - is ./-")]
+    Terminal,
+    #[error(
+        "cannot keep the content of the pipe in {0} while it is checked: {1}; TMPDIR names another place"
+    )]
+    Spool(PathBuf, io::Error),
     #[error("cannot write {0}: {1}")]
     Write(PathBuf, io::Error),
     #[error("cannot read {0}: {1}")]
@@ -89,6 +97,8 @@ pub(crate) enum BackupError {
     #[error(transparent)]
     Store(#[from] DatabaseError),
     #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
+    #[error(transparent)]
     PassPhrase(#[from] PassPhraseError),
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
@@ -105,35 +115,54 @@ pub(crate) fn write(
     if !directory.join(STORE_FILE).exists() {
         return Err(BackupError::Missing(name, directory.join(STORE_FILE)));
     }
-    if file.symlink_metadata().is_ok() {
-        return Err(BackupError::Exists(file.clone()));
-    }
-    let unwritable = |error| BackupError::Write(file.clone(), error);
+    let shown = pipe::output_name(file);
+    let unwritable = |error| BackupError::Write(shown.clone(), error);
+    let pipe = pipe::open_to_write(file).map_err(unwritable)?;
     let beside = std::path::absolute(file).map_err(unwritable)?.with_file_name("");
-    fs::metadata(&beside).map_err(unwritable)?;
-    let phrase = args.phrase.for_export(file, ask)?;
+    match &pipe {
+        Some(pipe) if pipe.is_terminal() => return Err(BackupError::Terminal),
+        Some(_) => {}
+        None if file.symlink_metadata().is_ok() => return Err(BackupError::Exists(file.clone())),
+        None => _ = fs::metadata(&beside).map_err(unwritable)?,
+    }
+    let phrase = args.phrase.for_export(&shown, ask)?;
     let interruption = Interruption::catch().map_err(unwritable)?;
-    let mut part =
-        NamedTempFile::with_prefix_in(".decury-", &beside).map_err(|it| unwritable(it.kind().into()))?;
-    let mut out = interruption.guard(&mut part);
-    let pack = || match phrase {
-        Some(phrase) => {
-            let salt: [u8; sealed::SALT] = random_bytes()?;
-            out.write_all(&[sealed::HEAD, &salt].concat()).map_err(unwritable)?;
-            let sealer = Sealer::new(out, cipher(&phrase, &salt));
-            archive::pack(&directory, name, sealer, file)?.finish().map_err(unwritable)?;
-            Ok("only the pass phrase opens it")
-        }
-        None => {
-            archive::pack(&directory, name, out, file)?;
-            Ok("it has your secret key and no pass phrase, so keep it to yourself")
-        }
+    let pack = |out: &mut dyn Write| {
+        let mut out = BufWriter::new(interruption.guard(out));
+        let packed = pack(&directory, name, phrase.as_deref(), &mut out, &shown);
+        interruption.overrule(packed.and_then(|()| out.flush().map_err(unwritable)))
     };
-    let advice = interruption.overrule(pack())?;
-    part.as_file().sync_all().map_err(unwritable)?;
-    let part = part.into_temp_path();
-    rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)?;
-    Ok(format!("wrote the data of {name} to {}; {advice}", file.display()))
+    if let Some(mut pipe) = pipe {
+        pack(&mut pipe)?;
+    } else {
+        let mut part =
+            NamedTempFile::with_prefix_in(".decury-", &beside).map_err(|it| unwritable(it.kind().into()))?;
+        pack(&mut part)?;
+        part.as_file().sync_all().map_err(unwritable)?;
+        let part = part.into_temp_path();
+        rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)?;
+    }
+    let advice = match phrase {
+        Some(_) => "only the pass phrase opens it",
+        None => "it has your secret key and no pass phrase, so keep it to yourself",
+    };
+    Ok(format!("wrote the data of {name} to {}; {advice}", shown.display()))
+}
+
+/// Writes a user's data to `out`, which goes to the file `shown`.
+fn pack(
+    directory: &Path,
+    name: UserName,
+    phrase: Option<&str>,
+    mut out: impl Write,
+    shown: &Path,
+) -> Result<(), BackupError> {
+    let Some(phrase) = phrase else { return archive::pack(directory, name, out, shown).map(drop) };
+    let unwritable = |error| BackupError::Write(shown.to_owned(), error);
+    let salt: [u8; sealed::SALT] = random_bytes()?;
+    out.write_all(&[sealed::HEAD, &salt].concat()).map_err(unwritable)?;
+    let sealer = Sealer::new(out, cipher(phrase, &salt));
+    archive::pack(directory, name, sealer, shown)?.finish().map_err(unwritable)
 }
 
 /// Restores a backup, which must be one of the user `given` if there is one. Returns its user, and the words for them.
@@ -143,9 +172,9 @@ pub(crate) fn restore(
     data: Option<&Path>,
     ask: &Ask,
 ) -> Result<(UserName, String), BackupError> {
-    let source = Source::open(args, ask)?;
+    let source = Source::open(&args.file, &args.phrase, ask)?;
     let name = archive::unpack(source.content()?, None)
-        .map_err(|error| BackupError::Damaged(args.file.clone(), error))?;
+        .map_err(|error| BackupError::Damaged(pipe::input_name(&args.file), error))?;
     if given.is_some_and(|given| given != name) {
         return Err(BackupError::OtherUser(name));
     }
@@ -153,6 +182,7 @@ pub(crate) fn restore(
     if data_dir::is_taken(&directory) {
         return Err(BackupError::Running(name));
     }
+    let handover = owner::handover(&directory);
     let _lock = DataDir::open(&directory)?;
     let unwritable = |error| BackupError::Write(directory.clone(), error);
     let former = archive::profile(&directory).map_err(unwritable)?;
@@ -173,6 +203,9 @@ pub(crate) fn restore(
         words += &format!("; the former data is in {}", aside.display());
     }
     move_profile(unpacked.path(), &directory).map_err(unwritable)?;
+    if let Some(command) = handover {
+        words += &format!("; only you can read it, so give it to the owner of that place with: {command}");
+    }
     Ok((name, words))
 }
 
@@ -196,45 +229,5 @@ fn directory(data: Option<&Path>, name: UserName) -> Result<PathBuf, BackupError
         Some(path) if data_dir::is_memory(path) => Err(BackupError::Memory),
         Some(path) => Ok(path.to_owned()),
         None => Ok(default_path(name)?),
-    }
-}
-
-/// A backup that can be read several times.
-struct Source<'a> {
-    path: &'a Path,
-    file: File,
-    key: Option<LessSafeKey>,
-}
-
-impl<'a> Source<'a> {
-    fn open(args: &'a RestoreArgs, ask: &Ask) -> Result<Source<'a>, BackupError> {
-        let path = &args.file;
-        let unreadable = |error| BackupError::Read(path.clone(), error);
-        let file = File::open(path).map_err(unreadable)?;
-        let mut head = Vec::new();
-        (&file)
-            .take((sealed::HEAD.len() + sealed::SALT) as u64)
-            .read_to_end(&mut head)
-            .map_err(unreadable)?;
-        let mut source = Source { path, file, key: None };
-        let Some(salt) = head.strip_prefix(sealed::HEAD) else { return Ok(source) };
-        for phrase in args.phrase.for_import(path, ask)? {
-            source.key = Some(cipher(&phrase, salt));
-            if source.content()?.read(&mut [0]).is_ok() {
-                return Ok(source);
-            }
-        }
-        Err(BackupError::WrongPassPhrase(path.clone()))
-    }
-
-    fn content(&self) -> Result<Box<dyn Read + '_>, BackupError> {
-        let start = self.key.as_ref().map_or(0, |_| sealed::HEAD.len() + sealed::SALT);
-        let unreadable = |error| BackupError::Read(self.path.to_owned(), error);
-        (&self.file).seek(io::SeekFrom::Start(start as u64)).map_err(unreadable)?;
-        let file = BufReader::new(&self.file);
-        Ok(match &self.key {
-            Some(key) => Box::new(Opener::new(file, key.clone())),
-            None => Box::new(file),
-        })
     }
 }

@@ -41,13 +41,18 @@ Examples:
   decury tracker        help people in different networks to meet
   decury lesson         see how messages find their order
 
-While the program runs, F1 or !help shows its keys and commands. It remembers your name, the tracker and the page's address.
+While the program runs, F1 or !help shows its keys and commands. It remembers your name, the tracker, the page's address and the size limits.
 
 Each option can also be set in the environment, or by its long name in ~/.config/decury/node.toml.
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 12] = [
+const HELP: [(&str, &str); 13] = [
+    (
+        "history",
+        "Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G. The oldest \
+         messages are deleted first [default: that of the last start, or 64M]",
+    ),
     (
         "notify",
         "Messages for which the bell rings and the desktop notifies: none, private ones and those that name you, or all \
@@ -81,7 +86,7 @@ const HELP: [(&str, &str); 12] = [
     (
         "file_cache",
         "Room for groups' files of up to 8 MB, which are fetched unasked so that members can get them after their authors have \
-         quit; 0 turns that off [default: 256M]",
+         quit; 0 turns that off [default: that of the last start, or 256M]",
     ),
     (
         "bind",

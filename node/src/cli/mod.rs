@@ -40,6 +40,9 @@ use values::{
 /// A history below this size cannot hold one long message.
 const HISTORY_SMALL: u64 = 64 * 1024;
 
+/// The room for the messages of one conversation, unless an option names it.
+const HISTORY: u64 = 64 << 20;
+
 /// The size of the file cache of `decury`, unless an option names one.
 const FILE_CACHE: u64 = 256 << 20;
 
@@ -174,9 +177,9 @@ pub struct NodeArgs {
     pub data: Option<PathBuf>,
 
     /// Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G.
-    /// The oldest messages are deleted first
-    #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", default_value = "64M", value_parser = history)]
-    pub history: u64,
+    /// The oldest messages are deleted first [default: 64M]
+    #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", value_parser = history)]
+    pub history: Option<u64>,
 
     /// Room for groups' files of up to 8 MB, which are fetched unasked so that members can get them after their authors
     /// have quit; 0 turns that off [default: 0]
@@ -362,6 +365,16 @@ impl NodeArgs {
         NodeArgs { device, options: options.into_iter().skip(1).collect(), ..args }
     }
 
+    /// Returns the room for the messages of one conversation.
+    pub(crate) fn history(&self) -> u64 {
+        self.history.unwrap_or(HISTORY)
+    }
+
+    /// Whether the node runs only for commands that send or read.
+    pub(crate) fn is_transient(&self) -> bool {
+        self.background == Some(Background::Transient)
+    }
+
     /// Returns the size of the file cache.
     pub(crate) fn file_cache(&self) -> u64 {
         self.file_cache.unwrap_or(if self.program == Program::Decury { FILE_CACHE } else { 0 })
@@ -369,10 +382,10 @@ impl NodeArgs {
 
     /// Returns a warning about an option that is valid, but probably not meant.
     pub fn warning(&self) -> Option<String> {
-        (self.command.is_none() && self.history < HISTORY_SMALL).then(|| {
+        (self.command.is_none() && self.history() < HISTORY_SMALL).then(|| {
             format!(
                 "--history is only {} bytes, so few or no messages are kept; the default is 64M",
-                self.history
+                self.history()
             )
         })
     }
@@ -498,7 +511,7 @@ mod tests {
         assert_eq!(args.advertise, ["192.0.2.1:0".parse().unwrap()]);
         let joins: Vec<_> = args.join.iter().map(|join| (join.group.as_str(), join.order)).collect();
         assert_eq!(joins, [("a", None), ("b", Some(Order::Fifo))]);
-        assert_eq!((args.ui, args.stay, args.history), (Ui::Json, true, 3 << 20));
+        assert_eq!((args.ui, args.stay, args.history), (Ui::Json, true, Some(3 << 20)));
         assert_eq!(args.suspect_after, Some(Duration::from_millis(1500)));
         let faults: Vec<String> = args.fault.iter().map(FaultRule::to_string).collect();
         assert_eq!(faults, ["from=ann,delay=5s", "loss=0.1", "cut"]);
@@ -583,7 +596,7 @@ mod tests {
     #[test]
     fn keywords_ignore_case() {
         let args = parse(&["--ui", "JSON", "--join", "Ops:Total", "--history", "2g"]).unwrap();
-        assert_eq!((args.ui, args.join[0].order, args.history), (Ui::Json, Some(Order::Total), 2 << 30));
+        assert_eq!((args.ui, args.join[0].order, args.history()), (Ui::Json, Some(Order::Total), 2 << 30));
     }
 
     #[test]

@@ -8,17 +8,17 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use decury::base::id::UserName;
-use decury_cli::data_dir::is_memory;
+use decury_cli::data_dir::{DataError, is_memory};
 use decury_cli::platform::files::state_dir;
 use decury_cli::private_file;
-use decury_cli::small_text::{self, trim};
+use decury_cli::small_text::{self, TextError, trim};
 use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
 use crate::cli::NodeArgs;
 use crate::model::{AlertRules, HostName, Program, TRACKER_PORT};
 use crate::status::print_status;
-use crate::store::data_dir::SETTINGS;
+use crate::store::data_dir::{SETTINGS, default_path};
 
 /// The file with the name of the last start. It may lie among the users' directories, and no user's name has a `%`.
 const NAME: &str = "%name";
@@ -36,6 +36,11 @@ pub(crate) struct Remembered {
     host: Option<SocketAddr>,
     /// The token that closes that tracker.
     host_token: Option<String>,
+    /// The size limits. A start that forgot a raised one would delete data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file_cache: Option<u64>,
     pub(crate) web_port: Option<u16>,
     web_secret: Option<String>,
     pub(crate) notify: AlertRules,
@@ -43,29 +48,40 @@ pub(crate) struct Remembered {
 
 impl Remembered {
     /// Reads the settings in a data directory. A damaged file gets a line, and counts as empty.
-    pub(crate) fn read(directory: &Path) -> Remembered {
+    ///
+    /// A file that cannot be read may be sound, so that is an error.
+    pub(crate) fn read(directory: &Path) -> Result<Remembered, DataError> {
         let path = directory.join(SETTINGS);
-        if !path.exists() {
-            return Remembered::default();
-        }
-        let text = small_text::read(&path, FILE_MAX).map_err(|error| error.to_string());
-        text.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string())).unwrap_or_else(
-            |why| {
-                let aside = path.with_extension("damaged");
-                let moved = std::fs::rename(&path, &aside)
-                    .map_or(String::new(), |()| format!(", and kept it as {}", aside.display()));
-                print_status(&format!(
-                    "cannot read {} ({why}); continuing without it{moved}",
-                    path.display()
-                ));
-                Remembered::default()
+        let why = match small_text::read(&path, FILE_MAX) {
+            Ok(text) => match serde_json::from_str(&text) {
+                Ok(settings) => return Ok(settings),
+                Err(error) => error.to_string(),
             },
-        )
+            Err(TextError::Unreadable(error)) if error.kind() == io::ErrorKind::NotFound => {
+                return Ok(Remembered::default());
+            }
+            Err(TextError::Unreadable(error)) if path.is_file() => return Err(DataError::of(error, &path)),
+            Err(error) => error.to_string(),
+        };
+        let aside = path.with_extension("damaged");
+        let moved = match std::fs::rename(&path, &aside) {
+            Ok(()) => format!(", and kept it as {}", aside.display()),
+            Err(_) => String::new(),
+        };
+        print_status(&format!("cannot read {} ({why}); continuing without it{moved}", path.display()));
+        Ok(Remembered::default())
     }
 
-    /// Adds the remembered trackers to options that say nothing about trackers, and takes over what the options change.
+    /// Adds the remembered settings to options that say nothing about them, and takes over what the options change.
     pub(crate) fn exchange(&mut self, args: &mut NodeArgs) {
         self.web_secret.take_if(|_| args.web_renew);
+        args.history = args.history.or(self.history);
+        args.file_cache = args.file_cache.or(self.file_cache);
+        // A script's lower limit would make the next start delete data.
+        if !args.is_transient() {
+            self.history = args.history;
+            self.file_cache = args.file_cache;
+        }
         self.exchange_host(args);
         if args.no_tracker || !args.tracker.is_empty() {
             let trackers: Vec<String> = args.tracker.iter().map(HostName::to_string).collect();
@@ -127,9 +143,28 @@ fn complete_token(args: &mut NodeArgs, known: Option<String>) -> Option<String> 
     args.tracker_token.map(|token| HEXLOWER.encode(&token.to_bytes()))
 }
 
-/// Returns the name of the last start of `decury`.
+/// Returns the name of the last start of `decury`, or that of the user whose usual directory `--data` names.
 pub(crate) fn name(args: &NodeArgs) -> Option<UserName> {
-    UserName::unmarked_from(&read(&name_file(args).filter(|_| args.program == Program::Decury)?)?).ok()
+    let file = name_file(args).filter(|_| args.program == Program::Decury)?;
+    match read(&file) {
+        Some(name) => UserName::unmarked_from(&name).ok(),
+        None => usual_user(args.data.as_deref()?),
+    }
+}
+
+fn usual_user(directory: &Path) -> Option<UserName> {
+    let directory = directory.canonicalize().ok()?;
+    let user = UserName::unmarked_from(directory.file_name()?.to_str()?).ok()?;
+    (default_path(user).ok()?.canonicalize().ok()? == directory).then_some(user)
+}
+
+/// Returns an error if there is a remembered name that this user may not read. Asking for a name would hide the data.
+pub(crate) fn check_name(args: &NodeArgs) -> Result<(), DataError> {
+    let Some(path) = name_file(args).filter(|_| args.program == Program::Decury) else { return Ok(()) };
+    match std::fs::File::open(&path) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Err(DataError::of(error, &path)),
+        _ => Ok(()),
+    }
 }
 
 /// Remembers the name for the next start. A script's run never replaces that of a person.

@@ -31,9 +31,12 @@ pub enum TaskCommand {
         /// The message, which is never a command. With -, or with neither TEXT nor --file, the input is the message
         #[arg(value_name = "TEXT|-")]
         text: Option<OsString>,
-        /// A file to offer
-        #[arg(long, value_name = "PATH")]
+        /// A file to offer. With -, the input is the file
+        #[arg(long, value_name = "PATH|-")]
         file: Option<PathBuf>,
+        /// The name under which to offer the content of a pipe [default: input]
+        #[arg(long, value_name = "NAME")]
+        file_name: Option<String>,
         /// Time to wait until someone has the message, as in 500ms or 60s
         #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = parse_duration)]
         wait: Duration,

@@ -10,13 +10,15 @@ use clap::Subcommand;
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury::io::{NoEntropy, random_bytes};
-use decury_cli::data_dir::{DataDir, DataError};
+use decury_cli::data_dir::{self, DataDir, DataError};
 use decury_cli::database::DatabaseError;
-use decury_cli::private_file;
 use decury_cli::small_text::{self, TextError};
+use decury_cli::{pipe, private_file};
 use thiserror::Error;
 
+use crate::status::print_status;
 use crate::store::data_dir::default_path;
+use crate::store::snapshot::{self, SnapshotError};
 use crate::store::{STORE_FILE, exchange_user};
 use file::{BadIdentityFile, IdentityFile, SealedIdentity};
 use pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
@@ -31,7 +33,7 @@ pub enum IdentityCommand {
     Show,
     /// Write your secret key to a file, for another computer or as a backup. Anyone who has it can act as you
     Export {
-        /// The file, which must not exist yet
+        /// The file, which must not exist yet, or - for the output
         file: PathBuf,
         /// Its pass phrase
         #[command(flatten)]
@@ -39,7 +41,7 @@ pub enum IdentityCommand {
     },
     /// Use the key in a file from now on
     Import {
-        /// A file that `export` has written
+        /// A file that `export` has written, or - for the input
         file: PathBuf,
         /// Its pass phrase
         #[command(flatten)]
@@ -51,7 +53,7 @@ pub enum IdentityCommand {
 #[derive(Debug, Error)]
 pub enum IdentityError {
     /// The user's node is running.
-    #[error("{0} is signed on here; quit that node with !q first")]
+    #[error("{0} is running; end it with decury stop or !q first")]
     Running(UserName),
     /// The data directory cannot be used.
     #[error(transparent)]
@@ -59,6 +61,9 @@ pub enum IdentityError {
     /// The store cannot be opened.
     #[error(transparent)]
     Store(#[from] DatabaseError),
+    /// The store of the running node cannot be copied.
+    #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
     /// Nothing is kept in memory.
     #[error("a node with --data :memory: has no lasting identity")]
     Memory,
@@ -109,31 +114,52 @@ pub fn run(
     if !matches!(command, IdentityCommand::Import { .. }) && !store.exists() {
         return Err(IdentityError::Missing(name, store));
     }
-    let directory = DataDir::open(&path).map_err(|error| match error {
-        DataError::Taken(_) => IdentityError::Running(name),
-        other => IdentityError::Data(other),
-    })?;
+    let lock = || {
+        DataDir::open(&path).map_err(|error| match error {
+            DataError::Taken(_) => IdentityError::Running(name),
+            other => IdentityError::Data(other),
+        })
+    };
     let fresh = UserSecret::from_bytes(&random_bytes()?);
-    let current = || exchange_user(&store, name, &fresh, None);
+    let current = || -> Result<UserSecret, IdentityError> {
+        if data_dir::is_taken(&path) {
+            let copy = snapshot::take(&store, &path)?;
+            return Ok(exchange_user(&copy.path().join(STORE_FILE), name, &fresh, None)?);
+        }
+        let _lock = lock()?;
+        Ok(exchange_user(&store, name, &fresh, None)?)
+    };
     let report = match command {
         IdentityCommand::Show => format!("{name}\n{}\n", current()?.key()),
         IdentityCommand::Export { file, phrase } => {
             let secret = current()?;
-            let identity = match phrase.for_export(file, ask)? {
+            let shown = pipe::output_name(file);
+            let identity = match phrase.for_export(&shown, ask)? {
                 Some(phrase) => IdentityFile::Sealed(SealedIdentity::new(&secret, &phrase, random_bytes()?)),
                 None => IdentityFile::Open(secret),
             };
-            write(file, &identity)?;
             let advice = match identity {
                 IdentityFile::Open(_) => "it has no pass phrase, so keep it to yourself",
                 IdentityFile::Sealed(_) => "only the pass phrase opens it",
             };
-            format!("wrote the secret key of {name} to {}; {advice}\n", file.display())
+            let unwritable = |error| IdentityError::Write(shown.clone(), error);
+            match pipe::open_to_write(file).map_err(unwritable)? {
+                Some(mut pipe) => pipe.write_all(identity.to_string().as_bytes()).map_err(unwritable)?,
+                None => write(file, &identity)?,
+            }
+            let words = format!("wrote the secret key of {name} to {}; {advice}", shown.display());
+            if pipe::is_standard_output(file) {
+                print_status(&words);
+                return Ok(());
+            }
+            words + "\n"
         }
         IdentityCommand::Import { file, phrase } => {
+            let directory = lock()?;
             let secret = read(file, phrase, ask)?;
             let mut report = format!("{name} has the key {} now\n", secret.key());
-            if let Some(kept) = replace(directory.path(), name, &fresh, &secret)? {
+            // An empty directory begins with this key, and so has no former one.
+            if let Some(kept) = replace(directory.path(), name, &secret, &secret)? {
                 report += &format!("the former one is in {}\n", kept.display());
             }
             report
@@ -173,13 +199,13 @@ fn write(path: &Path, identity: &IdentityFile) -> Result<(), IdentityError> {
 
 /// Reads a key. If the file is protected, `phrases` must have its pass phrase.
 fn read(path: &Path, phrases: &PassPhraseArgs, ask: &Ask) -> Result<UserSecret, IdentityError> {
-    let text =
-        small_text::read(path, FILE_MAX).map_err(|error| IdentityError::Read(path.to_owned(), error))?;
-    match text.parse().map_err(|bad| IdentityError::NoIdentity(path.to_owned(), bad))? {
+    let shown = pipe::input_name(path);
+    let text = small_text::read(path, FILE_MAX).map_err(|error| IdentityError::Read(shown.clone(), error))?;
+    match text.parse().map_err(|bad| IdentityError::NoIdentity(shown.clone(), bad))? {
         IdentityFile::Open(secret) => Ok(secret),
         IdentityFile::Sealed(sealed) => {
-            let secret = phrases.for_import(path, ask)?.iter().find_map(|phrase| sealed.open(phrase));
-            secret.ok_or_else(|| IdentityError::WrongPassPhrase(path.to_owned()))
+            let secret = phrases.for_import(&shown, ask)?.iter().find_map(|phrase| sealed.open(phrase));
+            secret.ok_or(IdentityError::WrongPassPhrase(shown))
         }
     }
 }

@@ -5,13 +5,14 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use decury_cli::pipe;
 use decury_cli::platform::terminal::Settings;
 use decury_cli::small_text::{self, BOM, TextError, trim};
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
 /// The environment variable that may have the pass phrase.
-const VARIABLE: &str = "DECURY_PASS_PHRASE";
+pub(crate) const VARIABLE: &str = "DECURY_PASS_PHRASE";
 /// Largest file with a pass phrase, in bytes.
 const FILE_MAX: u64 = 1024 * 1024;
 
@@ -21,7 +22,7 @@ pub type Ask = dyn Fn(&str) -> io::Result<Option<String>>;
 /// The options about pass phrases.
 #[derive(Args, Clone, Debug, Default)]
 pub struct PassPhraseArgs {
-    /// File whose first line is the pass phrase. Without it, the variable DECURY_PASS_PHRASE counts, and otherwise the
+    /// File whose first line is the pass phrase, or - for the input. Without it, the variable DECURY_PASS_PHRASE counts, and otherwise the
     /// program asks at the terminal
     #[arg(long, value_name = "FILE")]
     pass_phrase_file: Option<PathBuf>,
@@ -36,8 +37,8 @@ pub enum PassPhraseError {
     /// The variable is in an old encoding such as Latin-1.
     #[error("{VARIABLE} is not valid UTF-8; set it in UTF-8, or use --pass-phrase-file FILE")]
     Encoding,
-    /// The variable has nothing but spaces and line ends.
-    #[error("{VARIABLE} has only blanks; give it the pass phrase, or unset it")]
+    /// The variable is set, but has no text. That is often a script's mistake, and must not leave a key unprotected.
+    #[error("{VARIABLE} is empty or has only blanks; give it the pass phrase, or unset it")]
     Blank,
     /// The first line of the file is empty.
     #[error("the first line of {0} is empty; it must be the pass phrase")]
@@ -109,13 +110,13 @@ impl PassPhraseArgs {
 
     fn given(&self) -> Result<Option<GivenPhrase>, PassPhraseError> {
         let Some(path) = &self.pass_phrase_file else {
-            let Some(value) = env::var_os(VARIABLE).filter(|value| !value.is_empty()) else {
+            let Some(value) = env::var_os(VARIABLE) else {
                 return Ok(None);
             };
             let verbatim = value.into_string().map_err(|_| PassPhraseError::Encoding)?;
             return Ok(Some(GivenPhrase { meant: as_meant(&verbatim), verbatim }));
         };
-        let unreadable = |error| PassPhraseError::File(path.clone(), error);
+        let unreadable = |error| PassPhraseError::File(pipe::input_name(path), error);
         let bytes = small_text::read_bytes(path, FILE_MAX).map_err(unreadable)?;
         let first_line = |text: &str| text.lines().next().unwrap_or_default().to_owned();
         let meant = as_meant(&first_line(&small_text::decode(&bytes).map_err(unreadable)?));
@@ -125,7 +126,7 @@ impl PassPhraseArgs {
     fn not_empty(&self, phrase: String) -> Result<String, PassPhraseError> {
         match &self.pass_phrase_file {
             _ if !phrase.is_empty() => Ok(phrase),
-            Some(path) => Err(PassPhraseError::Empty(path.clone())),
+            Some(path) => Err(PassPhraseError::Empty(pipe::input_name(path))),
             None => Err(PassPhraseError::Blank),
         }
     }

@@ -1,40 +1,49 @@
-//! The process that has a task for the node. It finds the node or starts one, and prints what comes back.
+//! The process that has a task for the node. It finds the node, and prints what comes back.
 
-use std::fs::File;
 use std::io::{self, BufReader, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use decury_cli::data_dir::{self, DataError};
+use decury_cli::platform::daemon::{self, Force};
 use decury_cli::platform::local_socket::{Stream, set_read_timeout};
-use decury_cli::{data_dir, platform, private_file};
+use decury_cli::platform::owner::ForeignOwner;
+use decury_cli::platform::terminal;
 use thiserror::Error;
 
-use super::address;
+use super::address::{self, PROCESS_FILE};
 use super::frames::{self, Call, Reply, Task};
 pub(crate) use super::frames::{Exit, NOT_YET, REFUSED};
 use super::terminal::AttachedTerminal;
 
-/// The file that a client locks while it starts a node.
-const STARTING: &str = "%starting";
-/// The file with the stderr of the latest node in the background.
-const LOG: &str = "%log";
-/// Time for a program that has locked the data directory to open its socket.
-const LISTENS_WITHIN: Duration = Duration::from_secs(3);
+/// Time for a program that has locked the data directory to open its socket, or to notice that it is gone.
+const LISTENS_WITHIN: Duration = Duration::from_secs(5);
 /// Time for a node to take a task. It may be checking a large store, or waiting for its tracker.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// Time for a node to end after a signal.
+const ENDS_WITHIN: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 #[derive(Debug, Error)]
 pub(crate) enum ClientError {
     #[error(
-        "another program uses the data directory {0}, perhaps an older decury; quit it there, and try again"
+        "another program uses the data directory {0}, perhaps an older decury or a restore; end it, and try again"
     )]
     Silent(PathBuf),
-    #[error("the running node does not answer; it may be stopped with Ctrl-Z, or still be starting")]
+    #[error(
+        "the running node (process {0}) has no socket in {1}, and cannot make one ({2}); decury stop ends it"
+    )]
+    NoSocket(u32, PathBuf, io::Error),
+    #[error("the running node belongs to {0}, and only that user can reach or stop it, as with sudo")]
+    OtherUser(String),
+    #[error(
+        "the running node does not answer; it may be suspended with Ctrl-Z, or still be starting. decury stop ends it"
+    )]
     Stuck,
+    #[error("cannot end the running node (process {0}): {1}")]
+    Unstoppable(u32, io::Error),
     #[error("the running node is of a newer version; use that one, or decury stop")]
     Newer,
     /// The last line of the node that this client has started.
@@ -42,8 +51,8 @@ pub(crate) enum ClientError {
     NotStarted(String),
     #[error("the node has ended unexpectedly{0}")]
     Lost(&'static str),
-    #[error("cannot use the data directory {0}: {1}")]
-    Directory(PathBuf, io::Error),
+    #[error(transparent)]
+    Data(#[from] DataError),
     #[error("cannot write to the output: {0}")]
     Output(io::Error),
     #[error("system error: {0}")]
@@ -71,63 +80,66 @@ impl io::Read for SharedSocket {
     }
 }
 
+/// Whether a node, or another program, uses a data directory.
+pub(crate) fn is_running(directory: &Path) -> bool {
+    data_dir::is_taken(directory) || process(directory).is_some()
+}
+
+fn process(directory: &Path) -> Option<u32> {
+    daemon::marked_by(&directory.join(PROCESS_FILE))
+}
+
 /// Gives a task to the node that runs in a data directory. Returns `None` if there is none.
 pub(crate) fn call(directory: &Path, call: &Call) -> Result<Option<Client>, ClientError> {
     let mut deadline = Instant::now() + LISTENS_WITHIN;
-    while data_dir::is_taken(directory) {
-        if let Ok(socket) = address::connect(directory) {
-            if let Some(client) = Client::begin(socket, call)? {
-                return Ok(Some(client));
+    while is_running(directory) {
+        match address::connect(directory) {
+            Ok(socket) => {
+                if let Some(client) = Client::begin(socket, call)? {
+                    return Ok(Some(client));
+                }
+                // The node is ending.
+                deadline = Instant::now() + LISTENS_WITHIN;
+                thread::sleep(10 * LOOK_EVERY);
             }
-            deadline = Instant::now() + LISTENS_WITHIN;
-            thread::sleep(10 * LOOK_EVERY);
-        } else if Instant::now() >= deadline {
-            return Err(ClientError::Silent(directory.to_owned()));
+            Err(error) => {
+                if let Some(foreign) = ForeignOwner::behind(&error, &directory.join("%socket")) {
+                    return Err(ClientError::OtherUser(foreign.owner));
+                }
+                if Instant::now() >= deadline {
+                    return Err(match process(directory) {
+                        Some(process) => ClientError::NoSocket(process, directory.to_owned(), error),
+                        None => ClientError::Silent(directory.to_owned()),
+                    });
+                }
+            }
         }
         thread::sleep(LOOK_EVERY);
     }
     Ok(None)
 }
 
-/// Does the same, but starts a node with this command if there is none.
-pub(crate) fn call_or_start(directory: &Path, task: &Call, mut node: Command) -> Result<Client, ClientError> {
-    if let Some(client) = call(directory, task)? {
-        return Ok(client);
-    }
-    let unusable = |error| ClientError::Directory(directory.to_owned(), error);
-    private_file::create_dir_all(directory).map_err(unusable)?;
-    let create = |name| private_file::open(&directory.join(name), File::options().create(true).append(true));
-    let starting = create(STARTING).map_err(unusable)?;
-    starting.lock().map_err(unusable)?;
-    if let Some(client) = call(directory, task)? {
-        return Ok(client);
-    }
-    _ = std::fs::remove_file(directory.join(LOG));
-    platform::detach(&mut node);
-    let log = create(LOG).map_err(unusable)?;
-    let mut child = node.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn()?;
-    let said = || std::fs::read_to_string(directory.join(LOG)).unwrap_or_default();
-    loop {
-        let has_ended = has_ended(&mut child);
-        match call(directory, task) {
-            Ok(Some(client)) => return Ok(Client { first_words: Some(said()), ..client }),
-            // It may be converting its store.
-            Ok(None) | Err(ClientError::Stuck) => {}
-            Err(error) => return Err(error),
+/// Ends the node that runs in a data directory, with signals if it cannot be asked. Returns `None` if there is none.
+pub(crate) fn stop(directory: &Path, task: &Call) -> Result<Option<Exit>, ClientError> {
+    let failure = match call(directory, task) {
+        Ok(client) => return client.map(|client| client.finish(|_| {})).transpose(),
+        Err(failure @ ClientError::OtherUser(_)) => return Err(failure),
+        Err(failure) => failure,
+    };
+    let Some(node) = process(directory) else { return Err(failure) };
+    log::info!("ending the node with a signal: {failure}");
+    // Its store survives a crash, so the last resort loses nothing that was saved.
+    for force in [Force::Ask, Force::Kill] {
+        daemon::end(node, force).map_err(|error| ClientError::Unstoppable(node, error))?;
+        let deadline = Instant::now() + ENDS_WITHIN;
+        while Instant::now() < deadline {
+            if process(directory) != Some(node) {
+                return Ok(Some(Exit::default()));
+            }
+            thread::sleep(LOOK_EVERY);
         }
-        if has_ended {
-            let said = said();
-            let last = said.lines().last().unwrap_or("the node has not started");
-            return Err(ClientError::NotStarted(
-                last.split_once(": ").map_or(last, |(_, why)| why).to_owned(),
-            ));
-        }
-        thread::sleep(LOOK_EVERY);
     }
-}
-
-fn has_ended(child: &mut Child) -> bool {
-    !matches!(child.try_wait(), Ok(None))
+    Err(ClientError::Unstoppable(node, ErrorKind::TimedOut.into()))
 }
 
 impl Client {
@@ -151,6 +163,9 @@ impl Client {
     pub(crate) fn finish(mut self, open: impl Fn(&str)) -> Result<Exit, ClientError> {
         if let Some(refusal) = self.refusal {
             return Ok(refusal);
+        }
+        if matches!(self.task, Task::Tail { follows: true, .. }) {
+            terminal::after_reader_leaves(|| std::process::exit(0))?;
         }
         let has_screen = matches!(self.task, Task::Screen { .. });
         let terminal = has_screen.then(|| AttachedTerminal::take(self.socket.clone())).transpose()?;

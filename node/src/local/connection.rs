@@ -24,8 +24,8 @@ pub(super) enum Ask {
     Timeline(u64, Request),
     /// The task has caught up, and wants events again.
     Resume(u64),
-    /// The node must run on without clients.
-    Stay,
+    /// The node must run on without clients. The user sits at this desktop session, if any.
+    Stay(Option<String>),
     Page(u64),
     Stop,
     Leave(u64),

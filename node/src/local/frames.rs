@@ -25,6 +25,9 @@ pub(crate) struct Call {
     pub(crate) directory: OsString,
     /// The commands that the client's options stand for.
     pub(crate) joins: Vec<String>,
+    /// The client's desktop session, if the user sits at it.
+    #[serde(default)]
+    pub(crate) desktop: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,13 +1,15 @@
 //! The local socket, through which `decury` reaches the node that runs already.
 //!
-//! The `client` sends one task, and prints what comes back. The node runs the task on a thread, as a front end beside its
-//! own: `screen`, `send`, `tail` or `status`. Each has a `connection`, which submits commands, gets events and subscribes
-//! to the timeline. `server` is the main loop's end of these. `frames` says what travels, and `address` where.
+//! The `client` sends one task, and prints what comes back. If no node runs, it can `launch` one. The node runs the task on a
+//! thread, as a front end beside its own: `screen`, `send`, `tail` or `status`. Each has a `connection`, which submits
+//! commands, gets events and subscribes to the timeline. `server` is the main loop's end of these. `frames` says what
+//! travels, and `address` where.
 
 mod address;
 pub(crate) mod client;
 mod connection;
 mod frames;
+pub(crate) mod launch;
 mod screen;
 mod send;
 mod server;
@@ -17,7 +19,7 @@ mod tail;
 mod tasks;
 mod terminal;
 
-pub(crate) use address::Socket;
+pub(crate) use address::{PROCESS_FILE, Socket};
 pub(crate) use frames::{Call, Task};
 pub(crate) use server::{LocalServer, Wish};
 pub(crate) use surroundings::Surroundings;

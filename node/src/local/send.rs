@@ -150,6 +150,9 @@ impl Posting {
             _ if self.open.is_empty() => {
                 "offered, but no one has fetched the file yet; they can while decury runs here"
             }
+            _ if surroundings.is_store_in_trouble && !surroundings.is_transient => {
+                "no one has the message yet, and it cannot be saved here; the running node sends it when you meet someone"
+            }
             _ if surroundings.is_store_in_trouble => {
                 return Exit::saying(
                     REFUSED,

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
 
-use super::address::{Address, Socket};
+use super::address::Socket;
 use super::connection::{Ask, News, Node};
 use super::surroundings::Surroundings;
-use super::tasks;
+use super::tasks::Reception;
 use crate::model::line_number::LineNumber;
 use crate::model::{InputLine, SessionEvent};
 use crate::timeline::{Request, ScreenId, Update};
@@ -28,12 +30,15 @@ pub(crate) enum Wish {
     Timeline(ScreenId, Request),
     /// [`LocalServer::show_page`] answers this client.
     Page(u64),
+    /// The node runs on without clients from now on. The user sits at this desktop session, if any.
+    Stay(Option<String>),
     Stop,
 }
 
 #[derive(Debug)]
 pub(crate) struct LocalServer {
-    _address: Option<Address>,
+    socket: Option<Socket>,
+    reception: Arc<Reception>,
     asks: Receiver<Ask>,
     lines: Receiver<InputLine>,
     clients: BTreeMap<u64, Client>,
@@ -67,7 +72,8 @@ impl LocalServer {
         let (typed, lines) = bounded(LINES_MAX);
         let (running, ended) = bounded(0);
         let mut server = LocalServer {
-            _address: None,
+            socket: None,
+            reception: Reception::new(Node { asks: asked, lines: typed, waker }),
             asks,
             lines,
             clients: BTreeMap::new(),
@@ -75,14 +81,33 @@ impl LocalServer {
             phase: Phase::Starting,
             tasks: (Some(running), ended),
         };
-        if let Some(Socket { listener, address }) = socket {
-            server._address = Some(address);
-            let node = Node { asks: asked, lines: typed, waker };
-            std::thread::Builder::new()
-                .name("local".to_owned())
-                .spawn(move || tasks::accept(&listener, &node))?;
+        if let Some(socket) = socket {
+            server.listen(socket)?;
         }
         Ok(server)
+    }
+
+    fn listen(&mut self, socket: Socket) -> io::Result<()> {
+        let (reception, listener) = (self.reception.clone(), socket.listener.clone());
+        std::thread::Builder::new().name("local".to_owned()).spawn(move || reception.accept(&listener))?;
+        self.socket = Some(socket);
+        Ok(())
+    }
+
+    /// Makes the socket in a data directory again if it is gone. The clients that are connected stay so.
+    pub(crate) fn keep_socket(&mut self, directory: &Path) {
+        if self.socket.as_ref().is_some_and(Socket::is_intact) {
+            return;
+        }
+        // The old one removes its files, so it goes first.
+        let had_one = self.socket.take().is_some();
+        match Socket::open(directory).and_then(|socket| self.listen(socket)) {
+            Ok(()) => log::info!("the socket for other commands was gone, and is there again"),
+            Err(error) if had_one => {
+                log::error!("the socket for other commands is gone: {error}; still trying")
+            }
+            Err(_) => {}
+        }
     }
 
     /// Handles the clients' requests until one needs the main loop.
@@ -103,7 +128,10 @@ impl LocalServer {
                     self.clients.entry(number).and_modify(|client| client.is_behind = false);
                     self.tell(number, News::Resumed(Box::new(self.surroundings.clone())));
                 }
-                Ask::Stay => self.surroundings.is_transient = false,
+                Ask::Stay(desktop) => {
+                    self.surroundings.is_transient = false;
+                    return Some(Wish::Stay(desktop));
+                }
                 Ask::Page(number) => return Some(Wish::Page(number)),
                 Ask::Stop => return Some(Wish::Stop),
                 Ask::Leave(number) => {

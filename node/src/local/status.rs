@@ -12,12 +12,17 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(super) fn run(connection: &mut Connection<'_>, is_json: bool) -> Result<Exit, Stop> {
     let scene = connection.scene()?;
     let user = connection.surroundings.user();
-    let text = if is_json { as_json(&user, &scene).to_string() } else { as_text(&user, &scene) };
+    let mut notices = Vec::from_iter(scene.notices.iter().map(|it| (it.kind, it.text.as_str())));
+    if let Some(why) = &connection.surroundings.notify_failure {
+        notices.push(("notification_failed", why));
+    }
+    let text =
+        if is_json { as_json(&user, &scene, &notices).to_string() } else { as_text(&user, &scene, &notices) };
     connection.print(format!("{text}\n").as_bytes())?;
     Ok(Exit::default())
 }
 
-fn as_json(user: &str, scene: &Scene) -> Value {
+fn as_json(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> Value {
     let conversation = |it: &Conversation| match (it.chat, &it.group) {
         (Chat::Group(name), Some(group)) => json!({
             "group": name,
@@ -35,11 +40,11 @@ fn as_json(user: &str, scene: &Scene) -> Value {
         "pid": std::process::id(),
         "version": VERSION,
         "conversations": Vec::from_iter(scene.conversations.iter().map(conversation)),
-        "notices": Vec::from_iter(scene.notices.iter().map(|it| json!({ "kind": it.kind, "text": it.text }))),
+        "notices": Vec::from_iter(notices.iter().map(|(kind, text)| json!({ "kind": kind, "text": text }))),
     })
 }
 
-fn as_text(user: &str, scene: &Scene) -> String {
+fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
     let mut lines = vec![format!("{user} is running (process {}, version {VERSION})", std::process::id())];
     for conversation in &scene.conversations {
         let mut facts = Vec::new();
@@ -68,6 +73,6 @@ fn as_text(user: &str, scene: &Scene) -> String {
     if scene.conversations.is_empty() {
         lines.push("  in no group yet".to_owned());
     }
-    lines.extend(scene.notices.iter().map(|notice| notice.text.clone()));
+    lines.extend(notices.iter().map(|(_, text)| (*text).to_owned()));
     lines.join("\n")
 }

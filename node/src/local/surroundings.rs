@@ -21,7 +21,11 @@ pub(crate) struct Surroundings {
     pub(crate) recall: Option<PathBuf>,
     /// Whether the node runs only while it has clients.
     pub(crate) is_transient: bool,
+    /// Whether the node ends with its own terminal or input.
+    pub(crate) is_in_foreground: bool,
     pub(crate) is_store_in_trouble: bool,
+    /// Why the desktop has not shown the last notification, if it has not.
+    pub(crate) notify_failure: Option<String>,
 }
 
 impl Surroundings {

@@ -47,6 +47,26 @@ impl AlertRules {
     }
 }
 
+impl fmt::Display for AlertRules {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "notifications: {}", self.usual.word())?;
+        for (chat, alerts) in &self.exceptions {
+            write!(f, "; {}: {}", String::from(*chat), alerts.word())?;
+        }
+        f.write_str(". To change that, type !notify off|mentions|all [GROUP|@USER]")
+    }
+}
+
+impl Alerts {
+    fn word(self) -> &'static str {
+        match self {
+            Alerts::Off => "off",
+            Alerts::Mentions => "mentions",
+            Alerts::All => "all",
+        }
+    }
+}
+
 /// A word that is not one of [`Alerts`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("expected off, mentions or all")]
@@ -56,12 +76,8 @@ impl FromStr for Alerts {
     type Err = BadAlerts;
 
     fn from_str(word: &str) -> Result<Alerts, BadAlerts> {
-        match word.to_ascii_lowercase().as_str() {
-            "off" => Ok(Alerts::Off),
-            "mentions" => Ok(Alerts::Mentions),
-            "all" => Ok(Alerts::All),
-            _ => Err(BadAlerts),
-        }
+        let mut all = [Alerts::Off, Alerts::Mentions, Alerts::All].into_iter();
+        all.find(|alerts| word.eq_ignore_ascii_case(alerts.word())).ok_or(BadAlerts)
     }
 }
 

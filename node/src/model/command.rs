@@ -138,6 +138,8 @@ pub enum Command {
         /// The conversation. `None` means all that have no choice of their own.
         chat: Option<Chat>,
     },
+    /// List the choices of [`Command::Notify`].
+    NotifyChoices,
     /// Offer a file.
     SendFile {
         /// The conversations that the user may mean: a group that this node is in counts before a user.

@@ -72,7 +72,7 @@ pub use people_notice::PeopleNotice;
 pub use person::{Names, Person};
 pub use program::Program;
 pub use review::Review;
-pub use sanitise::{is_invisible, sanitise};
+pub use sanitise::{is_invisible, sanitise, without_styles};
 pub(crate) use short_text::looks;
 pub use short_text::{BadShortText, DisplayName, Emoji, Title};
 pub use store_task::{StoreReply, StoreTask};

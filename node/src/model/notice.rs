@@ -10,7 +10,7 @@ use decury::base::version::OtherVersion;
 use decury::order::Order;
 
 use super::account_notice::AccountNotice;
-use super::alerts::Alerts;
+use super::alerts::{AlertRules, Alerts};
 use super::chat::Chat;
 use super::device_notice::DeviceNotice;
 use super::host_name::HostName;
@@ -283,6 +283,8 @@ pub enum Notice {
         /// The conversation, if the choice is for one alone.
         chat: Option<Chat>,
     },
+    /// The choices for all conversations. The session does not keep them, so the program around it fills them in.
+    AlertChoices(AlertRules),
     /// From now on, the front ends learn how far each message comes, or no longer.
     Progress {
         /// Whether they do.
@@ -348,7 +350,7 @@ impl Notice {
             Notice::Exported { .. } => "exported",
             Notice::HistoryExcess(_) => "history_exceeded",
             Notice::Progress { .. } => "progress",
-            Notice::Alerts { .. } => "notify",
+            Notice::Alerts { .. } | Notice::AlertChoices(_) => "notify",
         }
     }
 

@@ -1,6 +1,23 @@
 //! Replaces characters that could deceive a reader or control a terminal.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+/// What programs put around text for a terminal: colours, the clearing of a line's rest, the usual character set, and links.
+const STYLES: &str = r"\x1b\[[0-9;:]*[mK]|\x1b\(B|\x1b\]8;[^\x07\x1b\n]*(\x07|\x1b\\)";
+
+/// Drops the colours from the output of a program. Other escape sequences stay, for [`sanitise`] to make them visible.
+pub fn without_styles(text: &str) -> Cow<'_, str> {
+    static PATTERN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(STYLES).ok());
+    if text.contains('\x1b')
+        && let Some(pattern) = &*PATTERN
+    {
+        return pattern.replace_all(text, "");
+    }
+    Cow::Borrowed(text)
+}
 
 /// Replaces every unsafe character in `text` by U+FFFD. Tabs are safe.
 pub fn sanitise(text: &str) -> Cow<'_, str> {
@@ -30,6 +47,19 @@ pub fn is_invisible(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_styles_are_dropped() {
+        for (styled, plain) in [
+            ("\x1b[1;32mok\x1b[0m", "ok"),
+            ("\x1b[01;31m\x1b[Kgrep\x1b[m\x1b[K", "grep"),
+            ("\x1b[38:5:9mtput\x1b(B\x1b[m", "tput"),
+            ("\x1b]8;;file:///a\x07a\x1b]8;;\x1b\\", "a"),
+            ("[32m \x1b[2J \x1b]8;;unfinished", "[32m \x1b[2J \x1b]8;;unfinished"),
+        ] {
+            assert_eq!(without_styles(styled), plain);
+        }
+    }
 
     #[test]
     fn unsafe_characters_become_visible_and_harmless() {

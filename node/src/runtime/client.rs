@@ -1,30 +1,30 @@
 //! The part of the program that has a task for the user's running node, and is no node itself.
 
-use std::io::{self, IsTerminal as _, Read as _, Write as _};
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
-use decury::base::limits::MESSAGE_MAX;
 use decury_cli::data_dir::{self, DataError};
-use decury_cli::platform::terminal;
-use decury_cli::small_text::{self, BOM, TextError};
+use decury_cli::platform::{desktop, terminal};
+use decury_cli::{pipe, small_text};
 use thiserror::Error;
 
+use super::posting::{self, PostingError};
 use super::{front_end, start};
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
+use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
-use crate::local::{Call, Task};
+use crate::local::{Call, Task, launch};
 use crate::model::Program;
 use crate::status::print_status;
 use crate::store::STORE_FILE;
 use crate::store::data_dir::default_path;
 use crate::ui::tui::display;
+use crate::web::CERTIFICATE_FILE_MAX;
 
-/// The most input to read: the longest message in UTF-16, with a carriage return in each line.
-const INPUT_MAX: usize = 4 * MESSAGE_MAX + 4;
 /// The options that have an effect while the node runs already.
-const LATE_OPTIONS: [&str; 6] = ["--name", "--data", "--config", "--join", "--ui", "--web"];
+const LATE_OPTIONS: [&str; 7] = ["--name", "--data", "--config", "--join", "--ui", "--web", "--stay"];
 
 #[derive(Debug, Error)]
 enum TaskError {
@@ -38,14 +38,8 @@ enum TaskError {
     Device,
     #[error("{0} has no data yet, and so no groups; check the name, or put --join GROUP before the command")]
     Unknown(UserName),
-    #[error("the text was not sent: {0}")]
-    NoText(#[from] TextError),
-    #[error(
-        "the text was not sent, because a message has at most {MESSAGE_MAX} bytes; send more with --file"
-    )]
-    TooLong,
-    #[error("the text is empty, so nothing was sent")]
-    Empty,
+    #[error(transparent)]
+    Posting(#[from] PostingError),
     #[error("system error: {0}")]
     System(#[from] io::Error),
 }
@@ -57,7 +51,12 @@ pub(super) fn run(args: &NodeArgs, name: UserName) -> Option<ExitCode> {
         None if args.program == Program::Decury => attach(args, name).transpose()?,
         _ => return None,
     };
-    Some(match done {
+    Some(conclude(args, done))
+}
+
+/// Prints the last words of a task.
+fn conclude(args: &NodeArgs, done: Result<Exit, TaskError>) -> ExitCode {
+    match done {
         Ok(Exit { code: 0, words, .. }) => {
             words.inspect(|words| print_status(words));
             ExitCode::SUCCESS
@@ -70,22 +69,29 @@ pub(super) fn run(args: &NodeArgs, name: UserName) -> Option<ExitCode> {
             print_status(&format!("{}: {error}", args.program));
             ExitCode::from(REFUSED)
         }
-    })
+    }
 }
 
-/// Answers `status` and `stop` before the user's first start.
+/// Answers `status` and `stop` without a user's name: before the first start, or for the node in the directory of `--data`.
 pub(super) fn run_without_user(args: &NodeArgs) -> Option<ExitCode> {
     let Some(NodeCommand::Task(command)) = &args.command else { return None };
-    Some(ExitCode::from(without_node(command, None)?.code))
+    let done = match *command {
+        TaskCommand::Stop => stop(args, None, args.data.as_deref()),
+        TaskCommand::Status { json } => status(args, None, args.data.as_deref(), json),
+        _ => return None,
+    };
+    Some(conclude(args, done))
 }
 
 /// Opens the screen or the page of a node that runs already, if that is what the options ask for.
 fn attach(args: &NodeArgs, name: UserName) -> Result<Option<Exit>, TaskError> {
-    let is_running = |directory: &PathBuf| data_dir::is_taken(directory);
+    let is_running = |directory: &PathBuf| client::is_running(directory);
     let Some(directory) = directory(args, name).ok().filter(is_running) else { return Ok(None) };
     let task = match args.web {
-        _ if args.stay || args.web_renew || args.device.is_some() => return Ok(None),
+        _ if args.web_renew || args.device.is_some() => return Ok(None),
+        // With --stay this is the service, which has what it wants, and would start again after a failure.
         Some(_) => Task::Page,
+        None if args.stay => return Ok(None),
         None if front_end::choose(args) == Ui::Tui => Task::Screen {
             size: display::size(),
             colours: terminal::has_colours(),
@@ -97,7 +103,9 @@ fn attach(args: &NodeArgs, name: UserName) -> Result<Option<Exit>, TaskError> {
     remembered::keep_name(args, name);
     let open = |url: &str| {
         print_status(&format!("{name} is running already; open {url} in your browser"));
-        start::show(url);
+        if !args.stay {
+            start::show(url);
+        }
     };
     let exit = client.finish(open)?;
     if let Some(note) = ignored_options(args).filter(|_| args.web.is_some()) {
@@ -107,104 +115,121 @@ fn attach(args: &NodeArgs, name: UserName) -> Result<Option<Exit>, TaskError> {
 }
 
 fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result<Exit, TaskError> {
-    let (directory, call) = (directory(args, name)?, call(args, task(command)?));
+    let directory = directory(args, name)?;
     if args.device.is_some() {
         return Err(TaskError::Device);
     }
-    let needs_data = match command {
-        TaskCommand::Send { to, .. } => !to.starts_with('@'),
-        command => matches!(command, TaskCommand::Tail { .. }),
+    let serve = |task| -> Result<Exit, TaskError> {
+        let node = node(args, &directory, "transient")?;
+        Ok(launch::call_or_start(&directory, &call(args, task), node)?.finish(|_| {})?)
     };
-    if needs_data
-        && call.joins.is_empty()
-        && !data_dir::is_taken(&directory)
-        && !directory.join(STORE_FILE).exists()
-    {
-        return Err(TaskError::Unknown(name));
-    }
-    let client = match command {
-        TaskCommand::Stop | TaskCommand::Status { .. } => match client::call(&directory, &call)? {
-            Some(client) => client,
-            None => return Ok(without_node(command, Some(name)).unwrap_or_default()),
-        },
-        TaskCommand::Start => client::call_or_start(&directory, &call, node(args, &directory, "lasting")?)?,
-        _ => client::call_or_start(&directory, &call, node(args, &directory, "transient")?)?,
-    };
-    let first_words = client.first_words.clone();
-    let mut exit = client.finish(|_| {})?;
-    if exit.code == 0 && matches!(command, TaskCommand::Stop) {
-        exit.words = Some(format!("{name} has stopped"));
-    }
-    if exit.code == 0 && matches!(command, TaskCommand::Start) {
-        if args.program == Program::Decury {
-            remembered::keep_name(&NodeArgs { stay: true, ..args.clone() }, name);
+    match command {
+        TaskCommand::Start => start(args, name, &directory),
+        TaskCommand::Stop => stop(args, Some(name), Some(&directory)),
+        &TaskCommand::Status { json } => status(args, Some(name), Some(&directory), json),
+        &TaskCommand::Tail { ref chat, lines, follow, json } => {
+            check_data(args, name, &directory)?;
+            serve(Task::Tail {
+                chat: chat.clone(),
+                last: lines,
+                follows: follow,
+                json,
+                colours: terminal::has_colours(),
+            })
         }
-        exit.words = Some(match (first_words, ignored_options(args)) {
-            (Some(said), _) => {
-                let is_usual = args.data.is_none() && remembered::name(args) == Some(name);
-                let how = if is_usual { "" } else { "with the same --name and --data, " };
-                format!(
-                    "{said}{name} is running in the background; {how}decury opens it, and decury stop ends it"
-                )
+        TaskCommand::Send { to, text, file, file_name, wait } => {
+            let text = posting::text(text.as_ref(), file.as_deref())?;
+            if !to.starts_with('@') {
+                check_data(args, name, &directory)?;
             }
-            (None, note) => note.unwrap_or_else(|| format!("{name} is running already")),
-        });
+            let piped = posting::piped_file(file.as_deref(), file_name.as_deref(), &directory)?;
+            let file = piped.as_ref().map(|piped| &piped.path).or(file.as_ref()).map(|path| path.into());
+            let done = serve(Task::Send { to: to.clone(), text, file, wait: *wait });
+            // If the offer was refused, dropping the copy deletes it.
+            if let Some(piped) = piped
+                && !matches!(done, Ok(Exit { code: REFUSED, .. }))
+            {
+                piped.keep();
+            }
+            done
+        }
     }
-    Ok(exit)
 }
 
-/// Prints the answer of a command that needs no node for it.
-fn without_node(command: &TaskCommand, name: Option<UserName>) -> Option<Exit> {
-    let words = format!("{} is not running", name.as_ref().map_or("decury", UserName::as_str));
-    let (line, code) = match command {
-        TaskCommand::Stop => (words, 0),
-        TaskCommand::Status { json: false } => (format!("{words}; decury start starts it"), NOT_YET),
-        TaskCommand::Status { json: true } => {
-            (serde_json::json!({ "running": false, "user": name }).to_string(), NOT_YET)
+/// Refuses to create a user for a command about a group, because the name is probably mistyped.
+fn check_data(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), TaskError> {
+    let has_data = args.groups().next().is_some()
+        || client::is_running(directory)
+        || directory.join(STORE_FILE).exists();
+    if has_data { Ok(()) } else { Err(TaskError::Unknown(name)) }
+}
+
+fn start(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
+    let client =
+        launch::call_or_start(directory, &call(args, Task::Start), node(args, directory, "lasting")?)?;
+    let first_words = client.first_words.clone();
+    let exit = client.finish(|_| {})?;
+    if exit.code != 0 {
+        return Ok(exit);
+    }
+    if args.program == Program::Decury {
+        remembered::keep_name(&NodeArgs { stay: true, ..args.clone() }, name);
+    }
+    let words = match first_words {
+        Some(said) => {
+            let is_usual = args.data.is_none() && remembered::name(args) == Some(name);
+            let how = if is_usual { "" } else { "with the same --name and --data, " };
+            format!(
+                "{said}{name} is running in the background; {how}decury opens it, and decury stop ends it"
+            )
         }
-        _ => return None,
+        None => ignored_options(args).unwrap_or_else(|| format!("{name} is running already")),
+    };
+    Ok(after(&words, exit))
+}
+
+fn stop(args: &NodeArgs, name: Option<UserName>, directory: Option<&Path>) -> Result<Exit, TaskError> {
+    let who = name.as_ref().map_or("decury", UserName::as_str);
+    let stopped = directory.map(|directory| client::stop(directory, &call(args, Task::Stop))).transpose()?;
+    match stopped.flatten() {
+        Some(exit) if exit.code == 0 => Ok(after(&format!("{who} has stopped"), exit)),
+        Some(exit) => Ok(exit),
+        None => {
+            _ = writeln!(io::stdout(), "{who} is not running");
+            Ok(Exit::default())
+        }
+    }
+}
+
+fn status(
+    args: &NodeArgs,
+    name: Option<UserName>,
+    directory: Option<&Path>,
+    json: bool,
+) -> Result<Exit, TaskError> {
+    if let Some(directory) = directory
+        && let Some(client) = client::call(directory, &call(args, Task::Status { json }))?
+    {
+        return Ok(client.finish(|_| {})?);
+    }
+    let line = match name {
+        _ if json => serde_json::json!({ "running": false, "user": name }).to_string(),
+        Some(name) => format!("{name} is not running; decury start starts it"),
+        None => {
+            "decury is not running; decury start starts it, and --name asks about a certain user".to_owned()
+        }
     };
     _ = writeln!(io::stdout(), "{line}");
-    Some(Exit { code, ..Exit::default() })
+    Ok(Exit { code: NOT_YET, ..Exit::default() })
 }
 
-fn task(command: &TaskCommand) -> Result<Task, TaskError> {
-    Ok(match command.clone() {
-        TaskCommand::Start => Task::Start,
-        TaskCommand::Stop => Task::Stop,
-        TaskCommand::Status { json } => Task::Status { json },
-        TaskCommand::Tail { chat, lines, follow, json } => {
-            Task::Tail { chat, last: lines, follows: follow, json, colours: terminal::has_colours() }
-        }
-        TaskCommand::Send { to, text, file, wait } => {
-            let text = match text {
-                None if file.is_some() => None,
-                Some(text) if text != "-" => Some(text.into_string().map_err(|_| TextError::Encoding(1))?),
-                _ => Some(read_input()?),
-            };
-            match &text {
-                Some(text) if small_text::trim(text).is_empty() => return Err(TaskError::Empty),
-                Some(text) if text.len() > MESSAGE_MAX => return Err(TaskError::TooLong),
-                _ => Task::Send { to, text, file: file.map(PathBuf::into_os_string), wait },
-            }
-        }
-    })
-}
-
-/// Reads the whole input as one text, without its last line break.
-fn read_input() -> Result<String, TaskError> {
-    if io::stdin().is_terminal() {
-        let end = if cfg!(windows) { "Ctrl-Z" } else { "Ctrl-D" };
-        print_status(&format!("type the message, and then {end} in an empty line"));
-    }
-    let mut bytes = Vec::new();
-    io::stdin().take(INPUT_MAX as u64 + 1).read_to_end(&mut bytes).map_err(TextError::from)?;
-    if bytes.len() > INPUT_MAX {
-        return Err(TaskError::TooLong);
-    }
-    let text = small_text::characters(&bytes)?.replace("\r\n", "\n").replace('\r', "\n");
-    let text = text.trim_start_matches(BOM);
-    Ok(text.strip_suffix('\n').unwrap_or(text).to_owned())
+/// Puts the client's own words before those of the node.
+fn after(words: &str, exit: Exit) -> Exit {
+    let words = match &exit.words {
+        Some(more) => format!("{words}; {more}"),
+        None => words.to_owned(),
+    };
+    Exit { words: Some(words), ..exit }
 }
 
 fn call(args: &NodeArgs, task: Task) -> Call {
@@ -213,7 +238,12 @@ fn call(args: &NodeArgs, task: Task) -> Call {
     let joins = joins.chain(args.invitation.iter().map(|invitation| format!("!j {invitation}")));
     let is_query = matches!(task, Task::Stop | Task::Status { .. });
     let directory = std::env::current_dir().unwrap_or_default().into_os_string();
-    Call { task, directory, joins: joins.filter(|_| !is_query).collect() }
+    Call {
+        task,
+        directory,
+        joins: if is_query { Vec::new() } else { joins.collect() },
+        desktop: desktop::session(),
+    }
 }
 
 fn directory(args: &NodeArgs, name: UserName) -> Result<PathBuf, TaskError> {
@@ -235,6 +265,13 @@ fn node(args: &NodeArgs, directory: &Path, background: &str) -> io::Result<Comma
     }
     if let Some(config) = &args.config {
         node.env("DECURY_CONFIG", config);
+    }
+    node.env_remove(pass_phrase::VARIABLE);
+    // The node cannot read this process's pipes, so it gets their content. It explains any other failure itself.
+    for path in [&args.web_cert, &args.web_key].into_iter().flatten() {
+        if pipe::is_pipe(path) || pipe::is_of_this_process(path) {
+            _ = small_text::read_bytes(path, CERTIFICATE_FILE_MAX);
+        }
     }
     Ok(node)
 }

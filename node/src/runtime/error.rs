@@ -18,19 +18,19 @@ pub(crate) enum RunError {
     Certificate(#[from] crate::web::BadCertificate),
     /// Another node uses the data directory.
     #[error(
-        "another running node uses the data directory {0}; choose another name with --name, or another directory with \
-         --data"
+        "another running node uses the data directory {0}; end it with decury stop, or choose another name with \
+         --name or another directory with --data"
     )]
     DataTaken(PathBuf),
     /// `decury` runs already, and the options ask for more than a screen.
     #[error(
-        "{0} is running already on this computer; use decury at a terminal, decury --web, decury send or decury tail, or \
-         end it with decury stop"
+        "{0} is running already on this computer, and cannot take these options; use decury's full \
+         screen, decury --web, decury send or decury tail, or end it with decury stop"
     )]
     Running(UserName),
     /// The data directory cannot be used.
     #[error(transparent)]
-    Data(DataError),
+    Data(#[from] DataError),
     /// The store cannot be opened.
     #[error(transparent)]
     Store(#[from] DatabaseError),

@@ -13,7 +13,7 @@ use decury_cli::typed_path;
 use jiff::tz::TimeZone;
 
 use super::local_time;
-use crate::cli::{Background, NodeArgs, Ui};
+use crate::cli::{NodeArgs, Ui};
 use crate::local::Surroundings;
 use crate::model::{AlertRules, Chat, Command, HistoryPart, HostName, Program, Restored, SessionEvent};
 use crate::status::{self, print_status};
@@ -136,8 +136,10 @@ pub(crate) fn surroundings(args: &NodeArgs, beginning: &Beginning<'_>) -> Surrou
         join_links: beginning.join_links.clone(),
         opened: None,
         recall: beginning.data.map(|data| data.join(RECALL)),
-        is_transient: args.background == Some(Background::Transient),
+        is_transient: args.is_transient(),
+        is_in_foreground: !args.stay,
         is_store_in_trouble: false,
+        notify_failure: None,
     }
 }
 

@@ -18,9 +18,9 @@ use crate::model::{
     Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored, SessionEvent,
 };
 use crate::session::Session;
-use crate::store::{STORE_FILE, Store};
-use crate::user_files::UserFiles;
-use crate::web::{Connector, Guest, UPLOADS, VISITOR_HISTORY, delete_unused_uploads};
+use crate::store::{HistoryLimit, STORE_FILE, Store};
+use crate::user_files::{UPLOADS, UserFiles, open_uploads};
+use crate::web::{Connector, Guest, VISITOR_HISTORY};
 
 /// A user without terminal, tracker or discovery.
 struct Visitor {
@@ -65,13 +65,14 @@ pub(super) fn run(
     let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
     private_file::create_dir_all(&guest.home)?;
     let file = is_kept.then(|| guest.home.join(STORE_FILE));
-    let (store, mut restored) = Store::open(file.as_deref(), name, VISITOR_HISTORY, &fresh, driver.waker())?;
+    let limit = HistoryLimit::Enforced(VISITOR_HISTORY);
+    let (store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, driver.waker())?;
     let args = options(host, &guest.invitations);
     let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
     let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
     config.input_can_wait = false;
     let uploads = guest.home.join(UPLOADS);
-    delete_unused_uploads(&uploads, &restored.files);
+    open_uploads(&uploads, &mut restored.files);
     pages.start(&restored);
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0 };
     let mut session = Session::new(config, restored, driver.now());

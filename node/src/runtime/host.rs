@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use decury::base::id::UserName;
@@ -12,6 +14,7 @@ use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_tracker::tcp::Streams;
 
+use super::data_location::{DataLocation, Whereabouts};
 use super::error::RunError;
 use super::front_end::{self, TakenTerminal};
 use super::guest;
@@ -22,9 +25,10 @@ use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
 use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
 use crate::session::{Ending, Session};
-use crate::status::print_status;
+use crate::status::{self, print_status};
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
 use crate::ui::tui::threads::FullScreen;
+use crate::user_files::open_cache;
 use crate::web::{Connector, Pages};
 
 /// Time for a stalled reader of the output to continue after the end of the input, while lines still wait.
@@ -32,7 +36,9 @@ const CONTINUE_WITHIN: Duration = Duration::from_millis(2_000);
 /// Time for a tracker to appear after the end of the input, while lines wait for one.
 const WAIT_FOR_TRACKER: Duration = Duration::from_millis(1_000);
 /// Time for the first client of a node that was started for one.
-pub(super) const FIRST_CLIENT_WITHIN: Duration = Duration::from_secs(10);
+const FIRST_CLIENT_WITHIN: Duration = Duration::from_secs(10);
+/// The least time between two looks at the data directory. The loop wakes every two seconds anyway, for the network.
+const CHECK_DATA_EVERY: Duration = Duration::from_secs(1);
 
 fn input_ended() -> String {
     "end of input (use --stay to keep running)".to_owned()
@@ -55,14 +61,16 @@ pub(super) struct Host {
     /// The input, or `None` once it has ended.
     pub(super) input: Option<InputThread>,
     pub(super) output: OutputThread,
+    /// Whether the pipe behind the output is closed.
+    pub(super) has_lost_reader: Arc<AtomicBool>,
     /// The terminal, if a person types at it.
     pub(super) taken_terminal: Option<TakenTerminal>,
     /// The pages in browsers.
     pub(super) pages: Pages,
     /// The user's other processes.
     pub(super) local: LocalServer,
-    /// Until when a node that was started for a client waits for it.
-    pub(super) awaits_client_until: Instant,
+    /// Until when a node that was started for a client waits for it, once it is ready.
+    pub(super) awaits_client_until: Option<Instant>,
     pub(super) notifier: Option<Notifier>,
     /// The settings, and the directory that remembers them.
     pub(super) settings: Option<(Remembered, PathBuf)>,
@@ -82,6 +90,11 @@ pub(super) struct Host {
     pub(super) stuck_since: Option<Instant>,
     /// Since when lines have waited for a tracker although the program should end.
     pub(super) waiting_since: Option<Instant>,
+    /// The directory and the size of the file cache, until the session has it.
+    pub(super) unopened_cache: Option<(PathBuf, u64)>,
+    pub(super) data_checked_at: Instant,
+    /// It is the last field, so that the directory stays locked until all else has ended.
+    pub(super) data: DataLocation,
 }
 
 impl User for Host {
@@ -111,7 +124,7 @@ impl User for Host {
         }
         let stuck_until = self.stuck_since.map(|since| since + CONTINUE_WITHIN);
         let waits_until = self.waiting_since.map(|since| since + WAIT_FOR_TRACKER);
-        let unneeded_at = self.local.is_unneeded().then_some(self.awaits_client_until);
+        let unneeded_at = if self.local.is_unneeded() { self.awaits_client_until } else { None };
         Wakeup::earliest(
             node.next_of([stuck_until, waits_until, unneeded_at]),
             self.streams.poll_timeout(&node.session),
@@ -121,13 +134,14 @@ impl User for Host {
     fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()> {
         self.handle_signals(node, now)?;
         node.session.handle_shown(self.output.shown());
-        if self.output.has_failed() {
+        if self.output.has_failed() || self.has_lost_reader.load(Ordering::Relaxed) {
             self.quit(node, now);
         }
         self.streams.receive(&mut node.driver, &mut node.session);
         node.session.set_own_tracker(self.own_tracker.address());
         let now = node.driver.now();
         self.take_input(node, now);
+        self.check_data(node, now);
         self.serve_clients(node, now);
         self.watch_reader(node, now);
         ControlFlow::Continue(())
@@ -230,15 +244,51 @@ impl Host {
         node.driver.stay_awake();
     }
 
+    /// Gives the session its file cache, unless it has that already.
+    pub(super) fn open_cache(&mut self, session: &mut Session, now: Instant) {
+        let Some((directory, limit)) = self.unopened_cache.take() else { return };
+        match open_cache(directory, limit) {
+            Ok(contents) => session.set_file_cache(now, contents),
+            Err(error) => {
+                print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"))
+            }
+        }
+    }
+
+    /// Stays within reach of the user's commands. Without its data directory, no command could find or stop the node.
+    fn check_data(&mut self, node: &mut MainLoop, now: Instant) {
+        if now < self.data_checked_at + CHECK_DATA_EVERY {
+            return;
+        }
+        self.data_checked_at = now;
+        match self.data.check() {
+            Whereabouts::At(directory) => self.local.keep_socket(directory),
+            Whereabouts::Deleted if self.stay && !self.quit => {
+                self.why.get_or_insert("ended, because its data directory was deleted".to_owned());
+                self.quit(node, now);
+            }
+            Whereabouts::Deleted | Whereabouts::Elsewhere => {}
+        }
+    }
+
     /// Takes what the clients of the local socket ask for.
     fn serve_clients(&mut self, node: &mut MainLoop, now: Instant) {
         let was_closed = self.local.is_closed();
+        self.local.surroundings.notify_failure = self.notifier.as_ref().and_then(Notifier::failure);
         while let Some(wish) = self.local.poll_wish() {
             match wish {
                 Wish::Timeline(screen, request) => node.session.handle_request(now, screen, request),
                 Wish::Page(client) => {
                     let url = self.pages.own_url().map_err(|error| format!("cannot serve the page: {error}"));
                     self.local.show_page(client, url);
+                }
+                Wish::Stay(desktop) => {
+                    self.open_cache(&mut node.session, now);
+                    if let Some(notifier) = &mut self.notifier
+                        && desktop.is_some()
+                    {
+                        notifier.session = desktop;
+                    }
                 }
                 Wish::Stop => {
                     self.why.get_or_insert("ended by decury stop".to_owned());
@@ -252,7 +302,7 @@ impl Host {
             let Some(line) = has_room.then(|| self.local.take_line()).flatten() else { break };
             node.session.submit_aside(now, line);
         }
-        if self.local.is_unneeded() && now >= self.awaits_client_until {
+        if self.local.is_unneeded() && self.awaits_client_until.is_some_and(|until| now >= until) {
             self.local.close();
         }
         if self.local.is_closed() && !was_closed && !self.quit {
@@ -284,7 +334,14 @@ impl Host {
             self.first.push_back(Command::Groups);
         }
         match event {
+            SessionEvent::Ready { .. } => {
+                self.awaits_client_until = Some(node.driver.now() + FIRST_CLIENT_WITHIN);
+                status::end_start();
+            }
             SessionEvent::Bye { why, .. } => *why = self.why.take(),
+            SessionEvent::Notice { notice: Notice::AlertChoices(rules), .. } => {
+                rules.clone_from(&self.local.surroundings.screen.lines.alerts);
+            }
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 let groups = node.session.endpoint().groups();
                 for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {

@@ -14,6 +14,7 @@ mod network;
 mod new_device;
 mod notifier;
 mod own_tracker;
+mod posting;
 pub mod program;
 mod start;
 

@@ -1,6 +1,7 @@
 //! Shows on the desktop the messages that the user wants to hear of, unless a screen shows them already.
 
 use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use crossbeam_channel::{Sender, bounded};
@@ -21,20 +22,44 @@ const BODY_CHARS: usize = 160;
 
 #[derive(Debug)]
 pub(super) struct Notifier {
-    /// Titles and bodies, for the thread that shows them.
-    desktop: Sender<(String, String)>,
+    /// The way to the thread that shows them.
+    desktop: Sender<Notification>,
     shown_at: Recent<Chat, Instant>,
+    /// The desktop session in which the user has last opened a screen or the page.
+    pub(super) session: Option<String>,
+    failure: Arc<Mutex<Option<String>>>,
+}
+
+#[derive(Debug)]
+struct Notification {
+    title: String,
+    body: String,
+    session: Option<String>,
 }
 
 impl Notifier {
     pub(super) fn start() -> io::Result<Notifier> {
-        let (desktop, waiting) = bounded::<(String, String)>(WAITING_MAX);
+        let (desktop, waiting) = bounded(WAITING_MAX);
+        let failure = Arc::new(Mutex::new(None));
+        let last_failure = failure.clone();
+        // Each one is tried anew: the user may have installed the program, or logged in again.
         let show = move || {
-            let shown = waiting.iter().try_for_each(|(title, body)| desktop::notify(&title, &body));
-            _ = shown.inspect_err(|error| log::info!("the desktop gets no notifications: {error}"));
+            for Notification { title, body, session } in waiting {
+                let shown = desktop::notify(&title, &body, session.as_deref());
+                let why = shown.err().map(|error| format!("the last notification was not shown: {error}"));
+                if let Some(why) = &why {
+                    log::info!("{why}");
+                }
+                *last_failure.lock().unwrap_or_else(PoisonError::into_inner) = why;
+            }
         };
         std::thread::Builder::new().name("notifier".to_owned()).spawn(show)?;
-        Ok(Notifier { desktop, shown_at: Recent::new(WAITING_MAX) })
+        Ok(Notifier { desktop, shown_at: Recent::new(WAITING_MAX), session: None, failure })
+    }
+
+    /// Returns why the desktop has not shown the last notification, if it has not.
+    pub(super) fn failure(&self) -> Option<String> {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     pub(super) fn show(
@@ -66,6 +91,6 @@ impl Notifier {
             Some((end, _)) => format!("{}…", &text[..end]),
             None => text.into_owned(),
         };
-        _ = self.desktop.try_send((title, body));
+        _ = self.desktop.try_send(Notification { title, body, session: self.session.clone() });
     }
 }

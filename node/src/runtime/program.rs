@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use decury::base::id::UserName;
 use decury_cli::data_dir::is_memory;
-use decury_cli::platform;
+use decury_cli::{pipe, platform};
 use env_logger::Target;
 use log::LevelFilter;
 
@@ -14,6 +14,7 @@ use super::client;
 use crate::backup::{self, BackupCommand};
 use crate::cli::{NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
 use crate::identity::{self, pass_phrase};
+use crate::local::launch;
 use crate::model::Program;
 use crate::runtime;
 use crate::status::{StatusLog, hide_secrets, print_status};
@@ -29,11 +30,17 @@ pub fn main(program: Program) -> ExitCode {
         arguments.remove(0);
         return decury_tracker::program::main(arguments);
     }
+    // A client puts this option first.
+    if arguments.get(1).is_some_and(|first| first == "--background") {
+        launch::arrive();
+    }
     let mut args = NodeArgs::read(program, arguments);
-    // An error must not overwrite the full screen. A log that the user has asked for stays on stderr.
-    let is_for_screen = io::stderr().is_terminal() && std::env::var_os("RUST_LOG").is_none();
+    // An error must not overwrite the full screen, and must reach the command that starts a node. A log that the user has
+    // asked for stays on stderr.
+    let is_status =
+        (io::stderr().is_terminal() || args.background.is_some()) && std::env::var_os("RUST_LOG").is_none();
     env_logger::Builder::new()
-        .target(if is_for_screen { Target::Pipe(Box::new(StatusLog)) } else { Target::Stderr })
+        .target(if is_status { Target::Pipe(Box::new(StatusLog)) } else { Target::Stderr })
         .filter_level(LevelFilter::Error)
         .parse_default_env()
         // These libraries log what is typed and what the page gets.
@@ -59,7 +66,7 @@ pub fn main(program: Program) -> ExitCode {
         _ => None,
     };
     if args.background.is_some() {
-        platform::leave_terminal();
+        leave_working_directory(&mut args);
     }
     // Only with a data directory can `decury --web` find the page of a service.
     let is_page_found = program == Program::Decury && !args.data.as_deref().is_some_and(is_memory);
@@ -75,6 +82,11 @@ pub fn main(program: Program) -> ExitCode {
         }
         args.name = Some(code.name.into());
     }
+    if args.name.is_none()
+        && let Err(error) = remembered::check_name(&args)
+    {
+        return failed(&error.to_string(), 1);
+    }
     args.name = name(&args);
     if args.name.is_none()
         && let Some(code) = client::run_without_user(&args)
@@ -88,10 +100,20 @@ pub fn main(program: Program) -> ExitCode {
     if let Some(warning) = args.warning() {
         print_status(&format!("{program}: {warning}"));
     }
+    if let Err(error) = data_dir::check_access(args.data.as_deref(), name) {
+        return failed(&error.to_string(), 1);
+    }
     data_dir::repair(args.data.as_deref(), name);
     if let Some(NodeCommand::Backup(BackupCommand::Backup(backup))) = &args.command {
         let done = backup::write(backup, name, args.data.as_deref(), &pass_phrase::ask);
-        return done.map_or_else(|error| failed(&error.to_string(), 1), report);
+        return match done {
+            Ok(words) if pipe::is_standard_output(&backup.file) => {
+                print_status(&words);
+                ExitCode::SUCCESS
+            }
+            Ok(words) => report(words),
+            Err(error) => failed(&error.to_string(), 1),
+        };
     }
     if let Some(code) = client::run(&args, name) {
         return code;
@@ -104,6 +126,18 @@ pub fn main(program: Program) -> ExitCode {
         }
     };
     done.map_or_else(|error| failed(&error, 1), |()| ExitCode::SUCCESS)
+}
+
+/// Lets go of the caller's working directory, which may be on a disk that must be unmounted.
+fn leave_working_directory(args: &mut NodeArgs) {
+    for path in [&mut args.data, &mut args.web_cert, &mut args.web_key].into_iter().flatten() {
+        *path = pipe::absolute(path);
+    }
+    if let Some(root) = args.data.as_deref().and_then(|data| data.ancestors().last())
+        && let Err(error) = std::env::set_current_dir(root)
+    {
+        log::warn!("cannot leave the working directory: {error}");
+    }
 }
 
 fn report(words: String) -> ExitCode {

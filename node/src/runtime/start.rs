@@ -1,20 +1,22 @@
 //! Opens everything that a node needs, in the order in which a failure costs least.
 
 use std::collections::VecDeque;
+use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
-use decury_cli::platform::{open_in_browser, terminal};
+use decury_cli::platform::{is_stderr_journal, open_in_browser, terminal};
 use decury_tracker::tcp::Streams;
 
 use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
-use super::host::{FIRST_CLIENT_WITHIN, Host};
+use super::host::Host;
 use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::notifier::Notifier;
@@ -26,18 +28,20 @@ use crate::local::{LocalServer, Socket};
 use crate::model::{Command, Invitation, PeopleCommand, Program, Restored};
 use crate::session::Session;
 use crate::status::print_status;
-use crate::store::{STORE_FILE, Store};
-use crate::user_files::{UserFiles, open_cache};
-use crate::web::{Certificate, Guest, Guests, PagePlace, Pages, delete_unused_uploads};
+use crate::store::data_dir::check_parts;
+use crate::store::{HistoryLimit, STORE_FILE, Store};
+use crate::user_files::{UserFiles, open_uploads};
+use crate::web::{Certificate, Guest, Guests, PagePlace, Pages};
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
-    let data = match DataLocation::open(&args, name) {
+    let mut data = match DataLocation::open(&args, name) {
         Err(RunError::DataTaken(_)) if args.program == Program::Decury => {
             return Err(RunError::Running(name));
         }
         data => data?,
     };
+    data.path().map(check_parts).transpose()?;
     let socket = data.path().map(Socket::open).transpose().unwrap_or_else(|error| {
         print_status(&format!("other decury commands cannot reach this node: {error}"));
         None
@@ -45,8 +49,8 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     if let Some(code) = args.device.take() {
         new_device::adopt(&mut args, &code, data.path())?;
     }
-    let remembering = data.path().filter(|_| args.program == Program::Decury);
-    let mut settings = remembering.map(Remembered::read).unwrap_or_default();
+    let remembering = data.path().filter(|_| args.program == Program::Decury).map(Path::to_owned);
+    let mut settings = remembering.as_deref().map(Remembered::read).transpose()?.unwrap_or_default();
     settings.exchange(&mut args);
     let args = &args;
 
@@ -54,7 +58,10 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let streams = Streams::new(&driver)?;
     let fresh = UserSecret::from_bytes(&random_bytes()?);
     let file = data.path().map(|path| path.join(STORE_FILE));
-    let (store, mut restored) = Store::open(file.as_deref(), name, args.history, &fresh, driver.waker())?;
+    let limit = if args.is_transient() { HistoryLimit::Suspended } else { HistoryLimit::Enforced };
+    let (store, mut restored) =
+        Store::open(file.as_deref(), name, limit(args.history()), &fresh, driver.waker())?;
+    data.note_store();
     let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
     let trackers = own_tracker.trackers(args);
     let network = MachineNetwork::open(&mut driver, args, restored.port)?;
@@ -73,9 +80,15 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let anywhere = group.is_some() || !restored.groups.is_empty();
     let ui = front_end::choose(args);
     let offer_groups = !anywhere && !config.lists_nearby && ui == Ui::Line && terminal::is_interactive();
-    delete_unused_uploads(&data.uploads(), &restored.files);
+    if let Some(excess) = restored.excess
+        && (args.background.is_some() || is_stderr_journal())
+    {
+        // No one reads the events of such a node, and there is only this one warning.
+        print_status(&excess.to_string());
+    }
+    open_uploads(&data.uploads(), &mut restored.files);
     let pages = serve_pages(args, network.bound().port(), &data, &restored, &mut settings, &driver)?;
-    if let Some(directory) = remembering {
+    if let Some(directory) = &remembering {
         settings.save(directory);
         if args.background.is_none() {
             remembered::keep_name(args, name);
@@ -107,29 +120,32 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     if args.program == Program::Decury {
         session.keep_by_default();
     }
-    match data.file_cache().map(|directory| open_cache(directory, args.file_cache())) {
-        Some(Ok(contents)) => session.set_file_cache(driver.now(), contents),
-        Some(Err(error)) => {
-            print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"))
-        }
-        None => {}
-    }
     if ui == Ui::Line {
         session.resolve_quotes();
     }
-    let host = Host {
+    let has_lost_reader = Arc::new(AtomicBool::new(false));
+    // Any other node ends with its input, or has a person at it.
+    if args.stay && args.background.is_none() {
+        let (flag, waker) = (has_lost_reader.clone(), driver.waker());
+        terminal::after_reader_leaves(move || {
+            flag.store(true, Ordering::Relaxed);
+            waker.wake();
+        })?;
+    }
+    let mut host = Host {
         program: args.program,
         streams,
         signals,
         first,
         input: Some(input),
         output,
+        has_lost_reader,
         taken_terminal: terminal,
         pages,
         local,
-        awaits_client_until: driver.now() + FIRST_CLIENT_WITHIN,
+        awaits_client_until: None,
         notifier: notifies.then(Notifier::start).transpose()?,
-        settings: remembering.map(|directory| (settings, directory.to_owned())),
+        settings: remembering.map(|directory| (settings, directory)),
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,
@@ -139,7 +155,14 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         stalled: false,
         stuck_since: None,
         waiting_since: None,
+        unopened_cache: data.file_cache().map(|directory| (directory, args.file_cache())),
+        data_checked_at: driver.now(),
+        data,
     };
+    // A cache deletes files to make room, and a command that only sends or reads must not.
+    if !args.is_transient() {
+        host.open_cache(&mut session, driver.now());
+    }
     host.run(MainLoop { driver, network, session, store, files })
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::DataError;
+use decury_cli::data_dir::{self, DataError};
 use decury_cli::platform::files::{ordinary_name, state_dir};
 use decury_cli::private_file;
 
@@ -14,6 +14,17 @@ pub(crate) const SETTINGS: &str = "settings.json";
 /// Returns a user's default data directory, below the XDG state directory.
 pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
     Ok(find(&state_dir()?.join("decury"), &directory_name(name)))
+}
+
+/// Returns an error if this process may not look into a user's directory. `data` is the value of `--data`.
+pub(crate) fn check_access(data: Option<&Path>, name: UserName) -> Result<(), DataError> {
+    let Some(directory) = data.map(Path::to_owned).or_else(|| default_path(name).ok()) else { return Ok(()) };
+    data_dir::check_access(&directory, &[])
+}
+
+/// Returns an error if a node would take a part of its data for missing, because it may not read that.
+pub(crate) fn check_parts(directory: &Path) -> Result<(), DataError> {
+    data_dir::check_access(directory, &["uploads", "visitors", "visitors/%register.json"])
 }
 
 /// Makes the typed lines and the former keys of a user private, since not every run opens them.

@@ -94,6 +94,12 @@ impl Database {
         Ok(Database { connection, me, history, cache: StoredChats::default(), records: 0 })
     }
 
+    /// Raises the limit of this run above all that is stored.
+    pub(super) fn keep_all(&mut self) -> Result<(), Error> {
+        self.history = limit::keeping_all(&self.connection, self.history)?;
+        Ok(())
+    }
+
     /// Begins another session, as if the database were closed and opened again.
     pub fn restart(&mut self) -> Result<Restored, Error> {
         self.cache = StoredChats::default();

@@ -32,6 +32,7 @@ mod row;
 mod rows;
 mod serving;
 mod shiviz;
+pub mod snapshot;
 #[cfg(test)]
 mod sync_tests;
 #[cfg(test)]
@@ -44,4 +45,5 @@ mod worker;
 
 pub use database::Database;
 pub(crate) use format::FORMAT;
+pub use limit::HistoryLimit;
 pub use thread::{STORE_FILE, Store, exchange_user};

@@ -506,7 +506,13 @@ fn any_record(rng: &mut Rng) -> JournalRecord {
 #[test]
 fn a_thread_that_has_ended_is_noticed() {
     let (driver, scratch) = (Driver::new().unwrap(), StoreDir::new());
-    let opened = Store::open(Some(&scratch.file()), name("ann"), PLENTY, &secret(7), driver.waker());
+    let opened = Store::open(
+        Some(&scratch.file()),
+        name("ann"),
+        super::HistoryLimit::Enforced(PLENTY),
+        &secret(7),
+        driver.waker(),
+    );
     let (mut store, _) = opened.unwrap();
     let (alive, ended) = bounded(0);
     store.ended = ended;

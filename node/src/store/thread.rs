@@ -13,6 +13,7 @@ use decury::io::Waker;
 use decury_cli::database::{DatabaseError, explain};
 
 use super::database::Database;
+use super::limit::HistoryLimit;
 use super::worker::{Worker, size};
 use crate::model::{Restored, StoreReply, StoreTask};
 use crate::wake::LoopWaker;
@@ -59,21 +60,25 @@ impl Store {
     /// Opens a file, or creates it with the key `fresh`. Without a path, the records stay in memory.
     /// Also returns the state to start a session with.
     ///
-    /// The messages of one group or user may take `history` bytes. `waker` wakes the main loop when there
-    /// are answers.
+    /// `waker` wakes the main loop when there are answers.
     pub fn open(
         path: Option<&Path>,
         me: UserName,
-        history: u64,
+        limit: HistoryLimit,
         fresh: &UserSecret,
         waker: Waker,
     ) -> Result<(Store, Restored), DatabaseError> {
         let unusable =
             |why: String| DatabaseError::Unusable(path.unwrap_or(Path::new(":memory:")).to_owned(), why);
-        let (database, restored) = match path {
+        let (HistoryLimit::Enforced(history) | HistoryLimit::Suspended(history)) = limit;
+        let (mut database, mut restored) = match path {
             Some(path) => Database::open(path, me, history, fresh)?,
             None => Database::in_memory(me, history, fresh).map_err(|error| unusable(error.to_string()))?,
         };
+        if matches!(limit, HistoryLimit::Suspended(_)) {
+            database.keep_all().map_err(|error| unusable(error.to_string()))?;
+            restored.excess = None;
+        }
         let (tasks, receiver) = bounded(TASKS_MAX);
         let (sender, replies) = unbounded();
         let ((alive, ended), (hurry, hurried)) = (bounded(0), bounded(1));

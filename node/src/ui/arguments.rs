@@ -224,6 +224,9 @@ impl<'a> Arguments<'a> {
 
     /// Parses which messages the bell rings for, and perhaps a conversation before or after that.
     pub(super) fn notify(&mut self) -> Result<Command, CommandError> {
+        if self.peek().is_empty() {
+            return Ok(Command::NotifyChoices);
+        }
         let begins_with_chat =
             bare(self.peek()).parse::<Alerts>().is_err() && self.rest.split_whitespace().count() > 1;
         let mut chat = if begins_with_chat { self.switch()?.destination() } else { None };

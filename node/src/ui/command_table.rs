@@ -127,8 +127,9 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["notify"],
         brief: "choose when the bell rings",
         aliases: &[],
-        usage: "!notify off|mentions|all [GROUP|@USER]",
-        about: "ring the bell and notify the desktop for no messages, for private ones and those that name you, or for all",
+        usage: "!notify [off|mentions|all] [GROUP|@USER]",
+        about: "ring the bell and notify the desktop for no messages, for private ones and those that name you, or for all; \
+                alone, list your choices",
         example: "!notify off",
         parse: Some(|arguments| arguments.notify()),
     },
@@ -304,7 +305,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "quit; the next start brings you back",
         aliases: &["bye"],
         usage: "!q",
-        about: "leave all groups, sign out and quit; the next start rejoins them",
+        about: "leave all groups, sign out and quit; the next start rejoins them. A node in the background only closes \
+                this terminal, and decury stop ends it",
         example: "!q",
         parse: Some(|arguments| {
             // Other programs take a group or a farewell here.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, MessageId, UserName};
 
 use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word};
-use crate::model::{ErrorCode, Names, Restored, SessionEvent};
+use crate::model::{Alerts, ErrorCode, Names, Restored, SessionEvent};
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
 const TYPED_MAX: usize = 400;
@@ -55,11 +55,13 @@ impl Naming<'_> {
     pub(super) fn resolve(self, command: &str, arguments: &str) -> Result<Option<Resolved>, CommandError> {
         let (head, text) = match split_word(arguments) {
             (group, rest) if command == "re" && bare(group).starts_with('#') => (group, rest),
+            (choice, rest) if command == "notify" && bare(choice).parse::<Alerts>().is_ok() => (choice, rest),
             _ => ("", arguments),
         };
         let (word, after_word) = split_word(text);
         let may_be_user = match command {
             "p" | "text" | "send" | "verify" | "block" | "unblock" | "remove" | "admin" | "secret" => true,
+            "notify" => bare(word).starts_with('@'),
             "w" => group_name(text.trim()).is_err(),
             "u" => !after_word.trim().is_empty(),
             "h" => {

@@ -10,6 +10,7 @@ mod download_dir;
 mod part_file;
 #[cfg(test)]
 mod scratch_dir;
+mod uploads;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use disk::{Work, read_whole_file, reads_whole_file};
 pub(crate) use download_dir::download_dir;
 #[cfg(test)]
 pub(crate) use scratch_dir::{ScratchDir, is_same};
+pub(crate) use uploads::{PipedFile, UPLOADS, open_uploads};
 
 /// Whole files that are read at the same time.
 const READERS: usize = 4;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use decury_cli::small_text;
+use decury_cli::{pipe, small_text};
 use jiff::Timestamp;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::pem::{self, PemObject as _};
@@ -14,7 +14,7 @@ use rustls::{CertificateError, RootCertStore, ServerConfig};
 use thiserror::Error;
 
 /// The largest file with certificates or a key, in bytes.
-const FILE_MAX: u64 = 256 * 1024;
+pub(crate) const FILE_MAX: u64 = 256 * 1024;
 
 /// The reason why the page cannot be served over HTTPS.
 #[derive(Debug, Error)]
@@ -77,7 +77,7 @@ impl Certificate {
         Ok(Certificate {
             chain_path: chain_path.into(),
             key_path: key_path.into(),
-            is_renewable: chain_path.is_file() && key_path.is_file(),
+            is_renewable: !pipe::is_pipe(chain_path) && !pipe::is_pipe(key_path),
             chain,
             config: Arc::new(config),
             failures: 0,

@@ -46,12 +46,11 @@ use decury_tracker::tcp::Streams;
 use crate::model::{ErrorCode, Invitation, Restored, SessionEvent};
 use crate::wake::LoopWaker;
 use access::Access;
-pub(crate) use certificate::{BadCertificate, Certificate};
+pub(crate) use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
 pub(crate) use connector::Connector;
 use connector::News;
 pub(crate) use guests::{Guest, Guests};
 use listener::Listener;
-pub(crate) use page_files::delete_unused_uploads;
 pub(crate) use public_url::PublicUrl;
 use reception::Reception;
 use server::PageServer;
@@ -60,8 +59,6 @@ use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;
 
-/// The directory for the files of a user's pages, in that user's data directory.
-pub(crate) const UPLOADS: &str = "uploads";
 /// Unwritten bytes of one page, above which it is disconnected: more than the largest answer to `!h` takes.
 const UNWRITTEN_MAX: usize = 20 * 1024 * 1024;
 

@@ -12,7 +12,7 @@ use decury_cli::private_file;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::model::{FileReport, FileState, file_name};
+use crate::model::file_name;
 use crate::user_files::explain;
 
 /// Bytes that a page reads or uploads at a time.
@@ -68,6 +68,8 @@ pub(super) enum PageFileTask {
     Resume { path: PathBuf, at: u64, bytes: Vec<u8> },
     /// Read up to `len` bytes, and one part at most.
     Read { path: PathBuf, at: u64, len: u64 },
+    /// The same for the last `len` bytes.
+    ReadEnd { path: PathBuf, len: u64 },
     /// Find out a file's size.
     Size { path: PathBuf },
     /// Delete an upload that was never offered.
@@ -175,6 +177,7 @@ impl PageFileTask {
             }
             PageFileTask::Size { path } => size(&path)?,
             PageFileTask::Read { path, at, len } => return read(&path, at, len),
+            PageFileTask::ReadEnd { path, len } => return read(&path, size(&path)?.saturating_sub(len), len),
             PageFileTask::Refuse { why } => return Err(io::Error::other(why)),
         };
         Ok(FilePart { end: size, size, content: Vec::new() })
@@ -226,35 +229,11 @@ fn read(path: &Path, at: u64, len: u64) -> io::Result<FilePart> {
     Ok(FilePart { end: at + content.len() as u64, size, content })
 }
 
-/// Deletes the uploads of former sessions, except those that others can still get or that are still arriving. These
-/// become private.
-pub(crate) fn delete_unused_uploads(uploads: &Path, files: &[FileReport]) {
-    let inside = |directory: &Path| -> Vec<PathBuf> {
-        fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
-    };
-    private_file::repair(uploads);
-    for page in inside(uploads) {
-        private_file::repair(&page);
-        for upload in inside(&page) {
-            let is_offered = |path: &PathBuf| files.iter().any(|file| file.is_offered_at(path));
-            let is_arriving =
-                |file: &FileReport| file.state == FileState::Running && file.path.as_ref() == Some(&upload);
-            if !inside(&upload).iter().any(is_offered) && !files.iter().any(is_arriving) {
-                _ = fs::remove_dir_all(&upload);
-            }
-            inside(&upload).iter().chain([&upload]).for_each(|path| private_file::repair(path));
-        }
-        // This only succeeds if it is empty.
-        _ = fs::remove_dir(&page);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
-    use crate::model::{Chat, FileHash, FileOffer};
     use crate::user_files::ScratchDir;
 
     fn answer(task: PageFileTask) -> String {
@@ -318,32 +297,5 @@ mod tests {
             assert_eq!(answer(task), "{\"at\":5}\n");
         }
         assert_eq!(scratch.count(), 1);
-    }
-
-    #[test]
-    fn uploads_that_no_one_can_fetch_are_deleted_at_the_next_start() {
-        let scratch = ScratchDir::new();
-        for (number, name) in [(1, "kept"), (2, "old")] {
-            let path = scratch.join(format!("a/{number}/{name}"));
-            append(&path, 0, b"x").unwrap();
-        }
-        append(&scratch.join("b/1/old"), 0, b"x").unwrap();
-        let offer = FileOffer { name: "kept".to_owned(), bytes: 1, hash: FileHash([0; 32]) };
-        let (ann, bob) = ("ann".parse().unwrap(), Chat::User("bob".parse().unwrap()));
-        let file = FileReport {
-            path: Some(scratch.join("a/1/kept")),
-            modified_us: Some(1),
-            ..FileReport::new(1, ann, bob, offer)
-        };
-        let kept = ["a", "a/1", "a/1/kept"].map(|path| scratch.join(path));
-        kept.iter().for_each(|path| fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap());
-        append(&scratch.join("c/1/part"), 0, b"x").unwrap();
-        let arriving =
-            FileReport { state: FileState::Running, path: Some(scratch.join("c/1")), ..file.clone() };
-        delete_unused_uploads(&scratch, &[file, arriving]);
-        assert!(scratch.join("c/1/part").exists());
-        assert!(kept.iter().all(|path| mode(path) == 0o700));
-        assert!(scratch.join("a/1/kept").exists() && !scratch.join("a/2").exists());
-        assert!(!scratch.join("b").exists());
     }
 }

@@ -139,7 +139,7 @@ impl PageThread {
             match news {
                 News::Start(snapshot) => {
                     let directory = match seat {
-                        Some(name) => self.guests.home(name).join(super::UPLOADS),
+                        Some(name) => self.guests.home(name).join(crate::user_files::UPLOADS),
                         HOST => self.uploads.clone(),
                     };
                     let uploads = directory.join(format!("{:x}-", self.run));

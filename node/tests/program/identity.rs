@@ -56,7 +56,8 @@ fn an_identity_file_is_read_as_windows_saves_it_and_within_a_bound() {
 fn a_pass_phrase_that_cannot_be_read_exports_nothing() {
     let home = home_with_key();
     let export = |more: &[&str]| home.node(&[&["identity", "export", "out"], more].concat());
-    for (phrase, cause) in [(&b"caf\xe9"[..], "not valid UTF-8"), (b" \r", "only blanks")] {
+    for (phrase, cause) in [(&b"caf\xe9"[..], "not valid UTF-8"), (b" \r", "only blanks"), (b"", "is empty")]
+    {
         let error = result(export(&[]).env(PHRASE, OsStr::from_bytes(phrase))).unwrap_err();
         assert!(error.contains(cause), "{error}");
     }

@@ -58,6 +58,7 @@ fn talk_after(stays: usize) {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn members_catch_up_after_1100_stays() {
     talk_after(1_100);
 }

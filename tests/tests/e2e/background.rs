@@ -11,12 +11,12 @@ use portable_pty::CommandBuilder;
 use serde_json::Value;
 
 use crate::harness::{Ended, RunningNode, RunningTracker, TestWorld};
-use crate::process::{self, program};
+use crate::process::{self, ProgramOutput, program};
 use crate::pseudo_terminal::PseudoTerminal;
 
 const CTRL_Q: &str = "\x11";
 /// Enough for a busy machine, where a test expects a confirmation.
-const WAIT: &str = "--wait=50s";
+pub(crate) const WAIT: &str = "--wait=50s";
 
 /// Ann's commands. Dropping this stops her node.
 pub(crate) struct Ann<'a> {
@@ -64,13 +64,35 @@ impl<'a> Ann<'a> {
         one_line(self.begins(arguments).ended(), code)
     }
 
-    fn screen(&self) -> PseudoTerminal {
+    /// Returns a command that runs a shell script, in which `decury` is her program.
+    pub(crate) fn script(&self, script: &str) -> Command {
+        let decury = self.command(&[]);
+        let mut shell = Command::new("bash");
+        shell.args(["-ec", &format!("decury() {{ \"$DECURY\" \"$@\"; }}; {script}")]);
+        for (variable, value) in decury.get_envs() {
+            match value {
+                Some(value) => shell.env(variable, value),
+                None => shell.env_remove(variable),
+            };
+        }
+        shell.env("DECURY", decury.get_program()).current_dir(self.world.data(""));
+        shell
+    }
+
+    /// Runs a script that must succeed, and whose output must end.
+    pub(crate) fn runs_script(&self, script: &str) -> ProgramOutput {
+        let Ended { code, said } = self.world.run("script", &mut self.script(script)).ended();
+        assert_eq!(code, Some(0), "{script}: {:?}", said.errors);
+        said
+    }
+
+    pub(crate) fn screen(&self) -> PseudoTerminal {
         let mut command = CommandBuilder::new(program("decury").get_program());
         command.cwd(self.world.data(""));
         PseudoTerminal::spawn_as(command, &self.variables())
     }
 
-    fn pid(&self) -> u32 {
+    pub(crate) fn pid(&self) -> u32 {
         self.runs(&["status", "--json"], 0)[0]["pid"].as_u64().unwrap() as u32
     }
 
@@ -100,7 +122,7 @@ pub(crate) fn one_line(end: Ended, code: i32) -> String {
     line.clone()
 }
 
-fn prints(tail: &RunningNode, text: &str) {
+pub(crate) fn prints(tail: &RunningNode, text: &str) {
     tail.event(text, |line| line["text"] == text);
 }
 
@@ -161,7 +183,6 @@ fn texts_are_sent_literally_and_bad_ones_are_refused() {
     assert_eq!(piped("\u{feff}/one\r\r\n!two\r".as_bytes()).code, Some(0));
     bob.hears("lobby", "ann", "/one\n\n!two");
     assert!(one_line(piped(&[b'x'; 65_537]), 1).contains("at most 65536 bytes"));
-    assert!(one_line(piped(b"gr\xfc\xdf"), 1).contains("UTF-8"));
     assert!(one_line(piped(b"\x7fELF\0\0"), 1).contains("not text"));
     assert!(one_line(piped(b" "), 1).contains("empty"));
 
@@ -404,35 +425,6 @@ fn a_suspended_node_gets_one_line_and_does_not_send_later() {
     process::signal(pid, "CONT");
     assert!(one_line(end, 1).contains("does not answer"));
     assert_eq!(ann.texts("lobby", 9), ["first"]);
-}
-
-#[test]
-fn the_desktop_is_notified_as_the_user_has_chosen_before_a_restart() {
-    let world = TestWorld::new();
-    let tracker = world.tracker();
-    let ann = Ann::new(&world, &tracker);
-    let mut bob = ann.meets_bob(&tracker);
-    let mut screen = ann.screen();
-    screen.shows("#lobby · 2 here");
-    screen.press("!notify off @bob\r");
-    screen.shows("for @bob, the bell is off");
-    screen.press("!notify all #lobby\r");
-    screen.shows("for #lobby, the bell rings for all");
-    ann.runs(&["stop"], 0);
-    bob.sees("lobby", &["bob"]);
-
-    let (program, pipe) = (world.data("notify-send"), world.data("notify-send.pipe"));
-    fs::write(&program, "#!/bin/sh\necho \"$4: $5\" >\"$0.pipe\"\n").unwrap();
-    fs::set_permissions(&program, fs::Permissions::from_mode(0o700)).unwrap();
-    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let desktop = world.spawn("the desktop", Command::new("cat").arg(&pipe));
-    assert_eq!(world.run("start", ann.command(&["start"]).env("PATH", world.data(""))).ended().code, Some(0));
-    bob.sees("lobby", &["ann", "bob"]);
-    bob.types("!p ann psst");
-    bob.event("the receipt", |event| event["event"] == "receipt" && event["state"] == "delivered");
-    bob.types("1 < 2");
-    let shown = desktop.until("a notification", |said| said.lines.first().cloned());
-    assert_eq!(shown, "bob in #lobby: 1 &lt; 2");
 }
 
 #[test]

@@ -150,6 +150,7 @@ fn separated_sides_exchange_their_messages_once_the_cut_is_healed() {
 /// Sends more messages than are stored while one node is cut off. That node gets the rest in order, and a
 /// notice of the gap.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn messages_that_are_no_longer_stored_are_reported_as_a_gap() {
     let world = TestWorld::new();
     let tracker = world.tracker();

@@ -48,6 +48,7 @@ fn a_file_goes_to_a_group_and_outlives_its_sender() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_private_file_is_continued_after_a_crash_of_its_receiver() {
     let world = TestWorld::new();
     let tracker = world.tracker();

@@ -9,6 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use tempfile::TempDir;
 
 use crate::process::{self, OutputRecord, Process, ProgramOutput, program};
 
@@ -17,7 +18,7 @@ pub(crate) const SUSPECT_AFTER: &str = "4s";
 
 /// The programs of one test and their files. If the test fails, it shows the output of each program.
 pub(crate) struct TestWorld {
-    directory: PathBuf,
+    directory: TempDir,
     /// Where its nodes listen. They look for former peers at ports that another test's nodes may have by then.
     pub(crate) bind: String,
     records: RefCell<Vec<Arc<OutputRecord>>>,
@@ -46,20 +47,19 @@ impl TestWorld {
     pub(crate) fn new() -> TestWorld {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let (process, number) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let directory = std::env::temp_dir().join(format!("decury-e2e-{process}-{number}"));
+        let directory = TempDir::with_prefix("decury-e2e-").unwrap();
         // Only Linux has further loopback addresses by default.
         let bind = if cfg!(target_os = "linux") {
             format!("127.{}.{}.{}:0", 1 + process % 250, number / 250, 1 + number % 250)
         } else {
             "127.0.0.1:0".to_owned()
         };
-        std::fs::create_dir_all(&directory).unwrap();
         TestWorld { directory, bind, records: RefCell::default() }
     }
 
     /// Returns the directory with a user's data.
     pub(crate) fn data(&self, name: &str) -> PathBuf {
-        self.directory.join(name)
+        self.directory.path().join(name)
     }
 
     /// Starts a tracker on a free port.
@@ -184,7 +184,6 @@ impl Drop for TestWorld {
         if std::thread::panicking() {
             self.records.borrow().iter().for_each(|record| eprint!("{}", record.tail()));
         }
-        _ = std::fs::remove_dir_all(&self.directory);
     }
 }
 

@@ -54,9 +54,14 @@ pub(crate) fn wait_for_end(id: u32) {
         let state = std::fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
         state.rsplit_once(") ").is_some_and(|(_, state)| !state.starts_with('Z'))
     };
+    wait_until(&format!("the end of process {id}"), || !is_running());
+}
+
+/// Waits for something that causes no output.
+pub(crate) fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
-    while is_running() {
-        assert!(Instant::now() < deadline, "process {id} does not end");
+    while !is_so() {
+        assert!(Instant::now() < deadline, "waited too long for {what}");
         thread::sleep(Duration::from_millis(10));
     }
 }

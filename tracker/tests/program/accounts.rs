@@ -7,15 +7,20 @@ use std::path::PathBuf;
 use decury_tracker::protocol::messages::{
     TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
 };
+use tempfile::TempDir;
 
 use crate::support::{Client, TrackerProgram, output, sign_in_as};
 
-/// A data directory, which is removed with this value.
-pub(crate) struct AccountsDir(pub(crate) PathBuf);
+/// A data directory that does not exist at first, in a temporary one.
+pub(crate) struct AccountsDir(
+    pub(crate) PathBuf,
+    #[expect(dead_code, reason = "dropping it deletes the data")] TempDir,
+);
 
 impl AccountsDir {
-    pub(crate) fn new(name: &str) -> AccountsDir {
-        AccountsDir(std::env::temp_dir().join(format!("decury-accounts-{name}-{}", std::process::id())))
+    pub(crate) fn new() -> AccountsDir {
+        let parent = TempDir::new().unwrap();
+        AccountsDir(parent.path().join("data"), parent)
     }
 
     pub(crate) fn path(&self) -> &str {
@@ -24,12 +29,6 @@ impl AccountsDir {
 
     fn start(&self) -> TrackerProgram {
         TrackerProgram::start(&["--data", self.path()])
-    }
-}
-
-impl Drop for AccountsDir {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -48,7 +47,7 @@ fn is_taken(result: Result<(Client, bool), TrackerRefusal>) -> bool {
 
 #[test]
 fn an_answered_sign_in_is_on_the_disk_even_if_the_tracker_is_killed_at_once() {
-    let data = AccountsDir::new("killed");
+    let data = AccountsDir::new();
     for round in 0..5 {
         let tracker = data.start();
         assert!(sign_in(&tracker, &format!("user{round}"), 1).unwrap().1);
@@ -63,7 +62,7 @@ fn an_answered_sign_in_is_on_the_disk_even_if_the_tracker_is_killed_at_once() {
 
 #[test]
 fn only_who_has_the_trackers_key_can_remove_an_account() {
-    let data = AccountsDir::new("forget");
+    let data = AccountsDir::new();
     let tracker = data.start();
     let at = tracker.address.to_string();
     drop(sign_in(&tracker, "ann", 1).unwrap());
@@ -71,7 +70,7 @@ fn only_who_has_the_trackers_key_can_remove_an_account() {
         let output = output(&["forget", "ann", "--tracker", &at, "--data", data]);
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     };
-    let other = AccountsDir::new("forget-other");
+    let other = AccountsDir::new();
     let (code, text) = forget(other.path());
     assert!(code == Some(1) && text.contains("there is no tracker's key at"), "{text}");
     other.start().end_by("-TERM");
@@ -89,7 +88,7 @@ fn only_who_has_the_trackers_key_can_remove_an_account() {
 
 #[test]
 fn a_backup_of_a_running_tracker_has_all_accounts() {
-    let (data, other) = (AccountsDir::new("backup"), AccountsDir::new("restored"));
+    let (data, other) = (AccountsDir::new(), AccountsDir::new());
     let tracker = data.start();
     fs::create_dir(&other.0).unwrap();
     let (at, file) = (tracker.address.to_string(), other.0.join("tracker.db"));
@@ -116,8 +115,22 @@ fn a_backup_of_a_running_tracker_has_all_accounts() {
 }
 
 #[test]
+fn a_backup_goes_through_a_pipe_and_leaves_no_copy() {
+    let (data, other) = (AccountsDir::new(), AccountsDir::new());
+    let tracker = data.start();
+    drop(sign_in(&tracker, "ann", 1).unwrap());
+    let files = || fs::read_dir(&data.0).unwrap().count();
+    let before = files();
+    let saved = output(&["backup", "-", "--tracker", &tracker.address.to_string(), "--data", data.path()]);
+    assert_eq!((saved.status.code(), files()), (Some(0), before));
+    fs::create_dir(&other.0).unwrap();
+    fs::write(other.0.join("tracker.db"), saved.stdout).unwrap();
+    assert!(is_taken(sign_in(&other.start(), "ann", 2)));
+}
+
+#[test]
 fn a_backup_is_private_and_replaces_none_of_the_trackers_own_files() {
-    let data = AccountsDir::new("own-files");
+    let data = AccountsDir::new();
     let tracker = data.start();
     let at = tracker.address.to_string();
     let backup = |name: &str| {
@@ -135,7 +148,7 @@ fn a_backup_is_private_and_replaces_none_of_the_trackers_own_files() {
 
 #[test]
 fn a_damaged_file_is_refused_with_one_line_and_not_changed() {
-    let data = AccountsDir::new("damaged");
+    let data = AccountsDir::new();
     let tracker = data.start();
     drop(sign_in(&tracker, "ann", 1).unwrap());
     tracker.end_by("-TERM");
@@ -155,7 +168,7 @@ fn a_damaged_file_is_refused_with_one_line_and_not_changed() {
 fn on_a_full_disk_new_users_are_guests_until_there_is_room() {
     use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 
-    let data = AccountsDir::new("full");
+    let data = AccountsDir::new();
     let tracker = data.start();
     let limit = |bytes| {
         let limit = Rlimit { current: bytes, ..getrlimit(Resource::Fsize) };

@@ -24,7 +24,7 @@ fn write(directory: &AccountsDir, name: &str, bytes: impl AsRef<[u8]>) -> String
 
 #[test]
 fn status_and_reports_need_the_token_and_the_metrics_do_not() {
-    let files = AccountsDir::new("token");
+    let files = AccountsDir::new();
     let windows: Vec<u8> = "\u{feff}sésame\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
     let [windows, plain, wrong] =
         [("windows", &windows[..]), ("plain", "sésame".as_bytes()), ("wrong", b"barley")]
@@ -52,7 +52,7 @@ fn status_and_reports_need_the_token_and_the_metrics_do_not() {
 
 #[test]
 fn a_file_without_a_token_gets_one_line() {
-    let files = AccountsDir::new("no-token");
+    let files = AccountsDir::new();
     for (file, cause) in [
         (write(&files, "empty", "\u{feff}\r\n"), "is empty"),
         (write(&files, "lines", "sesame\nbarley\n"), "several lines"),
@@ -67,7 +67,7 @@ fn a_file_without_a_token_gets_one_line() {
 
 #[test]
 fn a_ban_disconnects_shows_in_the_list_and_survives_a_kill() {
-    let data = AccountsDir::new("ban");
+    let data = AccountsDir::new();
     let operate = |tracker: &TrackerProgram, words: &[&str]| {
         run(&[words, &["--tracker", &tracker.address.to_string(), "--data", data.path()]].concat())
     };

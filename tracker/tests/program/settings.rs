@@ -2,28 +2,27 @@
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::PathBuf;
 use std::process::Command;
 
 use crate::support::{Client, TrackerProgram, command, sign_in_as};
 
 /// An operator's home directory, which is removed with this value.
-struct OperatorHome(PathBuf);
+struct OperatorHome(tempfile::TempDir);
 
 impl OperatorHome {
-    fn new(name: &str) -> OperatorHome {
-        let path = std::env::temp_dir().join(format!("decury-operator-{name}-{}", std::process::id()));
-        fs::create_dir_all(path.join(".config/decury")).unwrap();
-        OperatorHome(path)
+    fn new() -> OperatorHome {
+        let home = tempfile::tempdir().unwrap();
+        fs::create_dir_all(home.path().join(".config/decury")).unwrap();
+        OperatorHome(home)
     }
 
     fn configure(&self, text: &str) {
-        fs::write(self.0.join(".config/decury/tracker.toml"), text).unwrap();
+        fs::write(self.0.path().join(".config/decury/tracker.toml"), text).unwrap();
     }
 
     fn tracker(&self, arguments: &[&str]) -> Command {
         let mut command = command(arguments);
-        command.current_dir(&self.0).env("HOME", &self.0).env_remove("XDG_CONFIG_HOME");
+        command.current_dir(self.0.path()).env("HOME", self.0.path()).env_remove("XDG_CONFIG_HOME");
         command
     }
 
@@ -35,12 +34,6 @@ impl OperatorHome {
     }
 }
 
-impl Drop for OperatorHome {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 fn assert_succeeds(command: &mut Command) {
     let output = command.output().unwrap();
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
@@ -48,7 +41,7 @@ fn assert_succeeds(command: &mut Command) {
 
 #[test]
 fn subcommands_read_the_configuration_and_the_variables() {
-    let home = OperatorHome::new("subcommands");
+    let home = OperatorHome::new();
     home.configure("listen = '127.0.0.1:0'\ndata = '~/accounts'");
     let tracker = home.start();
     let at = tracker.address;
@@ -56,18 +49,18 @@ fn subcommands_read_the_configuration_and_the_variables() {
     assert_succeeds(home.tracker(&["reports"]).env("DECURY_TRACKER_LISTEN", at.to_string()));
     home.configure(&format!("listen = '{at}'\ndata = '~/accounts'"));
     assert_succeeds(&mut home.tracker(&["backup", "~/my copy"]));
-    assert_eq!(home.0.join("my copy").metadata().unwrap().permissions().mode() & 0o777, 0o600);
-    fs::rename(home.0.join(".config/decury/tracker.toml"), home.0.join("other.toml")).unwrap();
+    assert_eq!(home.0.path().join("my copy").metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    fs::rename(home.0.path().join(".config/decury/tracker.toml"), home.0.path().join("other.toml")).unwrap();
     assert_succeeds(&mut home.tracker(&["forget", "ann", "--config", "other.toml"]));
 }
 
 #[test]
 fn only_the_owner_can_read_the_data_also_in_a_directory_that_existed() {
-    let home = OperatorHome::new("permissions");
+    let home = OperatorHome::new();
     home.configure("listen = '127.0.0.1:0'\ndata = '.'");
     for _ in ["new", "left by a release that made them readable"] {
         drop(home.start());
-        for file in ["key", "tracker.db", "tracker.db-wal"].map(|name| home.0.join(name)) {
+        for file in ["key", "tracker.db", "tracker.db-wal"].map(|name| home.0.path().join(name)) {
             assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600, "{file:?}");
             fs::set_permissions(file, Permissions::from_mode(0o644)).unwrap();
         }

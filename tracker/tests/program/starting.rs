@@ -93,17 +93,17 @@ fn the_environment_gives_what_the_command_line_does_not() {
 
 #[test]
 fn its_configuration_file_gives_what_neither_gives() {
-    let directory = std::env::temp_dir().join(format!("decury-tracker-config-{}", std::process::id()));
+    let scratch = tempfile::tempdir().unwrap();
+    let directory = scratch.path();
     std::fs::create_dir_all(directory.join("decury")).unwrap();
     let file = directory.join("decury/tracker.toml");
     std::fs::write(&file, "listen = '127.0.0.1:0'\nlease = '20s'\n").unwrap();
-    let tracker = TrackerProgram::spawn(command(&[]).env("XDG_CONFIG_HOME", &directory));
+    let tracker = TrackerProgram::spawn(command(&[]).env("XDG_CONFIG_HOME", directory));
     assert_ne!(tracker.address.port(), 7400);
     std::fs::write(&file, "listen = '127.0.0.1:0'\nlease = '6s'\n").unwrap();
     let refused = command(&["--config", file.to_str().unwrap()]).output().unwrap();
     assert_eq!(refused.status.code(), Some(2));
     assert!(error_line(&refused).contains("twice as long"));
-    std::fs::remove_dir_all(directory).unwrap();
 }
 
 #[test]
@@ -145,7 +145,8 @@ fn a_restart_on_the_same_port_is_not_refused() {
 
 #[test]
 fn it_keeps_its_key_in_its_data_directory() {
-    let data = std::env::temp_dir().join(format!("decury-tracker-data-{}", std::process::id()));
+    let scratch = tempfile::tempdir().unwrap();
+    let data = scratch.path().join("data");
     let start = || {
         let tracker = TrackerProgram::start(&["--data", data.to_str().unwrap()]);
         let line = tracker.line();
@@ -158,5 +159,4 @@ fn it_keeps_its_key_in_its_data_directory() {
     drop(first);
     assert_eq!(start().1, key);
     assert_ne!(TrackerProgram::start(&[]).line(), key, "port 0 keeps nothing");
-    std::fs::remove_dir_all(data).unwrap();
 }

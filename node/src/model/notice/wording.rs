@@ -191,6 +191,7 @@ impl Notice {
             Notice::Progress { is_on: false } => "the progress of messages is no longer shown".to_owned(),
             Notice::Alerts { of, chat: None } => of.to_string(),
             Notice::Alerts { of, chat: Some(chat) } => format!("for {}, {of}", String::from(*chat)),
+            Notice::AlertChoices(rules) => rules.to_string(),
             Notice::Away { slept } => format!("you were away for {}", in_words(*slept)),
             Notice::Settled => "up to date again after being away".to_owned(),
         }

@@ -10,8 +10,8 @@ use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::{
-    Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef, Notice, PeopleNotice,
-    Response, SessionEvent,
+    AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef,
+    Notice, PeopleNotice, Response, SessionEvent,
 };
 use crate::session::account::tracker_token;
 use crate::session::context::Part;
@@ -101,7 +101,8 @@ impl Session {
                 Some(id) => self.progress.emit_info(core, &self.keeper, now, (re, id), self.groups.joined()),
                 None => core.error(re, ErrorCode::BadCommand, groups::unknown(core, message)),
             },
-            Command::Notify { of, chat } => core.notice(re, Notice::Alerts { of, chat }),
+            Command::Notify { of, chat } => self.choose_alerts(re, of, chat),
+            Command::NotifyChoices => core.notice(re, Notice::AlertChoices(AlertRules::default())),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(now, re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
@@ -182,6 +183,29 @@ impl Session {
         let to = self.core.known_users.current_name(to);
         if let Some(text) = self.private.write(&mut self.core, now, re, to, text) {
             self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
+        }
+    }
+
+    /// Confirms a choice of `!notify`. One for a mistyped name would have no effect, and no one would notice.
+    fn choose_alerts(&mut self, re: Option<u64>, of: Alerts, chat: Option<Chat>) {
+        let is_known = |user: UserName| {
+            self.core.known_users.get(user).is_some()
+                || self.core.names().called(user.as_str()).contains(&user)
+        };
+        match chat {
+            Some(Chat::Group(group)) if self.groups.get(group).is_none() => match group.as_str().parse() {
+                // The `@` is optional.
+                Ok(user) if is_known(user) => self.choose_alerts(re, of, Some(Chat::User(user))),
+                _ => self.core.error(re, ErrorCode::NotAMember, format!("you are not in #{group}")),
+            },
+            Some(Chat::User(user)) if !is_known(user) => {
+                self.core.error(
+                    re,
+                    ErrorCode::NoSuchUser,
+                    format!("you have met no one called {user}; !u lists the users"),
+                );
+            }
+            _ => self.core.notice(re, Notice::Alerts { of, chat }),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use decury::endpoint::StoredMessage;
+use decury::endpoint::{Correspondent, StoredMessage};
 
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
@@ -14,7 +14,9 @@ use crate::model::row_query::RowQuery;
 use crate::model::rows::Receipt;
 use crate::model::sync::Backfill;
 use crate::model::times::Times;
-use crate::model::{Chat, JournalRecord, Management, PeopleCommand, StoreReply, StoreTask};
+use crate::model::{
+    Chat, DeviceCommand, DeviceNotice, JournalRecord, Management, PeopleCommand, StoreReply, StoreTask,
+};
 use crate::user_files::ScratchDir;
 
 /// Starts an empty computer with the key of a running node's user.
@@ -67,6 +69,32 @@ fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
     stop(&mut world, ann);
     world.pass(5 * SECOND);
     assert_eq!(members(&world, laptop), 3);
+}
+
+#[test]
+fn the_key_goes_only_to_the_computer_whose_digits_the_user_types() {
+    let mut world = camp();
+    world.nodes[ANN].session.core.config.is_guest = false;
+    let answer = |world: &mut SessionWorld, command| {
+        let line = world.submit(ANN, Command::Device(command));
+        world.wait(ANN, |event| event.re() == Some(line))
+    };
+    let SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Code(shown)), .. } =
+        answer(&mut world, DeviceCommand::Code)
+    else {
+        panic!("no code")
+    };
+    let (now, incarnation) = (world.now, world.nodes[BOB].session.endpoint().incarnation());
+    let asker = Correspondent { name: "bob".parse().unwrap(), incarnation, addresses: Default::default() };
+    let session = &mut world.nodes[ANN].session;
+    session.pairing.handle_request(&mut session.core, now, asker, shown.secret, 123_456);
+
+    assert_eq!(code(&answer(&mut world, DeviceCommand::Confirm(654_321))), Some(ErrorCode::KeyMismatch));
+    let answer = answer(&mut world, DeviceCommand::Confirm(123_456));
+    assert!(
+        matches!(answer, SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Paired), .. }),
+        "{answer:?}"
+    );
 }
 
 #[test]

@@ -115,6 +115,7 @@ fn without_a_tracker_messages_to_known_users_wait_on_the_disk() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_sender_learns_that_a_mailbox_is_full_and_no_message_is_lost() {
     let mut world = with_accounts(&["ann", "bob", "cid"]);
     quit(&mut world, 1);

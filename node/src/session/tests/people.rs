@@ -185,6 +185,7 @@ fn a_full_roster_drops_who_was_away_longest_and_says_so() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn the_founder_renews_a_full_charter_and_removes_again() {
     let mut world = camp();
     stop(&mut world, CID);

@@ -67,7 +67,7 @@ impl App {
                 Vec::new(),
             )),
             Action::Search => self.show(Menu::new(Kind::Search, "Search", "", Vec::new())),
-            Action::Menu => self.show(menus::main(&self.state)),
+            Action::Menu => self.show(menus::main(&self.state, self.is_attached)),
             Action::Order if self.state.joined_group().is_none() => {
                 self.say("open a group to see the order of its messages")
             }

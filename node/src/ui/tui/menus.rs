@@ -180,7 +180,7 @@ pub(super) fn doubt(state: &State, is_invitation: bool) -> Menu {
 }
 
 /// Returns all that concerns the open conversation, and the program.
-pub(super) fn main(state: &State) -> Menu {
+pub(super) fn main(state: &State, is_attached: bool) -> Menu {
     let begin = |label: &str, line: &str| item(label, Action::Begin(line.to_owned()));
     let mut items: Items =
         state.knocks().map(|(it, name)| item(&format!("Answer {name}"), Action::Answer(it.number))).collect();
@@ -217,7 +217,7 @@ pub(super) fn main(state: &State) -> Menu {
         begin("Change your name", "!nick "),
         run("Use Decury on your own phone", "!link".to_owned()),
         item("Help", Action::Help),
-        item("Quit", Action::Quit),
+        item(if is_attached { "Close this screen" } else { "Quit" }, Action::Quit),
     ]);
     Menu::new(Kind::Plain, state.open.map_or("Decury".to_owned(), |chat| state.label(chat)), "", items)
 }

@@ -99,6 +99,7 @@ fn a_backlog_does_not_reach_back_before_a_first_message_that_was_never_saved() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_mailbox_that_was_full_gets_what_a_crash_costs_after_the_return() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);

@@ -507,6 +507,7 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_until_that_one_is_back() {
     let subscribers = |world: &SessionWorld| -> Vec<String> {
         world.nodes[0].restored().subscriptions.keys().map(|(_, user)| user.to_string()).collect()

@@ -6,24 +6,39 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
+use decury_cli::database::DatabaseError;
 use decury_cli::private_file;
 use tempfile::TempDir;
+use thiserror::Error;
 
-use super::BackupError;
-use crate::store::{FORMAT, STORE_FILE};
+use super::{FORMAT, STORE_FILE};
 
 const LOG_HEADER: u64 = 32;
 /// Time after which a node that starts its log anew faster than the store can be copied is given up.
 const COPY_WITHIN: Duration = Duration::from_secs(60);
 
+/// The reason why there is no copy of a store.
+#[derive(Debug, Error)]
+pub enum SnapshotError {
+    /// The disk has no room for it, or the store cannot be read.
+    #[error("cannot make a copy of {0} in the data directory: {1}")]
+    Copy(PathBuf, io::Error),
+    /// The store changes all the time.
+    #[error("the node writes faster than {0} can be copied; use decury stop first")]
+    Busy(PathBuf),
+    /// The copy cannot be opened.
+    #[error(transparent)]
+    Store(#[from] DatabaseError),
+}
+
 /// Returns a new directory in `place` with a checked copy of a store.
-pub(super) fn take(store: &Path, place: &Path) -> Result<TempDir, BackupError> {
+pub(crate) fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError> {
     let deadline = Instant::now() + COPY_WITHIN;
     loop {
-        let unwritable = |error| BackupError::Write(place.to_owned(), error);
+        let unwritable = |error| SnapshotError::Copy(store.to_owned(), error);
         let scratch = TempDir::with_prefix_in(".backup-", place).map_err(unwritable)?;
         let copy = scratch.path().join(STORE_FILE);
         if try_copy(store, &copy).map_err(unwritable)? {
@@ -32,8 +47,7 @@ pub(super) fn take(store: &Path, place: &Path) -> Result<TempDir, BackupError> {
             return Ok(scratch);
         }
         if Instant::now() >= deadline {
-            let why = io::Error::other("the node writes faster than it can be copied; use decury stop first");
-            return Err(BackupError::Read(store.to_owned(), why));
+            return Err(SnapshotError::Busy(store.to_owned()));
         }
     }
 }

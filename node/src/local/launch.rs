@@ -1,0 +1,95 @@
+//! Starts a node in the background. Both ends are here: the client that asks for it, and the node's first steps.
+//!
+//! The node's stdin brings what the client has read from pipes that the options name. Its stdout takes what it says
+//! until it is ready, because a full disk has no room for that in the log.
+
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{self, BufRead as _, BufReader};
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use decury_cli::data_dir::DataError;
+use decury_cli::platform::daemon;
+use decury_cli::{pipe, private_file};
+
+use super::client::{Client, ClientError, call};
+use super::frames::Call;
+use crate::status::{self, STARTED};
+
+/// The file that a client locks while it starts a node.
+const STARTING: &str = "%starting";
+/// The file with the stderr of the latest node in the background.
+const LOG: &str = "%log";
+
+/// Gives a task to the node that runs in a data directory, and starts one with this command if there is none.
+pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Command) -> Result<Client, ClientError> {
+    if let Some(client) = call(directory, task)? {
+        return Ok(client);
+    }
+    let _turn = take_turn(directory)?;
+    if let Some(client) = call(directory, task)? {
+        return Ok(client);
+    }
+    let (said, has_started) = start(directory, node)?;
+    // A node that has failed may have lost the directory to one in a terminal.
+    if let Some(mut client) = call(directory, task)? {
+        client.first_words = has_started.then_some(said);
+        return Ok(client);
+    }
+    let said = if has_started || said.is_empty() {
+        fs::read_to_string(directory.join(LOG)).unwrap_or_default()
+    } else {
+        said
+    };
+    let last = said.lines().last().unwrap_or("the node has not started");
+    Err(ClientError::NotStarted(last.split_once(": ").map_or(last, |(_, why)| why).to_owned()))
+}
+
+/// Waits until no other client starts a node. On a full disk they race instead, and the directory's lock decides.
+fn take_turn(directory: &Path) -> Result<Option<File>, DataError> {
+    let path = directory.join(STARTING);
+    let opened = private_file::create_dir_all(directory)
+        .and_then(|()| private_file::open(&path, File::options().create(true).append(true)));
+    match opened.and_then(|file| file.lock().map(|()| file)) {
+        Ok(file) => Ok(Some(file)),
+        Err(error) if matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) => {
+            Ok(None)
+        }
+        Err(error) => Err(DataError::of(error, &path)),
+    }
+}
+
+/// Starts the node, and waits until it is ready or has ended. Returns what it has said, and whether it is ready.
+fn start(directory: &Path, mut node: Command) -> io::Result<(String, bool)> {
+    let log = directory.join(LOG);
+    _ = fs::remove_file(&log);
+    let log = private_file::open(&log, File::options().create(true).append(true));
+    daemon::detach(&mut node)?;
+    node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.map_or_else(|_| Stdio::null(), Stdio::from));
+    let mut child = node.spawn()?;
+    if let Some(input) = child.stdin.take() {
+        let contents =
+            Vec::from_iter(pipe::contents().into_iter().map(|(path, bytes)| (path.into_os_string(), bytes)));
+        // A node that has ended already says why.
+        _ = serde_json::to_writer(io::BufWriter::new(input), &contents);
+    }
+    let mut said = String::new();
+    for line in child.stdout.take().map(BufReader::new).into_iter().flat_map(|output| output.lines()) {
+        let line = line?;
+        if line == STARTED {
+            return Ok((said, true));
+        }
+        said += &format!("{line}\n");
+    }
+    child.wait()?;
+    Ok((said, false))
+}
+
+/// Takes the first steps of a node that a client has started. Call this before anything else.
+pub(crate) fn arrive() {
+    daemon::leave_caller();
+    let contents: Vec<(OsString, Vec<u8>)> = serde_json::from_reader(io::stdin().lock()).unwrap_or_default();
+    pipe::remember(contents.into_iter().map(|(path, bytes)| (path.into(), bytes)));
+    status::copy_to_starter();
+}

@@ -1,0 +1,118 @@
+//! Notifications on the desktop, for which scripts stand in, and `!notify`.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::background::Ann;
+use crate::harness::{RunningNode, TestWorld};
+use crate::people::ask;
+use crate::process::wait_until;
+
+/// Takes a notification only on a bus that is called `live`, and notes it.
+const NOTIFY_SEND: &str =
+    r#"[ "$DBUS_SESSION_BUS_ADDRESS" = live ] || { echo "no bus" >&2; exit 1; }; echo "$4: $5" >>"$0.log""#;
+
+fn install(ann: &Ann<'_>, program: &str, script: &str) {
+    ann.runs_script(&format!(
+        "mkdir -p bin; cat >new <<'END'\n#!/bin/sh\n{script}\nEND\nchmod +x new; mv new bin/{program}"
+    ));
+}
+
+/// Starts her node with only the installed programs, in a desktop session.
+fn start(world: &TestWorld, ann: &Ann<'_>, bus: &str) {
+    let mut start = ann.command(&["start"]);
+    start
+        .env("PATH", world.data("bin"))
+        .env("XDG_RUNTIME_DIR", world.data(""))
+        .env("DBUS_SESSION_BUS_ADDRESS", bus);
+    assert_eq!(world.run("start", &mut start).ended().code, Some(0));
+}
+
+fn shown(world: &TestWorld) -> String {
+    fs::read_to_string(world.data("bin/notify-send.log")).unwrap_or_default()
+}
+
+fn failure(ann: &Ann<'_>) -> String {
+    let notices = ann.runs(&["status", "--json"], 0)[0]["notices"].clone();
+    let failure = notices.as_array().unwrap().iter().find(|notice| notice["kind"] == "notification_failed");
+    failure.and_then(|notice| notice["text"].as_str()).unwrap_or_default().to_owned()
+}
+
+#[test]
+fn the_desktop_is_notified_as_the_user_has_chosen_before_a_restart() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let mut bob = ann.meets_bob(&tracker);
+    let mut screen = ann.screen();
+    screen.shows("#lobby · 2 here");
+    screen.press("!notify off @bob\r");
+    screen.shows("for @bob, the bell is off");
+    screen.press("!notify all #lobby\r");
+    screen.shows("for #lobby, the bell rings for all");
+    ann.runs(&["stop"], 0);
+    bob.sees("lobby", &["bob"]);
+
+    install(&ann, "notify-send", NOTIFY_SEND);
+    start(&world, &ann, "live");
+    bob.sees("lobby", &["ann", "bob"]);
+    bob.types("!p ann psst");
+    bob.event("the receipt", |event| event["event"] == "receipt" && event["state"] == "delivered");
+    bob.types("1 < 2");
+    wait_until("a notification", || shown(&world).ends_with('\n'));
+    assert_eq!(shown(&world), "bob in #lobby: 1 &lt; 2\n");
+}
+
+#[test]
+fn a_failed_notification_is_reported_and_the_next_one_is_tried_anew() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let [mut bob] = world.lobby(&tracker, "causal", ["bob"]);
+    start(&world, &ann, "ended");
+    // Each conversation pauses after a notification, so each step has its own.
+    let mention_in = |bob: &mut RunningNode, group: &str| {
+        ann.runs(&["--join", group, "tail", group], 0);
+        bob.types(&format!("!j {group}"));
+        bob.sees(group, &["ann", "bob"]);
+        bob.types("@ann Q&A");
+    };
+    mention_in(&mut bob, "one");
+    wait_until("the missing program", || failure(&ann).contains("libnotify-bin"));
+
+    install(&ann, "notify-send", NOTIFY_SEND);
+    mention_in(&mut bob, "two");
+    wait_until("the session that has ended", || failure(&ann).contains("no bus"));
+
+    // A desktop without markup.
+    install(&ann, "gdbus", "echo \"(['actions', 'body'],)\"");
+    start(&world, &ann, "live");
+    mention_in(&mut bob, "three");
+    wait_until("a notification", || failure(&ann).is_empty());
+    assert_eq!(shown(&world), "bob in #three: @ann Q&A\n");
+}
+
+#[test]
+fn notify_refuses_unknown_names_and_lists_the_choices() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, mut bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    ask(&mut bob, "!nick Röbi");
+    ann.event("the name", |event| event["display_name"] == "Röbi");
+    for (line, code, advice) in
+        [("!notify off #loby", "not_a_member", "#loby"), ("!notify off @bop", "no_such_user", "bop")]
+    {
+        let refusal = ask(&mut ann, line);
+        assert!(refusal["code"] == code && text(&refusal).contains(advice), "{refusal}");
+    }
+    ask(&mut ann, "!notify all lobby");
+    assert!(text(&ask(&mut ann, "!notify all bob")).starts_with("for @bob"));
+    ask(&mut ann, "!notify off @Röbi");
+    let listed = ask(&mut ann, "!notify");
+    assert!(text(&listed).starts_with("notifications: mentions; #lobby: all; @bob: off."), "{listed}");
+}
+
+fn text(event: &Value) -> &str {
+    event["text"].as_str().unwrap()
+}
