@@ -1,5 +1,7 @@
 //! The headers of a browser's request.
 
+const CONTINUE: &str = "100-continue";
+
 /// A request up to the end of its headers.
 pub(super) struct Head<'a> {
     pub(super) request: &'a httparse::Request<'a, 'a>,
@@ -16,8 +18,27 @@ impl Head<'_> {
 
     /// Whether a header's list has this element.
     pub(super) fn lists(&self, name: &str, element: &str) -> bool {
-        let mut elements = self.values(name).into_iter().flat_map(|list| list.split(','));
-        elements.any(|it| it.trim().eq_ignore_ascii_case(element))
+        self.elements(name).any(|it| it.eq_ignore_ascii_case(element))
+    }
+
+    fn elements(&self, name: &str) -> impl Iterator<Item = &str> {
+        let elements = self.values(name).into_iter().flat_map(|list| list.split(','));
+        elements.map(str::trim).filter(|element| !element.is_empty())
+    }
+
+    /// Whether the client has the version with this tag. Weak and strong tags count alike.
+    pub(super) fn has_version(&self, tag: &str) -> bool {
+        self.elements("if-none-match").any(|it| it == "*" || it.trim_start_matches("W/") == tag)
+    }
+
+    /// Whether the client sends its content only after an interim answer. HTTP/1.0 has none.
+    pub(super) fn awaits_continue(&self) -> bool {
+        self.request.version != Some(0) && self.lists("expect", CONTINUE)
+    }
+
+    /// Whether the client expects something that the standard does not define.
+    pub(super) fn has_unknown_expectation(&self) -> bool {
+        self.elements("expect").any(|it| !it.eq_ignore_ascii_case(CONTINUE))
     }
 
     /// Returns the length of the content, unless it is unknown or ambiguous.
@@ -25,8 +46,14 @@ impl Head<'_> {
         match self.values("content-length")[..] {
             _ if !self.values("transfer-encoding").is_empty() => None,
             [] => Some(0),
-            [len] => len.parse().ok(),
+            [len] => number(len).map(|len| usize::try_from(len).unwrap_or(usize::MAX)),
             _ => None,
         }
     }
+}
+
+/// Reads a number, which has only digits. One that is too large counts as the largest.
+pub(super) fn number(digits: &str) -> Option<u64> {
+    let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_number.then(|| digits.parse().unwrap_or(u64::MAX))
 }

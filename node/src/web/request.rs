@@ -79,6 +79,9 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
             "Open the page at the address that Decury has printed. Behind a proxy, start it with --web-url.";
         return refuse("403 Forbidden", advice);
     }
+    if head.has_unknown_expectation() {
+        return refuse("417 Expectation Failed", "Decury only knows Expect: 100-continue.");
+    }
     let origins = head.values("origin");
     let is_own = matches!((&origins[..], host), ([origin], Some(host)) if access.allows_origin(origin, host));
     let foreign = || refuse("403 Forbidden", "Only Decury's own page may connect here.");
@@ -120,8 +123,8 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
 }
 
 fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
-    let tag = format!("W/\"{}\"", site.version);
-    let is_cached = head.lists("if-none-match", &tag);
+    let tag = format!("\"{}\"", site.version);
+    let is_cached = head.has_version(&tag);
     let status = if is_cached { "304 Not Modified" } else { "200 OK" };
     let mut response = if head.lists("accept-encoding", "gzip") {
         HttpResponse::new(status, file.media_type(), file.compressed().to_vec())
@@ -130,7 +133,7 @@ fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
         HttpResponse::new(status, file.media_type(), file.content.clone())
     };
     response.is_head = is_cached;
-    response.header("ETag", tag).header("Vary", "Accept-Encoding")
+    response.header("ETag", format!("W/{tag}")).header("Vary", "Accept-Encoding")
 }
 
 /// Adds the rules for the page and its service worker: the browser must load nothing from elsewhere, run no script inside
@@ -164,7 +167,7 @@ fn upgrade(bytes: &[u8]) -> HttpAnswer {
     }
 }
 
-pub(super) fn not_found() -> HttpResponse {
+fn not_found() -> HttpResponse {
     HttpResponse::plain("404 Not Found", "There is nothing at this address.")
 }
 

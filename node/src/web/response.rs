@@ -8,12 +8,17 @@ use jiff::fmt::rfc2822::DateTimePrinter;
 /// Headers of every answer: no other site may embed it, and the browser must not guess its type.
 const HEADERS: &str = "Cross-Origin-Resource-Policy: same-origin\r\nX-Content-Type-Options: nosniff\r\n";
 
+/// The interim answer to a client that waits before it sends its content.
+pub(super) const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
+
 #[derive(Debug)]
 pub(super) struct HttpResponse {
     status: &'static str,
     /// Each header with its line end.
     headers: String,
-    pub(super) content: Vec<u8>,
+    content: Vec<u8>,
+    /// For `HEAD`, this may be the length of content that was not read.
+    pub(super) length: u64,
     pub(super) cache_control: &'static str,
     /// The content security policy. By default, content can do nothing if a browser opens it as a page.
     pub(super) policy: String,
@@ -27,6 +32,7 @@ impl HttpResponse {
         HttpResponse {
             status,
             headers: format!("Content-Type: {media_type}\r\n"),
+            length: content.len() as u64,
             content,
             cache_control: "no-store",
             policy: "default-src 'none'; sandbox; frame-ancestors 'none'".to_owned(),
@@ -46,15 +52,15 @@ impl HttpResponse {
 
     /// `unix_us` is the time in microseconds since 1970.
     pub(super) fn encode(self, unix_us: u64) -> Vec<u8> {
-        let HttpResponse { status, headers, content, cache_control, policy, is_head, keeps_alive } = self;
+        let HttpResponse { status, headers, content, cache_control, policy, is_head, length, keeps_alive } =
+            self;
         let date = Timestamp::from_microsecond(unix_us.cast_signed())
             .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
         let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
         let connection = if keeps_alive { "keep-alive" } else { "close" };
         let mut bytes = format!(
-            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {}\r\nContent-Security-Policy: {policy}\r\n\
-             {HEADERS}Cache-Control: {cache_control}\r\nConnection: {connection}\r\n\r\n",
-            content.len()
+            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {length}\r\nContent-Security-Policy: {policy}\r\n\
+             {HEADERS}Cache-Control: {cache_control}\r\nConnection: {connection}\r\n\r\n"
         )
         .into_bytes();
         if !is_head {

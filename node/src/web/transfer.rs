@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use data_encoding::BASE64URL_NOPAD;
 
-use super::head::Head;
+use super::head::{Head, number};
 use super::page_files::{FilePart, PART_MAX};
 use super::page_lines::LineId;
 use super::response::HttpResponse;
@@ -23,11 +23,22 @@ pub(super) enum Resource {
     Upload(LineId, String),
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
+    /// Find out the size, for `HEAD`.
+    Measure,
     ReadWhole,
-    Read { at: u64, len: u64 },
-    Append { at: u64 },
+    Read {
+        at: u64,
+        len: u64,
+    },
+    /// Read the last bytes.
+    ReadEnd {
+        len: u64,
+    },
+    Append {
+        at: u64,
+    },
     Delete,
 }
 
@@ -39,6 +50,7 @@ pub(super) struct Transfer {
     pub(super) secret: String,
     /// The place of the content in the request's bytes.
     pub(super) content: Range<usize>,
+    pub(super) awaits_continue: bool,
     pub(super) keeps_alive: bool,
 }
 
@@ -60,8 +72,8 @@ impl Transfer {
     /// Reads a request for a resource, or returns its refusal.
     pub(super) fn new(resource: Resource, head: &Head<'_>) -> Result<Transfer, HttpResponse> {
         let methods: &[&str] = match resource {
-            Resource::File(_) => &["GET"],
-            Resource::Export(_) => &["GET", "DELETE"],
+            Resource::File(_) => &["GET", "HEAD"],
+            Resource::Export(_) => &["GET", "HEAD", "DELETE"],
             Resource::Upload(..) => &["PATCH", "DELETE"],
         };
         if !methods.contains(&head.method) {
@@ -70,11 +82,14 @@ impl Transfer {
         }
         let value = |name| head.values(name).join(",");
         let action = match head.method {
+            "HEAD" => Action::Measure,
+            // No file has a tag or a date that the condition could match.
+            "GET" if !value("if-range").is_empty() => Action::ReadWhole,
             "GET" => range(&value("range")).unwrap_or(Action::ReadWhole),
             "DELETE" => Action::Delete,
-            _ => match value("upload-offset").parse() {
-                Ok(at) => Action::Append { at },
-                Err(_) => return Err(HttpResponse::plain("400 Bad Request", "a part needs Upload-Offset")),
+            _ => match number(&value("upload-offset")) {
+                Some(at) => Action::Append { at },
+                None => return Err(HttpResponse::plain("400 Bad Request", "a part needs Upload-Offset")),
             },
         };
         let content = match head.content_len() {
@@ -85,37 +100,62 @@ impl Transfer {
             None => return Err(HttpResponse::plain("411 Length Required", "a part needs Content-Length")),
         };
         let keeps_alive = head.lists("connection", "keep-alive");
-        Ok(Transfer { resource, action, secret: value("decury-secret"), content, keeps_alive })
+        let awaits_continue = head.awaits_continue();
+        Ok(Transfer {
+            resource,
+            action,
+            secret: value("decury-secret"),
+            content,
+            awaits_continue,
+            keeps_alive,
+        })
+    }
+
+    /// Returns an answer that refuses the request.
+    pub(super) fn refusal(&self, status: &'static str, text: &str) -> HttpResponse {
+        let mut response = HttpResponse::plain(status, text);
+        response.is_head = self.action == Action::Measure;
+        response
     }
 
     /// Returns the answer, once the disk has done its work.
     pub(super) fn response(&self, outcome: io::Result<FilePart>) -> HttpResponse {
         let mut response = match (outcome, self.action) {
             (Ok(part), _) => self.success(part),
-            (Err(error), Action::Append { .. }) => {
-                HttpResponse::plain("507 Insufficient Storage", &explain(&error))
-            }
-            (Err(error), _) => HttpResponse::plain("404 Not Found", &explain(&error)),
+            (Err(error), Action::Append { .. }) => self.refusal("507 Insufficient Storage", &explain(&error)),
+            (Err(error), _) => self.refusal("404 Not Found", &explain(&error)),
         };
         response.keeps_alive = self.keeps_alive;
         response
     }
 
     fn success(&self, FilePart { end, size, content }: FilePart) -> HttpResponse {
+        let at = end.saturating_sub(content.len() as u64);
         let download = |status| {
             HttpResponse::new(status, "application/octet-stream", content)
                 .header("Content-Disposition", "attachment")
+                .header("Accept-Ranges", "bytes")
         };
         match self.action {
-            Action::ReadWhole | Action::Read { at: 0, .. } if size == 0 => download("200 OK"),
+            Action::Measure => {
+                let mut response = download("200 OK");
+                response.is_head = true;
+                response.length = size;
+                response
+            }
+            Action::ReadWhole | Action::Read { at: 0, .. } | Action::ReadEnd { len: 1.. } if size == 0 => {
+                download("200 OK")
+            }
             Action::ReadWhole if end == size => download("200 OK"),
             Action::ReadWhole => {
                 HttpResponse::plain("400 Bad Request", "a file above 256 KiB needs Range: bytes=FIRST-LAST")
             }
-            Action::Read { at, .. } if at < end => download("206 Partial Content")
+            Action::Read { .. } | Action::ReadEnd { .. } if at < end => download("206 Partial Content")
                 .header("Content-Range", format!("bytes {at}-{}/{size}", end - 1)),
-            Action::Read { .. } => HttpResponse::plain("416 Range Not Satisfiable", "the file is shorter")
-                .header("Content-Range", format!("bytes */{size}")),
+            Action::Read { .. } | Action::ReadEnd { .. } => {
+                HttpResponse::plain("416 Range Not Satisfiable", "the file is shorter")
+                    .header("Content-Range", format!("bytes */{size}"))
+            }
             Action::Append { at } => {
                 let fits = at.checked_add(self.content.len() as u64) == Some(size);
                 HttpResponse::plain(if fits { "200 OK" } else { "409 Conflict" }, "")
@@ -126,10 +166,16 @@ impl Transfer {
     }
 }
 
-/// Reads `bytes=FIRST-` or `bytes=FIRST-LAST`. A server may ignore any other range.
+/// Reads `bytes=FIRST-`, `bytes=FIRST-LAST` or `bytes=-LENGTH`. A server may ignore any other range.
 fn range(header: &str) -> Option<Action> {
-    let (first, last) = header.strip_prefix("bytes=")?.split_once('-')?;
-    let at = first.parse().ok()?;
-    let last = if last.is_empty() { u64::MAX } else { last.parse().ok()? };
+    let (unit, range) = header.split_once('=')?;
+    if !unit.eq_ignore_ascii_case("bytes") {
+        return None;
+    }
+    let (at, last) = match range.trim().split_once('-')? {
+        ("", len) => return Some(Action::ReadEnd { len: number(len)? }),
+        (first, "") => (number(first)?, u64::MAX),
+        (first, last) => (number(first)?, number(last)?),
+    };
     Some(Action::Read { at, len: last.checked_sub(at)?.saturating_add(1) })
 }

@@ -100,8 +100,10 @@ impl LessonServer {
                     out.extend(response.encode(self.unix_us));
                     false
                 }
-                HttpAnswer::Transfer(_) => {
-                    out.extend(request::not_found().encode(self.unix_us));
+                HttpAnswer::Transfer(transfer) => {
+                    out.extend(
+                        transfer.refusal("404 Not Found", "the lesson has no files").encode(self.unix_us),
+                    );
                     false
                 }
                 HttpAnswer::Socket { response, request_len, .. } => {

@@ -10,7 +10,7 @@ use crate::web::files::SITE;
 use crate::web::page_socket::PageSocket;
 use crate::web::reception::Entry;
 use crate::web::request::{self, HttpAnswer};
-use crate::web::response::HttpResponse;
+use crate::web::response::{CONTINUE, HttpResponse};
 use crate::web::transfer::{Resource, Transfer};
 
 /// Time for the next request, and for further bytes of an upload.
@@ -26,13 +26,21 @@ pub(super) struct Browser {
     request: Vec<u8>,
     pub(super) until: Instant,
     sent: usize,
+    /// Whether this request has had its interim answer.
+    may_continue: bool,
     /// The request that waits for the disk.
     pub(super) transfer: Option<Transfer>,
 }
 
 impl Browser {
     pub(super) fn new(now: Instant) -> Browser {
-        Browser { request: Vec::new(), until: now + ADMIT_WITHIN, sent: 0, transfer: None }
+        Browser {
+            request: Vec::new(),
+            until: now + ADMIT_WITHIN,
+            sent: 0,
+            may_continue: false,
+            transfer: None,
+        }
     }
 
     /// Whether it has had an answer.
@@ -71,18 +79,26 @@ impl PageServer {
     /// Checks the secret before the content has arrived, and then passes the request to the disk.
     fn handle_transfer(&mut self, now: Instant, stream: StreamId, mut transfer: Transfer) {
         let Some(seat) = self.seat_of(&transfer.secret) else {
-            return self.respond(stream, HttpResponse::plain("403 Forbidden", "wrong secret"));
+            return self.respond(stream, transfer.refusal("403 Forbidden", "wrong secret"));
         };
         let Some(seat) = self.seats.get_mut(&seat) else {
-            return self
-                .respond(stream, HttpResponse::plain("503 Service Unavailable", "the host is starting"));
+            return self.respond(stream, transfer.refusal("503 Service Unavailable", "the host is starting"));
         };
         let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
         browser.until = now + KEEP_ALIVE;
-        let Some(content) = browser.request.get(transfer.content.clone()) else { return };
-        if matches!(&transfer.resource, Resource::Upload(id, _) if seat.ledger.knows(id)) {
-            return self.respond(stream, HttpResponse::plain("410 Gone", "this file has been offered"));
+        let content = browser.request.get(transfer.content.clone());
+        let is_offered = matches!(&transfer.resource, Resource::Upload(id, _) if seat.ledger.knows(id));
+        // A browser that is still sending would miss the answer.
+        if is_offered && (content.is_some() || transfer.awaits_continue) {
+            return self.respond(stream, transfer.refusal("410 Gone", "this file has been offered"));
         }
+        let Some(content) = content else {
+            if transfer.awaits_continue && !browser.may_continue {
+                browser.may_continue = true;
+                self.actions.extend(write(stream, CONTINUE.to_vec()));
+            }
+            return;
+        };
         transfer.keeps_alive &= browser.request.len() == transfer.content.end;
         self.file_tasks.push_back((stream, seat.task_for(&transfer, content)));
         browser.transfer = Some(transfer);
@@ -105,6 +121,7 @@ impl PageServer {
         let bytes = response.encode(self.unix_us);
         browser.sent += bytes.len();
         browser.request = Vec::new();
+        browser.may_continue = false;
         self.actions.extend(write(stream, bytes));
         if !stays {
             self.forget(stream);

@@ -201,6 +201,8 @@ impl Seat {
             (Err(why), _) => PageFileTask::Refuse { why },
             (Ok(path), Action::ReadWhole) => PageFileTask::Read { path, at: 0, len: u64::MAX },
             (Ok(path), Action::Read { at, len }) => PageFileTask::Read { path, at, len },
+            (Ok(path), Action::ReadEnd { len }) => PageFileTask::ReadEnd { path, len },
+            (Ok(path), Action::Measure) => PageFileTask::Size { path },
             (Ok(path), Action::Append { at }) => PageFileTask::Resume { path, at, bytes: content.to_vec() },
             (Ok(path), Action::Delete) => PageFileTask::Delete { path },
         })

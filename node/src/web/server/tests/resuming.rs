@@ -223,12 +223,68 @@ fn a_file_comes_in_ranges_and_never_as_a_page() {
     check(&test.transfer("GET /files/1", "Range: bytes=4-1", ""), 200, "<html>");
     check(&test.transfer("GET /files/1", "Range: bytes=6-", ""), 416, "bytes */6");
     check(&test.transfer("GET /files/2", "Range: bytes=0-", ""), 404, "not here");
-    check(&test.transfer("DELETE /files/1", "A: b", ""), 405, "Allow: GET\r\n");
+    check(&test.transfer("DELETE /files/1", "A: b", ""), 405, "Allow: GET, HEAD\r\n");
     test.offers(&home, "");
     check(&test.transfer("GET /files/1", "Range: bytes=0-9", ""), 200, "Content-Length: 0\r\n");
     test.offers(&home, &"x".repeat(PART_MAX + 1));
     check(&test.transfer("GET /files/1", "Range: bytes=0-", ""), 206, "bytes 0-262143/262145");
     check(&test.transfer("GET /files/1", "A: b", ""), 400, "needs Range");
+}
+
+#[test]
+fn every_form_of_one_range_is_read() {
+    let (mut test, home) = started();
+    test.offers(&home, "<html>");
+    for (header, status, part) in [
+        ("Range: bytes=-2", 206, "bytes 4-5/6"),
+        ("Range: bytes=-9", 206, "bytes 0-5/6"),
+        ("Range: bytes=-0", 416, "bytes */6"),
+        ("Range: Bytes=5-99999999999999999999", 206, "bytes 5-5/6"),
+        ("Range: bytes=+1-2", 200, "<html>"),
+        ("Range: bytes=0-1,3-4", 200, "<html>"),
+        ("Range: bytes=1-2\r\nIf-Range: \"old\"", 200, "<html>"),
+    ] {
+        check(&test.transfer("GET /files/1", header, ""), status, part);
+    }
+    test.offers(&home, &format!("{}end", "x".repeat(PART_MAX)));
+    check(&test.transfer("GET /files/1", "Range: bytes=-3", ""), 206, "\r\n\r\nend");
+    test.offers(&home, "");
+    check(&test.transfer("GET /files/1", "Range: bytes=-3", ""), 200, "Content-Length: 0\r\n");
+}
+
+#[test]
+fn head_gives_the_size_of_a_file_and_never_content() {
+    let (mut test, home) = started();
+    test.offers(&home, &"x".repeat(PART_MAX + 1));
+    let found = test.transfer("HEAD /files/1", "Range: bytes=0-0", "");
+    check(&found, 200, "Accept-Ranges: bytes\r\nContent-Length: 262145\r\n");
+    let missing = test.transfer("HEAD /files/2", "A: b", "");
+    check(&missing, 404, "");
+    let (_, refused, _) = test.send(&format!("HEAD /files/1 HTTP/1.1\r\nHost: {HOST}\r\n\r\n"));
+    check(&refused, 403, "");
+    for answer in [found, missing, refused] {
+        assert!(answer.ends_with("\r\n\r\n"), "{answer}");
+    }
+}
+
+#[test]
+fn a_client_that_waits_is_told_once_to_continue() {
+    let (mut test, _home) = started();
+    let head = format!(
+        "Host: {HOST}\r\nUpload-Offset: 0\r\nContent-Length: 2\r\nExpect: 100-Continue\r\nDecury-Secret:"
+    );
+    let (stream, interim, _) =
+        test.send(&format!("PATCH {UPLOAD} HTTP/1.1\r\n{head} {}\r\n\r\n", test.secret));
+    assert_eq!(interim, "HTTP/1.1 100 Continue\r\n\r\n");
+    for byte in [b"a", b"b"] {
+        test.server.handle_bytes(test.now, stream, byte);
+    }
+    test.run_file_tasks();
+    check(&String::from_utf8(test.gets(stream).0).unwrap(), 200, "Upload-Offset: 2\r\n");
+
+    check(&test.send(&format!("PATCH {UPLOAD} HTTP/1.1\r\n{head} wrong\r\n\r\n")).1, 403, "");
+    assert_eq!(test.send(&format!("PATCH {UPLOAD} HTTP/1.0\r\n{head} {}\r\n\r\n", test.secret)).1, "");
+    check(&test.transfer("GET /", "Expect: a miracle", ""), 417, "");
 }
 
 #[test]
@@ -258,6 +314,8 @@ fn the_pages_files_are_cached_by_version() {
     check(&get("/", "W/\"old\""), 200, &format!("src=\"{script}\""));
     check(&get(&format!("/{script}"), ""), 200, "immutable");
     check(&get("/0123456789ab/main.js", ""), 404, "no-store");
+    check(&get("/", "*"), 304, "");
+    check(&get("/", &format!("\"old\", \"{}\"", SITE.version)), 304, "");
     let unchanged = get("/", &format!("W/\"{}\"", SITE.version));
     check(&unchanged, 304, "no-cache");
     assert!(unchanged.ends_with("\r\n\r\n"));
@@ -298,7 +356,7 @@ proptest! {
 
     #[test]
     fn any_transfer_gets_an_answer_and_changes_no_offered_file(
-        request in "GET /files/1|(GET|PATCH|DELETE) /(files|exports|uploads)(/(1|YQ|Li4vYQ|\\.\\.|[!-~]{0,6})){1,2}",
+        request in "GET /files/1|(GET|HEAD|PATCH|DELETE) /(files|exports|uploads)(/(1|YQ|Li4vYQ|\\.\\.|[!-~]{0,6})){1,2}",
         header in "(Range: bytes=|Upload-Offset: )([0-9]|1844674407370955161[0-9])?(-([0-9]|18446744073709551615)?)?",
         content in "[a-z]{0,3}",
     ) {
