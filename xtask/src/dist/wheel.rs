@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::tool::{python, run, works};
-use super::{LICENCES, SUMMARY, Target, VERSION, copy};
+use super::{LICENCES, Target, VERSION, copy};
 
 /// Returns what this machine lacks to pack a wheel.
 pub(super) fn obstacle() -> Option<&'static str> {
@@ -30,13 +30,10 @@ pub(super) fn pack(target: Target, compiled: &Path, files: &Path, out: &Path) ->
     for licence in LICENCES {
         copy(&files.join(licence), &info.join("licenses").join(licence))?;
     }
+    // The build backend fills in the same template, to answer pip without compiling.
+    let fields = fs::read_to_string("python/METADATA.in")?.replace("{version}", VERSION);
     let licences = LICENCES.map(|licence| format!("License-File: {licence}\n")).concat();
-    let metadata = format!(
-        "Metadata-Version: 2.4\nName: decury\nVersion: {VERSION}\nSummary: {SUMMARY}\nLicense-Expression: {}\n\
-         {licences}Requires-Python: >=3.10\nDescription-Content-Type: text/markdown\n\n{}",
-        env!("CARGO_PKG_LICENSE"),
-        fs::read_to_string("python/README.md")?
-    );
+    let metadata = format!("{fields}{licences}\n{}", fs::read_to_string("python/README.md")?);
     fs::write(info.join("METADATA"), metadata)?;
     let tag = format!("cp310-abi3-{}", target.wheel_tag);
     fs::write(
