@@ -15,11 +15,10 @@ const GREETING: &str = "Grüße, 世界";
 
 /// Lets `command` run a tracker and a node, which talks with a node of `other`, serves its page, and restarts.
 pub(crate) fn hold(command: &[OsString], other: &[OsString]) -> io::Result<()> {
-    let home = std::env::temp_dir().join(format!("decury-conversation-{}", std::process::id()));
-    fs::create_dir(&home)?;
-    let held = hold_in(&home, command, other);
-    _ = fs::remove_dir_all(&home);
-    held.inspect(|()| println!("tracker, conversation, file, page and history work"))
+    let home = tempfile::TempDir::with_prefix("decury-conversation-")?;
+    hold_in(home.path(), command, other)?;
+    println!("tracker, conversation, file, page and history work");
+    Ok(())
 }
 
 fn hold_in(home: &Path, command: &[OsString], other: &[OsString]) -> io::Result<()> {

@@ -52,6 +52,7 @@ fn a_crash_during_a_join_leads_to_one_view_however_states_are_compared() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn two_views_merge_although_any_datagram_is_lost() {
     every_schedule_is_good(Scenario::Merge, Budget { losses: 1, ..Budget::default() });
 }

@@ -199,6 +199,7 @@ fn a_cut_while_catching_up_loses_nothing() {
 
 /// The sides are separated at any step of a merge, and merge again: no message is missing in the end.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_cut_at_any_step_of_a_merge_loses_nothing() {
     for order in ALL_ORDERS {
         for kind in [

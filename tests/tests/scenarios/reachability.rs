@@ -179,6 +179,7 @@ fn eleven() {
 
 /// A full view, and an eleventh node whose view has a lower id, are in reach. No view changes until there is room.
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn leftover_leads() {
     let mut stage = GroupStage::empty(11, Order::Causal);
     let parted = stage.isolate(N[10]);

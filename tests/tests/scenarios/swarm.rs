@@ -20,6 +20,7 @@ fn seeds_must_hold(seeds: RangeInclusive<u64>) {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn the_first_seeds_break_no_promise() {
     seeds_must_hold(1..=10);
 }
@@ -68,6 +69,7 @@ fn people_amend_messages_and_remove_each_other_under_faults() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn groups_outgrow_their_tables() {
     for seed in 1..=3 {
         let outcome = age::run(seed, false);

@@ -93,6 +93,7 @@ fn senders_pause_for_two_round_trips_when_a_member_joins() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn senders_pause_for_two_round_trips_after_a_crash_and_three_with_a_fetch() {
     for (fetched, round_trips) in [(false, 2), (true, 3)] {
         let mut stage = company(10, Order::Causal);

@@ -246,6 +246,7 @@ fn a_user_is_unknown_then_found_then_away() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn the_latest_guests_are_remembered_and_connected_users_are_always_found() {
     let mut world = DirectoryWorld::default();
     for n in 0..NAMES_MAX as u64 {

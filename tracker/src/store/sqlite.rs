@@ -248,7 +248,6 @@ fn entries(connection: &Connection) -> Result<Vec<KeyValue>, Error> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
 
     use decury::io::Driver;
 
@@ -269,8 +268,8 @@ mod tests {
 
     #[test]
     fn a_file_of_the_first_format_opens() {
-        let directory = std::env::temp_dir().join(format!("decury-tracker-format-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
+        let scratch = tempfile::tempdir().unwrap();
+        let directory = scratch.path();
         let former = Connection::open(directory.join(TRACKER_FILE)).unwrap();
         former.execute_batch(FORMAT.schema).unwrap();
         former.pragma_update(None, "user_version", 1).unwrap();
@@ -278,25 +277,24 @@ mod tests {
             former.execute("INSERT INTO entries VALUES (?, x'07')", params![key]).unwrap();
         }
         drop(former);
-        let (store, entries) = SqliteStore::open(&directory, Driver::new().unwrap().waker()).unwrap();
+        let (store, entries) = SqliteStore::open(directory, Driver::new().unwrap().waker()).unwrap();
         let keys: Vec<&str> = entries.iter().map(|(key, _)| key.as_str()).collect();
         assert_eq!(keys, ["account/ann", "mail/000000000000001f/a-b"]);
         drop(store);
         let file = Connection::open(directory.join(TRACKER_FILE)).unwrap();
         let sealed = "SELECT count(*) FROM entries WHERE key = 'sealed/000000000000001f/a-b'";
         assert_eq!(file.query_row(sealed, [], |row| row.get::<_, i64>(0)), Ok(1));
-        fs::remove_dir_all(directory).unwrap();
     }
 
     #[test]
     fn changes_apply_once_in_order_and_survive_a_restart() {
-        let directory = std::env::temp_dir().join(format!("decury-tracker-store-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
+        let scratch = tempfile::tempdir().unwrap();
+        let directory = scratch.path();
         let mut driver = Driver::new().unwrap();
         let set = |expected: Option<&[u8]>, value: Option<&[u8]>| {
             StoreChange::of("a".to_owned(), expected.map(<[u8]>::to_vec), value.map(<[u8]>::to_vec))
         };
-        let (mut store, entries) = SqliteStore::open(&directory, driver.waker()).unwrap();
+        let (mut store, entries) = SqliteStore::open(directory, driver.waker()).unwrap();
         assert_eq!(entries, []);
         let changes = vec![set(None, Some(b"1")), set(None, Some(b"2")), set(Some(b"1"), Some(b"3"))];
         let conflict = ChangeResult::Conflict(vec![("a".to_owned(), Some(b"1".to_vec()))]);
@@ -304,7 +302,7 @@ mod tests {
         let expected = [done(), conflict, done()];
         assert_eq!(change(&mut store, &mut driver, changes), expected);
         drop(store);
-        let (mut store, entries) = SqliteStore::open(&directory, driver.waker()).unwrap();
+        let (mut store, entries) = SqliteStore::open(directory, driver.waker()).unwrap();
         assert_eq!(entries, [("a".to_owned(), Some(b"3".to_vec()))]);
         let sealed = KeyValue::from((format!("{SEALED}a"), Some(b"long".to_vec())));
         let writes = vec![("a".to_owned(), None), sealed.clone()];
@@ -312,7 +310,6 @@ mod tests {
         let both = StoreChange { writes, reads, ..StoreChange::default() };
         assert_eq!(change(&mut store, &mut driver, vec![both]), [ChangeResult::Done(vec![sealed])]);
         drop(store);
-        assert_eq!(SqliteStore::open(&directory, driver.waker()).unwrap().1, []);
-        fs::remove_dir_all(directory).unwrap();
+        assert_eq!(SqliteStore::open(directory, driver.waker()).unwrap().1, []);
     }
 }

@@ -196,22 +196,15 @@ fn peak_kib(process: &str) -> u64 {
 
 /// A directory for the data of one run, removed when the run ends.
 #[derive(Debug)]
-pub(crate) struct BenchDir(PathBuf);
+pub(crate) struct BenchDir(tempfile::TempDir);
 
 impl BenchDir {
     pub(crate) fn new() -> Result<BenchDir, String> {
-        let path = env::temp_dir().join(format!("decury-bench-{}", std::process::id()));
-        fs::create_dir_all(&path).map_err(|error| format!("{} cannot be made: {error}", path.display()))?;
-        Ok(BenchDir(path))
+        let made = tempfile::TempDir::with_prefix("decury-bench-");
+        made.map(BenchDir).map_err(|error| format!("no temporary directory: {error}"))
     }
 
     pub(crate) fn path(&self) -> &Path {
-        &self.0
-    }
-}
-
-impl Drop for BenchDir {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.0);
+        self.0.path()
     }
 }

@@ -143,6 +143,7 @@ impl ReplicaRun<'_> {
 #[cfg(test)]
 mod tests {
     #[test]
+    #[ignore = "long: scripts/release-check"]
     fn replicas_are_linearizable_under_faults() {
         for seed in 0..20 {
             let (outcome, _) = super::run(seed, false);

@@ -68,6 +68,7 @@ fn a_hung_application() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_hung_disk_and_then_a_hung_process() {
     others_go_on(|run, host, step| match step {
         0 => run.computer(host, |it| it.disk_hangs_until += FOR_EVER),
@@ -77,6 +78,7 @@ fn a_hung_disk_and_then_a_hung_process() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn stuttering() {
     for (paused, period) in [(3, 4), (15, 20), (30, 35)] {
         others_go_on(|run, host, step| {
@@ -88,6 +90,7 @@ fn stuttering() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_crash_loop() {
     others_go_on(|run, host, step| {
         if step % 30 == 0 {
@@ -98,6 +101,7 @@ fn a_crash_loop() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn heavy_loss() {
     others_go_on(|run, host, _| run.spoil_link(host, STEP));
 }
@@ -125,6 +129,7 @@ fn a_quorum_is_back_at_once_after_each_of_many_pauses() {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_long_transfer_ends_while_another_member_keeps_restarting() {
     use crate::sim::network::{Effect, Hosts, NetworkRule};
 

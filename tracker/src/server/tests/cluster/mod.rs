@@ -398,6 +398,7 @@ fn with_seeds(runs: u64, test: fn(u64)) {
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn trackers_on_one_store_agree_and_lose_no_letter() {
     with_seeds(300, |seed| {
         let mut world = ClusterWorld::new(seed);
