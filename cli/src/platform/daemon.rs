@@ -24,7 +24,7 @@ mod system {
     use rustix::process::{Flock, FlockType, Pid, Signal, fcntl_getlk, kill_process, setsid};
 
     use super::Force;
-    use crate::private_file;
+    use crate::platform::files::private;
 
     /// The first descriptor after the three standard streams.
     const FIRST_INHERITED: RawFd = 3;
@@ -62,7 +62,7 @@ mod system {
     /// The mark is a POSIX lock, whose holder the system can name. Unlike a number in the file, it needs no room on the
     /// disk, and never names a process that has ended.
     pub fn mark(path: &Path) -> io::Result<File> {
-        let file = private_file::open(path, File::options().create(true).write(true).truncate(false))?;
+        let file = private(File::options().create(true).write(true).truncate(false)).open(path)?;
         fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive)?;
         Ok(file)
     }
