@@ -145,7 +145,7 @@ fn complete_token(args: &mut NodeArgs, known: Option<String>) -> Option<String> 
 
 /// Returns the name of the last start of `decury`, or that of the user whose usual directory `--data` names.
 pub(crate) fn name(args: &NodeArgs) -> Option<UserName> {
-    let file = name_file(args).filter(|_| args.program == Program::Decury)?;
+    let file = remembered_name_file(args)?;
     match read(&file) {
         Some(name) => UserName::unmarked_from(&name).ok(),
         None => usual_user(args.data.as_deref()?),
@@ -160,7 +160,7 @@ fn usual_user(directory: &Path) -> Option<UserName> {
 
 /// Returns an error if there is a remembered name that this user may not read. Asking for a name would hide the data.
 pub(crate) fn check_name(args: &NodeArgs) -> Result<(), DataError> {
-    let Some(path) = name_file(args).filter(|_| args.program == Program::Decury) else { return Ok(()) };
+    let Some(path) = remembered_name_file(args) else { return Ok(()) };
     match std::fs::File::open(&path) {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Err(DataError::of(error, &path)),
         _ => Ok(()),
@@ -174,6 +174,11 @@ pub(crate) fn keep_name(args: &NodeArgs, user: UserName) {
     if let Some(path) = name_file(args).filter(|path| is_person || !path.exists()) {
         write(&path, user.as_str());
     }
+}
+
+/// Returns the file from which this program takes its name. `node` remembers none.
+fn remembered_name_file(args: &NodeArgs) -> Option<PathBuf> {
+    if args.program == Program::Decury { name_file(args) } else { None }
 }
 
 fn name_file(args: &NodeArgs) -> Option<PathBuf> {
