@@ -112,6 +112,10 @@ impl<'a> Batch<'a> {
         let db = self.transaction;
         for (at, task) in tasks {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
+            // An answer must not depend on whether the records before it are in the same batch.
+            if !matches!(task, StoreTask::Append(_)) {
+                self.settle()?;
+            }
             let answer = match task {
                 StoreTask::Append(record) => {
                     self.append(record)?;
@@ -122,10 +126,7 @@ impl<'a> Batch<'a> {
                 StoreTask::Query(query) => StoreReply::History(Ok(reading::query(db, query)?)),
                 StoreTask::Search(query) => StoreReply::Found(Ok(reading::search(db, query)?)),
                 StoreTask::Lookup(lookup) => StoreReply::LookedUp(Ok(reading::look_up(db, self.me, lookup)?)),
-                StoreTask::Rows(query) => {
-                    self.settle()?;
-                    StoreReply::Rows(Ok(rows::read(db, query)?))
-                }
+                StoreTask::Rows(query) => StoreReply::Rows(Ok(rows::read(db, query)?)),
                 StoreTask::Quote(chat, id, hidden) => {
                     let quote = self.talk(*chat)?.map(|talk| talk.quote(*id, hidden)).transpose()?;
                     StoreReply::Quote(*chat, quote.unwrap_or(Quote::missing(*id)))
@@ -144,7 +145,6 @@ impl<'a> Batch<'a> {
                     StoreReply::Served(serving.node, serving.number, Box::new(answer))
                 }
                 StoreTask::Compare(comparison) => {
-                    self.settle()?;
                     let difference = comparing::compare(self.talk(comparison.chat)?, comparison)?;
                     StoreReply::Compared(comparison.number, Some(Box::new(difference)))
                 }

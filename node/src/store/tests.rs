@@ -387,6 +387,17 @@ fn the_oldest_messages_of_a_group_go_when_there_are_too_many() {
 }
 
 #[test]
+fn a_request_does_not_see_what_the_records_in_its_batch_push_out() {
+    let mut database = Database::in_memory(name("ann"), 200, &secret(7)).unwrap().0;
+    let (chats, text) = (vec![Chat::Group(name("a"))], "x".repeat(100));
+    let query = HistoryQuery { chats, last: 9, part: HistoryPart::Latest, hidden: Vec::new() };
+    let [one, two] = [1, 2].map(|count| StoreTask::Append(delivered("a", id(1, 0, count), &text)));
+    let replies = database.run(&[(0, one), (0, two), (0, StoreTask::Query(query))]).unwrap();
+    let Some(StoreReply::History(Ok(Some((_, messages))))) = replies.last() else { panic!("{replies:?}") };
+    assert_eq!(Vec::from_iter(messages.iter().map(|past| past.id.count)), [2]);
+}
+
+#[test]
 fn many_users_together_cannot_fill_the_disk() {
     let scratch = StoreDir::new();
     let mut database = scratch.open(1_000);
