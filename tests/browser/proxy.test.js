@@ -12,7 +12,7 @@ import { says, sees, world, write } from './steps.js';
 
 const NGINX = ['/usr/sbin/nginx', '/usr/bin/nginx'].find(existsSync);
 const skip = !NGINX && 'needs nginx';
-const [, EXAMPLE] = readFileSync(new URL('../../docs/page.md', import.meta.url), 'utf8').match(/```nginx\n(.*?)```/s);
+const [, EXAMPLE] = readFileSync(new URL('../../docs/operators/https.md', import.meta.url), 'utf8').match(/```nginx\n(.*?)```/s);
 
 /**
  * Opens ann's page through nginx, at another port than 443.

@@ -1,4 +1,4 @@
-//! Runs the commands of docs/cluster.md. Only the machines' addresses and the directory of etcd's data are replaced.
+//! Runs the commands of `docs/operators/cluster.md`. Only the addresses and the directory of etcd's data are replaced.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,7 +13,7 @@ use super::{eventually, lists, logs};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::process::{Process, program};
 
-const PAGE: &str = include_str!("../../../docs/cluster.md");
+const PAGE: &str = include_str!("../../../docs/operators/cluster.md");
 
 /// The page's blocks of commands, and the place in which they run.
 struct ClusterManual {

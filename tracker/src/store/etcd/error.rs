@@ -45,7 +45,7 @@ pub enum EtcdError {
     #[error("TLS with {0} fails: {1}; check --etcd-ca and --etcd-cert")]
     Tls(String, rustls::Error),
     /// The cluster has reached its quota. It still deletes entries.
-    #[error("{0} has reached its quota; docs/cluster.md says how to make room")]
+    #[error("{0} has reached its quota; docs/operators/cluster.md says how to make room")]
     Full(String),
     /// The member does not accept the name and the password.
     #[error("{0} refuses the name or the password; check --etcd-user")]
