@@ -1,4 +1,4 @@
-//! Checks of the invariants that the pages in `docs/` name. The simulator runs them after each step; programs never do.
+//! Checks of each layer's invariants. The simulator runs them after each step; programs never do.
 
 use thiserror::Error;
 

@@ -123,7 +123,7 @@ pub const CONTACTS_MAX: usize = 2 * MEMBERS_MAX;
 /// Default time without a datagram from a peer after which the peer is suspected.
 pub const SUSPECT_AFTER: Duration = Duration::from_secs(2);
 
-// Limits on what nodes outside of its groups can make a node do and remember. docs/security.md lists them.
+// Limits on what nodes outside of its groups can make a node do and remember. See docs/reference/limits.md.
 
 /// Nodes that one node stays in touch with: members of its groups, nodes it has met, and nodes that ask to join.
 pub const PEERS_MAX: usize = 120;

@@ -1,4 +1,4 @@
-//! The invariants of `docs/membership.md`.
+//! The invariants behind `docs/internals/membership.md`.
 
 use super::Membership;
 use super::attempt::part;

@@ -1,4 +1,4 @@
-//! The invariants of `docs/mesh.md`.
+//! The invariants behind `docs/internals/mesh.md`.
 
 use super::Mesh;
 use crate::base::audit::{Audited, Trend, holds};

@@ -103,7 +103,7 @@ impl ReceiveWindow {
         self.contiguous
     }
 
-    /// Checks the invariants of `docs/multicast.md`.
+    /// Checks the invariants behind `docs/internals/multicast.md`.
     pub(super) fn audit(&self, is_frozen: bool, trend: &mut Trend) -> Audited {
         let numbers = [self.ring.floor(), self.delivered, self.handed, self.whole, self.contiguous];
         holds(numbers.is_sorted(), "freed <= delivered <= handed <= whole <= contiguous")?;

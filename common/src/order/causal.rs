@@ -130,7 +130,7 @@ impl Causal {
         self.refused
     }
 
-    /// Checks the invariants of `docs/ordering.md`.
+    /// Checks the invariants behind `docs/internals/ordering.md`.
     pub(super) fn audit(&self, trend: &mut Trend) -> Audited {
         for (rank, sender) in self.senders.iter().enumerate() {
             let next = sender.queue.front().map_or(sender.clock[rank] + 1, HeldBack::first);

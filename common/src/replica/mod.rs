@@ -1,4 +1,4 @@
-//! A linearizable replicated state machine (`docs/replication.md`).
+//! A linearizable replicated state machine (`docs/internals/replication.md`).
 //!
 //! The [`Engine`] agrees with the other members on a log, and never waits for anything else. It hands [`Job`]s to the
 //! [`Applier`], which runs the application's code, and [`Write`]s to the disk. [`Links`] connect it to an endpoint.

@@ -1,4 +1,4 @@
-//! Deliberate faults: `--fault`, `!fault` and `!why`, as `docs/lab.md` shows them.
+//! Deliberate faults: `--fault`, `!fault` and `!why`, as `docs/teaching.md` shows them.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ fn start(world: &TestWorld, tracker: &RunningTracker, name: &str, arguments: &[&
     world.start(name, &[&all, arguments].concat())
 }
 
-/// The demonstration in `docs/lab.md`, with a delay of two seconds instead of five.
+/// The demonstration in `docs/teaching.md`, with a delay of two seconds instead of five.
 #[test]
 fn an_answer_that_overtakes_its_question_waits_and_why_shows_it() {
     let world = TestWorld::new();

@@ -85,7 +85,7 @@ pub use options::ReplicaOptions;
 ///   that is a first start.
 /// - Never run two nodes with one voter's name at the same time.
 ///
-/// The repository's `docs/replica.md` covers upgrades, new machines and backups.
+/// The repository's `docs/library/replicas.md` covers upgrades, new machines and backups.
 ///
 /// # Limits
 ///

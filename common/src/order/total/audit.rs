@@ -1,4 +1,4 @@
-//! The invariants of `docs/ordering.md`.
+//! The invariants behind `docs/internals/ordering.md`.
 
 use super::priorities::{PriorityBase, PriorityRuns};
 use super::{Priority, Total};
