@@ -31,9 +31,8 @@ fn every_link_between_pages_leads_somewhere() {
         for link in links(&page.text) {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { page.path.clone() } else { resolved(&page.path, file) };
-            let has_heading = |page: &&SourceFile| {
-                page.path == target && page.text.lines().any(|line| anchor(line).as_deref() == Some(heading))
-            };
+            let has_heading =
+                |page: &&SourceFile| page.path == target && anchors(&page.text).any(|name| name == heading);
             if !tree::exists(&target) || !(heading.is_empty() || pages.iter().any(has_heading)) {
                 broken.push(format!("{}: {link}", page.path));
             }
@@ -45,10 +44,38 @@ fn every_link_between_pages_leads_somewhere() {
     );
 }
 
-/// Returns the targets of a page's links, without those to other sites.
+#[test]
+fn every_page_named_in_a_comment_or_message_exists() {
+    let files = tree::text_files();
+    let mut missing = Vec::new();
+    // The pages in this file's own examples are made up.
+    for file in files.iter().filter(|file| file.path != "tests/tests/tidy/pages.rs") {
+        for name in named_pages(&file.text).filter(|name| !tree::exists(name)) {
+            missing.push(format!("{}: {name}", file.path));
+        }
+    }
+    verdict(missing, "a reader looks for the page: name the one that has its content now.");
+}
+
+/// Returns the targets of a page's links and pictures, without those on other sites.
 fn links(text: &str) -> impl Iterator<Item = &str> {
-    let targets = text.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
-    targets.map(|(target, _)| target).filter(|target| !target.contains("://"))
+    let in_markdown = text.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
+    let in_html = text.split(" src=\"").skip(1).filter_map(|rest| rest.split_once('"'));
+    in_markdown.chain(in_html).map(|(target, _)| target).filter(|target| !target.contains("://"))
+}
+
+/// Returns the paths of the manual's pages that a text mentions.
+fn named_pages(text: &str) -> impl Iterator<Item = &str> {
+    text.match_indices("docs/").filter_map(move |(at, _)| {
+        let word = text[at..].split(|c: char| !c.is_ascii_alphanumeric() && !"/-_.".contains(c)).next()?;
+        let path = word.trim_end_matches('.');
+        path.ends_with(".md").then_some(path)
+    })
+}
+
+/// Returns the names of a page's headings. A comment in a block of code is no heading.
+fn anchors(text: &str) -> impl Iterator<Item = String> {
+    text.split("```").step_by(2).flat_map(str::lines).filter_map(anchor)
 }
 
 /// Returns the path of a link's target, relative to the project's root.
@@ -75,4 +102,10 @@ fn links_and_headings_match_like_on_the_web() {
     assert_eq!(resolved("README.md", "docs/"), "docs");
     assert_eq!(anchor("## Why is it waiting?").as_deref(), Some("why-is-it-waiting"));
     assert_eq!(anchor("no heading"), None);
+    assert_eq!(links("<img src=\"a.png\" alt=\"b\">").collect::<Vec<_>>(), ["a.png"]);
+    assert_eq!(anchors("# A\n```sh\n# b\n```\n## C").collect::<Vec<_>>(), ["a", "c"]);
+    assert_eq!(
+        named_pages("`docs/a/b.md`, docs/c.svg, docs/d.md.").collect::<Vec<_>>(),
+        ["docs/a/b.md", "docs/d.md"]
+    );
 }
