@@ -1,4 +1,4 @@
-//! The private messages between two computers of one user (`docs/devices.md`).
+//! The private messages between two computers of one user (`docs/guide/computers.md`).
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Parcels: sealed letters that members carry for each other (`docs/sync.md`).
+//! Parcels: sealed letters that members carry for each other (`docs/internals/messages.md`).
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, MessageId, UserName};

@@ -1,4 +1,4 @@
-//! The private messages with which a node fetches what another one has stored (`docs/sync.md`).
+//! The private messages with which a node fetches what another one has stored (`docs/internals/sync.md`).
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, MemberId, MessageId, UserName, ViewId};

@@ -1,4 +1,4 @@
-//! Carries sealed letters and receipts between members who are never here together (`docs/sync.md`).
+//! Carries sealed letters and receipts between members who are never here together (`docs/internals/messages.md`).
 //!
 //! A sender gives its parcels to each member in reach, and keeps its messages until their receipts come. So a carrier may
 //! lose a parcel, or deliver one twice.

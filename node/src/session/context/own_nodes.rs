@@ -1,4 +1,4 @@
-//! The user's other computers in reach, and the groups that they are in (`docs/devices.md`).
+//! The user's other computers in reach, and the groups that they are in (`docs/guide/computers.md`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The other users of each group: who is expected back, and from where on each may read (`docs/sync.md`).
+//! The other users of each group: who is expected back, and from where on each may read (`docs/internals/sync.md`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

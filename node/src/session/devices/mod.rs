@@ -1,4 +1,4 @@
-//! Keeps the user's computers in step (`docs/devices.md`).
+//! Keeps the user's computers in step (`docs/guide/computers.md`).
 //!
 //! They tell each other the user's decisions, and which groups they are in. `sync` copies the messages. A view has one node
 //! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.

@@ -1,4 +1,4 @@
-//! Letters: sealed messages that wait at the tracker for a user who is away. `docs/offline.md` describes them.
+//! Letters: sealed messages that wait at the tracker for a user who is away (`docs/internals/messages.md`).
 
 mod inbox;
 pub(super) mod outbox;

@@ -1,4 +1,4 @@
-//! Fetches what other nodes have stored and this one lacks, in groups and private conversations (`docs/sync.md`).
+//! Fetches what other nodes have stored and this one lacks, in any conversation (`docs/internals/sync.md`).
 //!
 //! Each node only asks. It has one [`pull`] under way at a time, and [`source`] answers the others. Nothing about a pull is
 //! stored: after an interruption, the next one finds what is still missing.

@@ -4,7 +4,7 @@
 import { forgetSecret, keepSecret, nextSecret, noteVisits, secretFor } from './secrets.js';
 
 /** @typedef {{ code?: string, text: string }} Failure */
-/** @typedef {any} NodeEvent An event of docs/socket.md. */
+/** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
 /** @typedef {'refused' | 'denied' | 'elsewhere'} End Why no further attempt follows. */
 
 /**
