@@ -79,6 +79,11 @@ pub const NEWS_MAX: usize = 1_024;
 pub const SIGNATURES_AT_ONCE: u32 = 256;
 /// Messages of history that a new member receives.
 pub const HISTORY_MAX: usize = 100;
+
+/// Number of a group's last stored messages among which the application can insert others. It has room for a newcomer's
+/// messages with their amendments.
+#[doc(hidden)]
+pub const INSERTED_WITHIN: usize = 1_024;
 /// Delivered messages of a group that a member keeps for new members and for sides that it merges with.
 ///
 /// The limit doubles while another member may still request them.

@@ -49,6 +49,21 @@ impl Endpoint {
         }
     }
 
+    /// Passes on messages that the application has fetched itself, if they are among the group's last ones.
+    ///
+    /// They come with their labels, the oldest first. `time_of` reads from a label where its message belongs.
+    #[doc(hidden)]
+    pub fn insert_history(
+        &mut self,
+        group: GroupName,
+        messages: Vec<(StoredMessage, Option<Bytes>)>,
+        time_of: fn(&[u8]) -> Option<u64>,
+    ) {
+        if let Some(group) = self.group_mut(group) {
+            group.insert_stored(messages, time_of);
+        }
+    }
+
     /// Makes a node that is alone in a group take only a newcomer's history from the members that it meets next.
     #[doc(hidden)]
     pub fn stay_newcomer(&mut self, group: GroupName) {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{Group, HistoryBounds};
+use super::{Group, HistoryBounds, StoredMessage};
 use crate::base::id::{GroupId, MessageId};
 
 impl Group {
@@ -19,6 +19,15 @@ impl Group {
     /// Passes on another content in the place of a stored message.
     pub fn replace_stored(&mut self, id: MessageId, payload: &Bytes) {
         self.deliveries.history.replace(id, payload);
+    }
+
+    /// Passes on messages that the application has fetched itself.
+    pub(crate) fn insert_stored(
+        &mut self,
+        messages: Vec<(StoredMessage, Option<Bytes>)>,
+        time_of: fn(&[u8]) -> Option<u64>,
+    ) {
+        self.deliveries.history.insert(messages, time_of);
     }
 
     /// Whether the application has read all events, and no history is on its way.

@@ -159,19 +159,9 @@ impl Tail<'_, '_> {
 
     fn note(&mut self, arrival: Arrival) {
         self.has_gap |= matches!(arrival, Arrival::Gap);
-        let Arrival::Event(at, event) = arrival else { return };
+        let Arrival::Event(_, event) = arrival else { return };
         let message = match *event {
-            SessionEvent::Message { message, text, again: false, .. }
-                if self.chat == Chat::Group(message.group) =>
-            {
-                let (id, from, caught_up, proven) =
-                    (message.id, message.from, message.caught_up, message.proven);
-                HistoryEntry { id, from, at, caught_up, clock: message.clock, proven, text }
-            }
-            SessionEvent::Private { from, id, text, again: false, .. } if self.chat == Chat::User(from) => {
-                HistoryEntry { id, from, at, caught_up: false, clock: Default::default(), proven: true, text }
-            }
-            SessionEvent::Backfill { chat, message, again: false, .. } if self.chat == chat => *message,
+            SessionEvent::Message(new) if new.chat == self.chat && !new.again => new.message,
             SessionEvent::PrivateSent { to, .. } => {
                 self.has_gap |= self.chat == Chat::User(to);
                 return;

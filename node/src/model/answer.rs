@@ -36,11 +36,9 @@ macro_rules! re_of {
             | SessionEvent::Titled { .. }
             | SessionEvent::View { .. }
             | SessionEvent::Nearby { .. }
-            | SessionEvent::Private { .. }
             | SessionEvent::Receipt { .. }
             | SessionEvent::Stored { .. }
-            | SessionEvent::Message { .. }
-            | SessionEvent::Backfill { .. }
+            | SessionEvent::Message(_)
             | SessionEvent::Progress { .. }
             | SessionEvent::Refused { .. }
             | SessionEvent::Bye { .. } => None,

@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, Message, Reached, Spread, ViewInfo};
+use decury::endpoint::{Cause, HeldMessage, Reached, Spread, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
 
 use super::amendment::Change;
+use super::arrival::Arrival;
 use super::chat::Chat;
 use super::error_code::ErrorCode;
 use super::fault_rule::FaultRule;
@@ -166,22 +167,7 @@ pub enum SessionEvent {
         /// The message's id.
         id: MessageId,
     },
-    /// A private message to this node's user has arrived.
-    Private {
-        /// The sender.
-        from: UserName,
-        /// This node's user.
-        to: UserName,
-        /// The message's id.
-        id: MessageId,
-        /// The message's text.
-        text: Text,
-        /// Whether the message has waited at the tracker.
-        stored: bool,
-        /// Whether the former run may have shown the message just before its end.
-        again: bool,
-    },
-    /// This node's private message waits at the tracker until its receiver is back. [`SessionEvent::Receipt`] follows.
+    /// This node's private message waits for its receiver at the tracker, or with a member. [`SessionEvent::Receipt`] follows.
     Stored {
         /// The message's id.
         id: MessageId,
@@ -189,6 +175,8 @@ pub enum SessionEvent {
         to: UserName,
         /// The message's text.
         text: Text,
+        /// That member.
+        carrier: Option<UserName>,
     },
     /// This node's private message has arrived.
     Receipt {
@@ -199,32 +187,8 @@ pub enum SessionEvent {
         /// The message's text, if an error has reported it as unconfirmed before.
         late: Option<Text>,
     },
-    /// A message is delivered in a group. This includes the node's own messages.
-    Message {
-        /// The message, as the group has delivered it.
-        message: Message,
-        /// The group's order.
-        order: Order,
-        /// The decoded content of the message.
-        text: Text,
-        /// Whether the former run may have shown the message just before its end.
-        again: bool,
-    },
-    /// Sync has brought a message that was missing. These come in no particular order.
-    Backfill {
-        /// The conversation.
-        chat: Chat,
-        /// This node's user, if the message is a private one to that user.
-        to: Option<UserName>,
-        /// The order of a group.
-        order: Option<Order>,
-        /// The message, after the amendments that have come before it.
-        message: Box<HistoryEntry>,
-        /// Whether it has just been written, and has come through another computer of its author or of the user.
-        is_live: bool,
-        /// Whether the former run may have shown the message just before its end.
-        again: bool,
-    },
+    /// A message has come, by whichever route. In a group, this includes the node's own messages.
+    Message(Arrival),
     /// The known files, the oldest first.
     Files {
         /// The input line that this answers.

@@ -306,6 +306,15 @@ pub enum Response {
     Amend(Change),
     /// An answer in a private conversation.
     Reply(Bytes),
+    /// An answer in a group.
+    GroupReply {
+        /// The text.
+        text: Bytes,
+        /// Whether the user has named the group. Otherwise a later private message may be meant.
+        names_group: bool,
+    },
+    /// The question how far the message has come.
+    Info,
 }
 
 /// A change of a group itself.

@@ -34,7 +34,7 @@ pub struct GroupFacts {
 pub struct Details {
     /// The user who has set the title.
     pub title_by: Option<UserKey>,
-    /// When each user of the roster was last in a view, in seconds since 1970.
+    /// When each user of the roster was last in a view, in seconds since 1970. A node has this only in the notes that it sends.
     pub seen: BTreeMap<UserKey, u64>,
     /// The visitors among the users who have the key, or were promised it.
     pub visits: BTreeMap<UserKey, Visit>,

@@ -10,26 +10,28 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MemberId, MessageId, UserName};
-use decury::endpoint::{Former, StoredMessage, VectorClock};
+use decury::endpoint::{Former, VectorClock};
 use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury::order::Order;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
+use super::amendment::Original;
+use super::arrival::{Accepted, Origin};
 use super::chat::Chat;
 use super::choice::DatedChoice;
+use super::command::MessageRef;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
 use super::payload::parcel::{Parcel, ParcelId};
+use super::payload::sync::Listed;
 use super::person::Person;
 use super::roster::{Roster, RosterEntry};
-use super::rows::{MessageRange, Placement, Receipt, SystemLine};
+use super::rows::{MessageRange, Receipt, SystemLine};
 use super::short_text::DisplayName;
-use super::subscription::Subscription;
-use super::sync::Backfill;
 use super::text::Text;
 use super::times::Times;
 
@@ -112,21 +114,12 @@ pub enum JournalRecord {
     TrackerAdopted(Option<SocketAddr>),
     /// The closed tracker at this address, which an invitation has named, has this token.
     TokenKnown(SocketAddr, TrackerToken),
-    /// A message was delivered in a group.
-    Delivered {
-        /// The group.
-        group: GroupName,
-        /// The message, as this node can send it to other members.
-        message: Box<StoredMessage>,
-        /// Whether the message was sent before this node joined, or while it was disconnected.
-        caught_up: bool,
-        /// Its times, as far as they are known.
-        times: Times,
-        /// Its place in its view.
-        placement: Placement,
-    },
-    /// Sync has brought something. [`StoreReply::Backfilled`](super::StoreReply::Backfilled) reports the new lines.
-    Backfill(Box<Backfill>),
+    /// Messages have come. A private one that the user has written is sent until it is settled.
+    ///
+    /// [`StoreReply::Added`](super::StoreReply::Added) reports the new ones among those that sync has brought.
+    Accepted(Accepted),
+    /// Sync has found other times for these stored messages.
+    Moved(Chat, Vec<Listed>),
     /// This node has all that another member of a group could give.
     Synced {
         /// The group.
@@ -148,11 +141,11 @@ pub enum JournalRecord {
     },
     /// The user has decided something, here or on another computer.
     Chosen(Box<DatedChoice>),
-    /// This node carries a parcel from this time of day on.
-    ParcelTaken(u64, Box<Parcel>),
-    /// A parcel is delivered, or too old.
+    /// This node carries a parcel.
+    ParcelTaken(Box<Parcel>),
+    /// A parcel is delivered, or has made room.
     ParcelDropped(ParcelId),
-    /// What is known about another user of a group.
+    /// What is known about a member of a group.
     Roster {
         /// The group.
         group: GroupName,
@@ -194,37 +187,10 @@ pub enum JournalRecord {
         /// Those that follow.
         added: Vec<UnsentLine>,
     },
-    /// A private message from this node, to be sent until it is settled.
-    PrivateSent {
-        /// The receiver.
-        to: UserName,
-        /// The message's id.
-        id: MessageId,
-        /// The text as it was typed.
-        text: Bytes,
-    },
     /// The user knows that a private message has arrived, or that it is given up. It must not be sent again.
     Settled {
         /// The message's id.
         id: MessageId,
-    },
-    /// A private message to this node. This message and the sender's earlier ones must not be shown again.
-    PrivateReceived {
-        /// The sender.
-        from: UserName,
-        /// The message's id.
-        id: MessageId,
-        /// The text as it arrived.
-        text: Bytes,
-    },
-    /// A member of a group wants its messages while away, or no longer.
-    Subscription {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-        /// The details for other members. `None` ends the subscription.
-        subscription: Option<Subscription>,
     },
     /// A group's messages wait to be stored for a member who is away, or no longer.
     Backlog {
@@ -264,32 +230,15 @@ pub enum JournalRecord {
 }
 
 impl JournalRecord {
-    /// Returns the messages that this record adds to a conversation.
-    pub fn messages(&self) -> Vec<(Chat, MessageId)> {
-        match self {
-            JournalRecord::Delivered { group, message, .. } => vec![(Chat::Group(*group), message.id)],
-            JournalRecord::PrivateSent { to, id, .. } => vec![(Chat::User(*to), *id)],
-            JournalRecord::PrivateReceived { from, id, .. } => vec![(Chat::User(*from), *id)],
-            JournalRecord::Backfill(backfill) => {
-                backfill.messages.iter().map(|(message, _)| (backfill.chat, message.id)).collect()
-            }
-            _ => Vec::new(),
-        }
-    }
-
     /// Returns the conversation that looks different after this record.
     pub(crate) fn changed_chat(&self) -> Option<Chat> {
         match *self {
-            Self::Delivered { group, .. } | Self::Line { group, .. } | Self::Synced { group } => {
-                Some(Chat::Group(group))
-            }
-            Self::Backfill(ref backfill) => Some(backfill.chat),
-            Self::PrivateSent { to: user, .. } | Self::PrivateReceived { from: user, .. } => {
-                Some(Chat::User(user))
-            }
-            Self::Receipt { chat, .. } | Self::Read { chat, .. } | Self::ReadElsewhere { chat, .. } => {
-                Some(chat)
-            }
+            Self::Line { group, .. } | Self::Synced { group } => Some(Chat::Group(group)),
+            Self::Accepted(Accepted { chat, .. })
+            | Self::Moved(chat, _)
+            | Self::Receipt { chat, .. }
+            | Self::Read { chat, .. }
+            | Self::ReadElsewhere { chat, .. } => Some(chat),
             _ => None,
         }
     }
@@ -308,15 +257,28 @@ pub struct HistoryQuery {
     pub hidden: Vec<UserName>,
 }
 
-/// A request for one message.
+/// A request for one message. A name means the latest one that is not withdrawn.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Lookup {
-    /// The message with this id, in this conversation or in any. Groups come first.
-    Id(Option<Chat>, MessageId),
-    /// The latest message of a user in a conversation that is not withdrawn.
-    Latest(Chat, UserName),
-    /// The latest message in a conversation that is neither withdrawn nor from one of these users.
-    Last(Chat, Vec<UserName>),
+pub struct Lookup {
+    /// The conversation. Without one, all are searched, and groups come first.
+    pub chat: Option<Chat>,
+    /// The message.
+    pub message: MessageRef,
+    /// The users whose messages do not count as the latest.
+    pub hidden: Vec<UserName>,
+    /// Whether the user may mean a private message, although the conversation is a group.
+    pub may_be_private: bool,
+}
+
+/// The result of a [`Lookup`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LookedUp {
+    /// The message, and the highest version among the user's own amendments of it.
+    Found(Original, u64),
+    /// There is no such message.
+    Missing,
+    /// The latest such message is a private one.
+    Private,
 }
 
 /// A part of a conversation's history. It exists only where its message is stored.
@@ -490,10 +452,9 @@ pub struct Restored {
     pub read: BTreeMap<Chat, MessageId>,
     /// The offered files, the oldest first.
     pub files: Vec<FileReport>,
-    /// The subscriptions of groups' members, this node's user included.
-    pub subscriptions: BTreeMap<(GroupName, UserName), Subscription>,
-    /// For members who were away, the first message that their mailboxes may lack.
-    pub backlogs: BTreeMap<(GroupName, UserName), MessageId>,
+    /// For members who were away, the messages that their mailboxes may lack, in the order of arrival. Those that sync has
+    /// brought have their sort times.
+    pub backlogs: BTreeMap<(GroupName, UserName), Vec<(MessageId, Option<u64>)>>,
     /// What is known about people.
     pub people: Vec<Person>,
     /// What is known about the groups that this node had not left.
@@ -502,12 +463,12 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
-    /// The other users of the groups that this node had not left.
+    /// The members of the groups that this node had not left.
     pub rosters: BTreeMap<GroupName, Roster>,
     /// The user's decisions.
     pub choices: Vec<DatedChoice>,
-    /// The parcels that this node carries, the oldest first, each with the time of day since when.
-    pub parcels: Vec<(u64, Parcel)>,
+    /// The parcels that this node carries, the oldest first.
+    pub parcels: Vec<Parcel>,
     /// Whether more messages are stored than the limit of this run allows.
     pub excess: Option<HistoryExcess>,
 }
@@ -517,12 +478,8 @@ pub struct Restored {
 pub struct UnshownMessages {
     /// The conversation.
     pub chat: Chat,
-    /// The group's order.
-    pub order: Order,
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
-    pub messages: Vec<StoredMessage>,
-    /// Those among them that sync has brought, with their times of writing.
-    pub backfilled: BTreeMap<MessageId, Option<u64>>,
+    pub messages: Vec<(HistoryEntry, Origin)>,
 }
 
 /// A group that this node had not left.
@@ -609,7 +566,6 @@ impl Restored {
             unshown: Vec::new(),
             read: BTreeMap::new(),
             files: Vec::new(),
-            subscriptions: BTreeMap::new(),
             backlogs: BTreeMap::new(),
             people: Vec::new(),
             facts: BTreeMap::new(),

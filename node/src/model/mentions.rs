@@ -2,13 +2,12 @@
 
 use caseless::Caseless as _;
 use decury::base::id::UserName;
-use decury::endpoint::Message;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use super::markup::words::{is_latin, is_unspaced};
 use super::markup::{self, Style};
-use crate::model::{AlertRules, Alerts, Chat, DisplayName, Names, SessionEvent, Text};
+use crate::model::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEvent, Text};
 
 /// This node's user, under the names by which others address them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,19 +35,20 @@ impl Me {
     }
 }
 
-/// Whether a terminal's bell rings for an event.
-pub(crate) fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
-    match event {
-        SessionEvent::Private { from, .. } => rules.of(Chat::User(*from)) != Alerts::Off,
-        SessionEvent::Message { message: Message { group, from, caught_up: false, .. }, text, .. } => {
-            match rules.of(Chat::Group(*group)) {
-                Alerts::Off => false,
-                Alerts::Mentions => me.is_mentioned(*from, text),
-                Alerts::All => !me.is(*from),
-            }
-        }
-        _ => false,
+/// Whether the user wants to hear of a message.
+pub(crate) fn is_wanted(rules: &AlertRules, me: &Me, Arrival { chat, message, .. }: &Arrival) -> bool {
+    match rules.of(*chat) {
+        Alerts::Off => false,
+        Alerts::Mentions if chat.group().is_some() => me.is_mentioned(message.from, &message.text),
+        Alerts::Mentions | Alerts::All => !me.is(message.from),
     }
+}
+
+/// Whether a terminal's bell rings for an event. History comes in batches, for which only the desktop has a summary.
+pub(crate) fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
+    let SessionEvent::Message(arrival) = event else { return false };
+    !matches!(arrival.origin, Origin::CaughtUp | Origin::Synced { is_fresh: false })
+        && is_wanted(rules, me, arrival)
 }
 
 /// Whether a text has this name as a word of its own, outside of links.

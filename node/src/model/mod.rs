@@ -5,6 +5,7 @@ mod alerts;
 mod amendment;
 mod answer;
 mod api;
+mod arrival;
 pub(crate) mod as_text;
 pub mod charter;
 mod chat;
@@ -50,6 +51,7 @@ pub use account_notice::AccountNotice;
 pub use alerts::{AlertRules, Alerts, BadAlerts};
 pub use amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
+pub use arrival::{Accepted, Arrival, LiveDelivery, Origin};
 pub use chat::Chat;
 pub use command::{
     Command, DeviceCommand, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response,
@@ -75,6 +77,6 @@ pub use review::Review;
 pub use sanitise::{is_invisible, sanitise, without_styles};
 pub(crate) use short_text::looks;
 pub use short_text::{BadShortText, DisplayName, Emoji, Title};
-pub use store_task::{StoreReply, StoreTask};
+pub use store_task::{Backlog, StoreReply, StoreTask};
 pub use subscription::{Subscription, Ticket};
 pub use text::Text;

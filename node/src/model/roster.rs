@@ -1,4 +1,4 @@
-//! The people of a group, whether they are here or not.
+//! The members of a group, whether they are here or not.
 
 use std::collections::BTreeMap;
 
@@ -6,13 +6,15 @@ use decury::base::id::UserName;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
+use super::subscription::Ticket;
+
 /// The number of other users in a roster. Those who have left, and then those who have been away longest, make room.
 pub const ROSTER_ENTRIES: usize = 64;
 
-/// The other users of a group.
+/// The members of a group. The entry of this node's user only has its ticket.
 pub type Roster = BTreeMap<UserKey, RosterEntry>;
 
-/// What is known about another user of a group.
+/// What is known about a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RosterEntry {
     /// The login name, without a fingerprint suffix.
@@ -23,6 +25,17 @@ pub struct RosterEntry {
     pub seen: u64,
     /// Whether the user is not expected back.
     pub has_left: bool,
+    /// The ticket for letters to the user's mailbox, if the user wants the group's messages there. Sync does not pass it on.
+    #[serde(skip)]
+    pub ticket: Option<Ticket>,
+}
+
+impl RosterEntry {
+    /// Returns the entry of a user about whom little is known. Only a program that syncs says when its user leaves for good,
+    /// so no one is expected back at first.
+    pub fn new(name: UserName, seen: u64) -> RosterEntry {
+        RosterEntry { name: name.unmarked(), floor: None, seen, has_left: true, ticket: None }
+    }
 }
 
 /// A member who is not here.

@@ -3,18 +3,20 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
+use decury::endpoint::StoredMessage;
 
-use super::amendment::Original;
+use super::arrival::Origin;
 use super::chat::Chat;
 use super::journal_record::{
-    ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord, Lookup,
-    SearchQuery, StoreTrouble,
+    ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord,
+    LookedUp, Lookup, SearchQuery, StoreTrouble,
 };
 use super::payload::sync::Answer;
 use super::review::Review;
 use super::row_query::{RowAnswer, RowQuery};
 use super::rows::{ByAuthor, Quote, Receipt};
 use super::sync::{Comparison, Difference, Serving};
+use super::times::Times;
 
 /// A task for the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,7 +38,11 @@ pub enum StoreTask {
     /// List a group's latest messages. [`StoreReply::Holdings`] answers it.
     Holdings(GroupName),
     /// Find out who has a message of the user. [`StoreReply::Receipts`] answers it.
-    Receipts(GroupName, MessageId),
+    Receipts(MessageId),
+    /// Find out which of these messages are unread, unless one of these users has written them. [`StoreReply::Unread`] follows.
+    Unread(Chat, Vec<MessageId>, Vec<UserName>),
+    /// Read the first of these messages for a letter to this member. [`StoreReply::Backlog`] answers it.
+    Backlog(GroupName, UserName, Vec<MessageId>),
     /// Answer another node's query. [`StoreReply::Served`] follows.
     Serve(Box<Serving>),
     /// Compare another node's answer with this store. [`StoreReply::Compared`] follows.
@@ -46,13 +52,17 @@ pub enum StoreTask {
 impl StoreTask {
     /// Whether nothing that the user sees waits for this task.
     pub fn can_wait(&self) -> bool {
-        use JournalRecord::{Delivered, Known, Line, Read, ReadElsewhere, Receipt, Roster, Shown, Synced};
+        use JournalRecord::{Known, Line, Read, ReadElsewhere, Receipt, Roster, Shown, Synced};
         let StoreTask::Append(record) = self else { return false };
-        matches!(record, Delivered { .. } | Known { .. } | Read { .. } | Shown { chat: Chat::Group(_), .. })
-            || matches!(
-                record,
-                Line { .. } | Receipt { .. } | Roster { .. } | Synced { .. } | ReadElsewhere { .. }
-            )
+        match record {
+            JournalRecord::Accepted(accepted) => {
+                matches!(accepted.origin, Origin::Live(_) | Origin::CaughtUp)
+            }
+            Shown { chat, .. } => chat.group().is_some(),
+            Known { .. } | Line { .. } | Read { .. } | ReadElsewhere { .. } => true,
+            Receipt { .. } | Roster { .. } | Synced { .. } => true,
+            _ => false,
+        }
     }
 
     /// Returns the answer to a request that has failed.
@@ -67,6 +77,8 @@ impl StoreTask {
             StoreTask::Quote(chat, id, _) => StoreReply::Quote(chat, Quote::missing(id)),
             StoreTask::Holdings(group) => StoreReply::Holdings(group, ByAuthor::new()),
             StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new()),
+            StoreTask::Unread(chat, ..) => StoreReply::Unread(chat, Vec::new(), None),
+            StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
             StoreTask::Serve(ref serving) => {
                 StoreReply::Served(serving.node, serving.number, Box::new(Answer::Later))
             }
@@ -89,8 +101,8 @@ pub enum StoreReply {
     /// The answer to the oldest export, in the place of its request among those for the history: what was
     /// written, or the reason why the file cannot be.
     Exported(Result<Exported, String>),
-    /// The answer to the oldest lookup: the message, and the highest version among the user's own amendments of it.
-    LookedUp(Result<Option<(Original, u64)>, StoreTrouble>),
+    /// The answer to the oldest lookup.
+    LookedUp(Result<LookedUp, StoreTrouble>),
     /// What the screens show.
     Rows(Result<RowAnswer, StoreTrouble>),
     /// A message of this conversation.
@@ -99,14 +111,18 @@ pub enum StoreReply {
     Holdings(GroupName, ByAuthor),
     /// How far a message has come at each receiver.
     Receipts(BTreeMap<UserName, Receipt>),
+    /// The unread ones among some messages, and the last of them as it is shown now.
+    Unread(Chat, Vec<MessageId>, Option<Box<HistoryEntry>>),
+    /// The next messages for a member's mailbox.
+    Backlog(GroupName, UserName, Result<Backlog, StoreTrouble>),
     /// The answer to the query with this number from this node.
     Served(Incarnation, u32, Box<Answer>),
     /// The result of the comparison with this number, unless the store cannot be read.
     Compared(u32, Option<Box<Difference>>),
     /// The lines that sync has added to a conversation, after their amendments.
-    Backfilled(Chat, Vec<HistoryEntry>),
+    Added(Chat, Origin, Vec<HistoryEntry>),
     /// A private message that has just been recorded was there already, because sync has brought it.
-    Repeated(UserName, MessageId),
+    Repeated(Chat, MessageId),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
     /// The store cannot save records at the moment. It tries again.
@@ -118,9 +134,17 @@ pub enum StoreReply {
     },
 }
 
+/// The messages for one letter.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Backlog {
+    pub(crate) messages: Vec<(StoredMessage, Times)>,
+    /// Those that were asked for, and are no longer stored.
+    pub(crate) gone: Vec<MessageId>,
+}
+
 impl StoreReply {
     /// Whether this reports what records have changed, and answers no request.
     pub fn is_about_records(&self) -> bool {
-        matches!(self, StoreReply::Reviewed(_) | StoreReply::Backfilled(..) | StoreReply::Repeated(..))
+        matches!(self, StoreReply::Reviewed(_) | StoreReply::Added(..) | StoreReply::Repeated(..))
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
-/// Users in one group whose subscriptions are remembered.
+/// The number of a group's subscriptions that a computer passes on to the user's other ones.
 pub(crate) const SUBSCRIPTIONS_MAX: usize = 32;
 
 /// A secret between a user and the members of a group.

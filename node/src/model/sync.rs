@@ -1,11 +1,9 @@
 //! What sync asks of the store, and what it tells the user.
 
 use decury::base::id::{Incarnation, MessageId, UserName};
-use decury::endpoint::StoredMessage;
 
 use super::chat::Chat;
 use super::payload::sync::{Listed, Part, Query, Span};
-use super::times::Times;
 
 /// Another node's query.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,19 +58,6 @@ pub(crate) struct DifferingPart {
     pub(crate) span: Span,
     pub(crate) theirs: u32,
     pub(crate) own: u32,
-}
-
-/// What a page of another store adds to a conversation.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Backfill {
-    /// The conversation.
-    pub chat: Chat,
-    /// Missing messages, and proven copies of stored ones.
-    pub messages: Vec<(StoredMessage, Times)>,
-    /// The stored messages that get other times.
-    pub moved: Vec<Listed>,
-    /// The users whose messages and reactions are not reported.
-    pub hidden: Vec<UserName>,
 }
 
 /// How far a sync has come.

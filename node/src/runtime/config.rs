@@ -14,6 +14,24 @@ use crate::cli::NodeArgs;
 use crate::model::{HostName, Program, Restored};
 use crate::session::SessionConfig;
 
+/// Returns what follows from the options alone, for a person at a terminal. The simulator starts from this too.
+pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection) -> SessionConfig {
+    SessionConfig {
+        tracker_token: args.tracker_token,
+        tracker_choice: args.tracker_choice(),
+        peers: args.peer.clone(),
+        lists_nearby: args.program == Program::Decury && args.discover,
+        subscribes: args.program == Program::Decury,
+        suspect_after: args.suspect_after.unwrap_or(SUSPECT_AFTER),
+        rests: args.rests,
+        limits: args.limits.into(),
+        faults: args.fault.clone(),
+        input_can_wait: false,
+        ..SessionConfig::new(name, protection)
+    }
+}
+
+/// Adds what depends on this computer.
 pub(super) fn session_config(
     args: &NodeArgs,
     name: UserName,
@@ -22,25 +40,17 @@ pub(super) fn session_config(
     network: &MachineNetwork,
     trackers: &[HostName],
 ) -> Result<SessionConfig, RunError> {
+    let keys = NodeKeys::new(&restored.user, name, random_bytes()?);
     Ok(SessionConfig {
-        name,
-        protection: Protection::Sealed(Box::new(NodeKeys::new(&restored.user, name, random_bytes()?))),
         is_guest: !is_kept,
         tracker_key: args.only_tracker_key(&restored.trackers),
-        tracker_token: args.tracker_token,
         addresses: network.addresses().clone(),
         trackers: trackers.to_vec(),
-        tracker_choice: args.tracker_choice(),
         port: network.bound().port(),
-        peers: args.peer.clone(),
         discover: network.is_discovering(),
-        lists_nearby: args.program == Program::Decury && args.discover,
-        suspect_after: args.suspect_after.unwrap_or(SUSPECT_AFTER),
-        rests: args.rests,
         multicast: network.has_multicast(),
-        limits: args.limits.into(),
         seed: random_u64()?,
-        faults: args.fault.clone(),
         input_can_wait: !io::stdin().is_terminal(),
+        ..config_of_options(args, name, Protection::Sealed(Box::new(keys)))
     })
 }

@@ -157,6 +157,11 @@ impl User for Host {
             self.pages.close();
             self.local.close();
         }
+        while let Some((notification, notifier)) =
+            node.session.poll_notification().zip(self.notifier.as_ref())
+        {
+            notifier.show(notification);
+        }
         node.network.transmit(now, &mut node.session);
         self.streams.transmit(&mut node.driver, &mut node.session);
     }
@@ -178,9 +183,6 @@ impl User for Host {
 
     fn show(&mut self, node: &mut MainLoop, at: u64, mut event: SessionEvent) {
         self.note(node, &mut event);
-        if let Some(notifier) = &mut self.notifier {
-            notifier.show(node.driver.now(), &event, &self.local.surroundings, &node.session);
-        }
         // The page's server answers a request to itself, and needs the number of the line for that.
         let own = match event {
             SessionEvent::Door { .. } => {

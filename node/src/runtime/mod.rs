@@ -18,4 +18,5 @@ mod posting;
 pub mod program;
 mod start;
 
+pub use config::config_of_options;
 pub(crate) use start::run;

@@ -102,7 +102,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let beginning = Beginning {
         ui,
         trackers,
-        alerts,
+        alerts: alerts.clone(),
         data: data.path(),
         restored: &restored,
         seeks_peers,
@@ -117,8 +117,8 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
     let files = UserFiles::start(driver.waker(), data.uploads())?;
     let mut session = Session::new(config, restored, driver.now());
-    if args.program == Program::Decury {
-        session.keep_by_default();
+    if notifies {
+        session.notify(alerts);
     }
     if ui == Ui::Line {
         session.resolve_quotes();

@@ -27,6 +27,7 @@ mod groups;
 mod keeper;
 mod mail;
 mod network;
+mod notifications;
 mod private;
 mod queries;
 mod receipts;
@@ -46,6 +47,7 @@ use decury::identity::UserKey;
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 pub use files::{CacheContents, FileReply, FileTask, FoundFile};
+pub use notifications::Notification;
 
 use crate::model::{Invitation, Restored, SessionEvent, journal_record};
 use account::deletion::AccountDeletion;
@@ -71,6 +73,7 @@ use network::own_addresses::OwnAddresses;
 use network::peers::Peers;
 use network::reachability::Reachability;
 use network::sleep::SleepDetector;
+use notifications::Notifications;
 use private::PrivateMessages;
 use queries::history_query::HistoryQueries;
 use queries::list_requests::ListRequests;
@@ -123,6 +126,7 @@ pub struct Session {
     carrier: Carrier,
     devices: Devices,
     pairing: Pairing,
+    notifications: Notifications,
 }
 
 /// Lists the fields that implement [`Part`], for shared and for exclusive access.
@@ -165,7 +169,8 @@ impl Session {
         sync,
         carrier,
         inbox,
-        keeper
+        keeper,
+        notifications
     ];
 
     /// Creates a session that signs in at once and returns to the groups that a former session had not left.
@@ -174,6 +179,7 @@ impl Session {
     /// refuses the sign-in, the session ends instead.
     pub fn new(mut config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
         let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
+        let devices = Devices::new(&restored, now);
         let mut core = Core::new(config, &mut restored, now);
         core.refresh_people(now);
         core.restore_labels(&mut restored);
@@ -183,10 +189,12 @@ impl Session {
             facts: Facts::new(&mut core, &mut restored),
             responses: Responses::default(),
             groups: Groups::new(core.config.name, &restored),
+            keeper: Keeper::new(&core, &restored, now),
+            notifications: Notifications::new(&core),
             core,
+            devices,
             faults,
             files: Files::new(std::mem::take(&mut restored.files)),
-            keeper: Keeper::new(&restored, now),
             keep_checks: KeepChecks::default(),
             group_mail: GroupMail::new(&restored),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
@@ -206,16 +214,12 @@ impl Session {
             name_conflicts: NameConflicts::default(),
             foreign_traffic: ForeignTraffic::default(),
             sleep: SleepDetector::new(now),
-            shown: ShownEvents::new(
-                std::mem::take(&mut restored.unshown),
-                std::mem::take(&mut restored.times),
-            ),
+            shown: ShownEvents::new(std::mem::take(&mut restored.unshown)),
             progress: Progress::default(),
             receipts: Receipts::default(),
             holdings: Holdings::default(),
             sync: StoreSync::default(),
             carrier: Carrier::new(std::mem::take(&mut restored.parcels)),
-            devices: Devices::new(now),
             pairing: Pairing::default(),
         };
         session.lookups.start(&session.core.config, now);
@@ -291,12 +295,6 @@ impl Session {
     /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
     pub fn set_epoch(&mut self, now: Instant, epoch: u64) {
         self.core.set_epoch(now, epoch);
-        self.core.choices.today = self.core.time_of_day(now);
-    }
-
-    /// Subscribes to each group's messages whenever a tracker can store them, unless the user types `!keep off`.
-    pub fn keep_by_default(&mut self) {
-        self.keep_checks.is_default = true;
     }
 
     /// Fetches the small files of groups into a cache, for members who come later. Call this first.
@@ -375,7 +373,9 @@ impl Session {
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);
+        self.notifications.report(&self.core, now, &event);
         self.refresh_screens(now);
+        self.follow_records(now);
         Some(event)
     }
 
@@ -392,7 +392,7 @@ impl Session {
     /// Shrinks the tables of groups' histories and of private senders, so that a simulation overflows them.
     pub fn set_bounds(&mut self, history: HistoryBounds, private_senders: usize) {
         self.core.endpoint.set_history_bounds(history);
-        self.core.journal.limit_senders(private_senders);
+        self.core.intake.private.set_limit(private_senders);
     }
 
     /// Announces only these capabilities to peers and trackers, as an earlier version would. Call this first.

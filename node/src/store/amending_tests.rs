@@ -8,7 +8,7 @@ use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
 use crate::model::times::Times;
-use crate::model::{Amendment, Change, Chat, JournalRecord};
+use crate::model::{Amendment, Change, Chat, JournalRecord, Origin, sample};
 
 #[test]
 fn the_order_of_arrival_makes_no_difference() {
@@ -31,15 +31,12 @@ fn the_order_of_arrival_makes_no_difference() {
         let (group, mut left) = (name(&format!("g{round}")), Vec::from_iter((1..).zip(messages.clone())));
         while !left.is_empty() {
             let (count, (from, payload)) = left.swap_remove(rng.below(left.len() as u64) as usize);
-            let message = Box::new(StoredMessage::direct(id(1, 0, count), name(from), payload));
-            let record = JournalRecord::Delivered {
-                placement: Default::default(),
-                group,
-                message,
-                caught_up: false,
-                times: Times { written: Some(count), sort_time: None },
-            };
-            write(&mut database, [record]);
+            let message = StoredMessage::direct(id(1, 0, count), name(from), payload);
+            let times = Times { written: Some(count), sort_time: None };
+            write(
+                &mut database,
+                [sample::accepted(Chat::Group(group), Origin::Live(Default::default()), message, times)],
+            );
         }
         let mut lines = history(&mut database, Chat::Group(group), 20);
         lines.sort_by_key(|line| line.text.written_at);
@@ -64,8 +61,8 @@ fn no_copy_of_a_withdrawn_text_stays_in_a_page_that_the_row_has_left() {
                 let (group, target) = standing.swap_remove(rng.below(standing.len() as u64) as usize);
                 let amendment = Amendment { target: id(1, 0, target), version: 1, change: Change::Unsend };
                 let mut record = delivered(group, id(2, 0, count), "");
-                let JournalRecord::Delivered { message, .. } = &mut record else { unreachable!() };
-                message.payload = group_codec::encode_extra(&Extra::Amendment(amendment));
+                let JournalRecord::Accepted(accepted) = &mut record else { unreachable!() };
+                accepted.messages[0].0.payload = group_codec::encode_extra(&Extra::Amendment(amendment));
                 write(&mut database, [record]);
                 withdrawn.push(format!("text{target}end"));
             }

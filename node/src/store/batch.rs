@@ -1,27 +1,19 @@
 //! A transaction with a batch of tasks.
 
-use bytes::Bytes;
+use std::collections::BTreeMap;
+
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::StoredMessage;
 use decury::identity::{GroupKey, UserKey};
 use decury::membership::KnownSenders;
 use decury::order::Order;
-use std::collections::BTreeMap;
-
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::reading::{self, Talk};
-use super::row::{
-    BACKFILLED, COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, proof_column, time_column,
-};
-use super::trimming::MESSAGE_COST;
-use super::{comparing, offered_files, rows, serving};
-use crate::model::choice::Choice;
+use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
+use super::{comparing, offered_files, receipts, rows, serving};
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
-use crate::model::payload::{self, extra::Extra, group_codec, private_codec};
 use crate::model::roster::RosterEntry;
-use crate::model::rows::{Placement, Quote, SystemLine};
-use crate::model::times::{self, Times};
+use crate::model::rows::{Quote, SystemLine};
 use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
 /// The number of conversations whose rows are cached.
@@ -39,31 +31,31 @@ pub(super) struct StoredChats {
 
 #[derive(Debug)]
 pub(super) struct StoredChat {
-    number: i64,
-    last: i64,
+    pub(super) number: i64,
+    pub(super) last: i64,
     pub(super) bytes: u64,
     /// The highest sort times of its messages and of its lines.
-    highest: i64,
-    highest_line: i64,
+    pub(super) highest: i64,
+    pub(super) highest_line: i64,
     /// The line of the gap that the current catch-up has reported.
     gap: Option<i64>,
     /// The sort time and the row number of the message that is marked as the first of the current view.
-    first_of_view: Option<(i64, i64)>,
+    pub(super) first_of_view: Option<(i64, i64)>,
     known: KnownSenders,
-    is_changed: bool,
+    pub(super) is_changed: bool,
     /// Whether an amendment may have come before its message.
     pub(super) has_amendments: bool,
 }
 
 impl StoredChat {
     /// Notes this message and all earlier ones of its sender as known.
-    fn note_known(&mut self, MessageId { sender, count }: MessageId) {
+    pub(super) fn note_known(&mut self, MessageId { sender, count }: MessageId) {
         self.known.note([(sender, count)]);
         self.is_changed = true;
     }
 
     /// Returns the row number of the message with this count.
-    fn message(&self, count: i64) -> i64 {
+    pub(super) fn message(&self, count: i64) -> i64 {
         (self.number << COUNT_BITS) + count
     }
 }
@@ -71,21 +63,13 @@ impl StoredChat {
 /// An open transaction.
 pub(super) struct Batch<'a> {
     transaction: &'a Transaction<'a>,
-    insert: CachedStatement<'a>,
-    me: UserName,
+    pub(super) insert: CachedStatement<'a>,
+    pub(super) me: UserName,
     history: u64,
     cache: &'a mut StoredChats,
     /// The time of the last task.
-    at: i64,
+    pub(super) at: i64,
     pub(super) answers: Vec<StoreReply>,
-}
-
-/// The way in which a message has come.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Arrival {
-    Live(Placement),
-    CaughtUp,
-    Backfilled,
 }
 
 impl<'a> Batch<'a> {
@@ -135,10 +119,14 @@ impl<'a> Batch<'a> {
                     let holdings = self.talk(Chat::Group(group))?.map(Talk::holdings).transpose()?;
                     StoreReply::Holdings(group, holdings.unwrap_or_default())
                 }
-                &StoreTask::Receipts(group, id) => {
-                    let receipts =
-                        self.talk(Chat::Group(group))?.map(|talk| talk.receipts(id)).transpose()?;
-                    StoreReply::Receipts(receipts.unwrap_or_default())
+                &StoreTask::Receipts(id) => StoreReply::Receipts(receipts::of(db, id)?),
+                StoreTask::Unread(chat, ids, hidden) => {
+                    let unread = self.talk(*chat)?.map(|talk| talk.unread_among(ids, hidden)).transpose()?;
+                    let (ids, latest) = unread.unwrap_or_default();
+                    StoreReply::Unread(*chat, ids, latest.map(Box::new))
+                }
+                StoreTask::Backlog(group, user, ids) => {
+                    StoreReply::Backlog(*group, *user, Ok(self.created(Chat::Group(*group))?.backlog(ids)?))
                 }
                 StoreTask::Serve(serving) => {
                     let answer = serving::answer(self.talk(serving.chat)?, serving)?;
@@ -155,7 +143,7 @@ impl<'a> Batch<'a> {
         Ok(self.answers)
     }
 
-    fn execute(&self, sql: &str, params: impl Params) -> Result<(), Error> {
+    pub(super) fn execute(&self, sql: &str, params: impl Params) -> Result<(), Error> {
         self.transaction.prepare_cached(sql)?.execute(params).map(drop)
     }
 
@@ -195,11 +183,8 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::LimitAnnounced { limit } => self.set_fact("history", Some(limit.cast_signed())),
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
-            &JournalRecord::Delivered { group, ref message, caught_up, times, placement } => {
-                let arrival = if caught_up { Arrival::CaughtUp } else { Arrival::Live(placement) };
-                self.add_message(Chat::Group(group), message, times, arrival).map(drop)
-            }
-            JournalRecord::Backfill(backfill) => self.backfill(backfill),
+            JournalRecord::Accepted(accepted) => self.accept(accepted),
+            JournalRecord::Moved(chat, moved) => self.created(*chat)?.set_times(moved),
             &JournalRecord::Synced { group } => {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), Talk::close_gaps)
             }
@@ -216,8 +201,8 @@ impl<'a> Batch<'a> {
                     params![chosen.choice.subject(), time_column(chosen.at), encoded_column(&chosen.choice)?];
                 self.execute("INSERT OR REPLACE INTO choices VALUES (?, ?, ?)", row)
             }
-            JournalRecord::ParcelTaken(at, parcel) => {
-                let row = params![parcel.id(), time_column(*at), encoded_column(parcel)?];
+            JournalRecord::ParcelTaken(parcel) => {
+                let row = params![parcel.id(), self.at, encoded_column(parcel)?];
                 let sql = "INSERT INTO parcels (id, at, parcel) VALUES (?, ?, ?) \
                     ON CONFLICT (id) DO UPDATE SET at = excluded.at, parcel = excluded.parcel";
                 self.execute(sql, row)
@@ -230,20 +215,9 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::Known { group, last } => self.known(*group, last),
             JournalRecord::Unsent { kept, added } => self.unsent(*kept, added),
-            JournalRecord::PrivateSent { to, id, text } => self.private_sent(*to, *id, text),
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
                 self.execute(sql, id_columns(*id))
-            }
-            JournalRecord::PrivateReceived { from, id, text } => self.private_received(*from, *id, text),
-            JournalRecord::Subscription { group, user, subscription: Some(subscription) } => {
-                let sql = "INSERT OR REPLACE INTO subscriptions VALUES (?, ?, ?)";
-                let row = params![group.as_str(), user.as_str(), subscription.encode()];
-                self.execute(sql, row)
-            }
-            JournalRecord::Subscription { group, user, subscription: None } => {
-                let sql = "DELETE FROM subscriptions WHERE talk = ? AND user = ?";
-                self.execute(sql, params![group.as_str(), user.as_str()])
             }
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
             JournalRecord::File(file) => offered_files::put(self.transaction, file),
@@ -285,7 +259,7 @@ impl<'a> Batch<'a> {
     }
 
     fn roster(&self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) -> Result<(), Error> {
-        let Some(RosterEntry { name, floor, seen, has_left }) = entry else {
+        let Some(RosterEntry { name, floor, seen, has_left, ticket }) = entry else {
             return self
                 .execute("DELETE FROM roster WHERE talk = ? AND key = ?", params![group.as_str(), key.0]);
         };
@@ -295,9 +269,10 @@ impl<'a> Batch<'a> {
             name.as_str(),
             floor.map(time_column),
             time_column(seen),
-            has_left
+            has_left,
+            ticket.map(|ticket| ticket.0),
         ];
-        self.execute("INSERT OR REPLACE INTO roster VALUES (?, ?, ?, ?, ?, ?)", row)
+        self.execute("INSERT OR REPLACE INTO roster VALUES (?, ?, ?, ?, ?, ?, ?)", row)
     }
 
     fn unsent(&self, kept: usize, added: &[UnsentLine]) -> Result<(), Error> {
@@ -315,34 +290,6 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
-    fn private_sent(&mut self, to: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
-        let (incarnation, joined, count) = id_columns(id);
-        let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) \
-                           VALUES (?, ?, ?, ?, ?)";
-        let row = params![incarnation, joined, count, to.as_str(), &text[..]];
-        self.execute(sql, row)?;
-        let message = StoredMessage::direct(id, self.me, text.clone());
-        self.add_private(to, &message).map(drop)
-    }
-
-    fn private_received(&mut self, from: UserName, id: MessageId, text: &Bytes) -> Result<(), Error> {
-        let (incarnation, joined, count) = id_columns(id);
-        let at = self.next_recency()?;
-        let sql = "INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)";
-        self.execute(sql, params![from.as_str(), incarnation, joined, count, at])?;
-        let message = StoredMessage::direct(id, from, text.clone());
-        if !self.add_private(from, &message)? {
-            self.answers.push(StoreReply::Repeated(from, id));
-        }
-        Ok(())
-    }
-
-    /// Returns whether the message is new.
-    fn add_private(&mut self, with: UserName, message: &StoredMessage) -> Result<bool, Error> {
-        let times = Times { written: private_codec::written_at(message.id), sort_time: None };
-        self.add_message(Chat::User(with), message, times, Arrival::Live(Placement::default()))
-    }
-
     fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
         let sql = format!("UPDATE talks SET {column} = ? WHERE kind = 0 AND name = ?");
         self.execute(&sql, params![value, group.as_str()])
@@ -356,7 +303,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.
-    fn next_recency(&mut self) -> Result<i64, Error> {
+    pub(super) fn next_recency(&mut self) -> Result<i64, Error> {
         let sql = "SELECT coalesce(max(at), 0) FROM (SELECT at FROM heard UNION ALL SELECT at FROM known)";
         let last = match self.cache.recency {
             Some(last) => last,
@@ -368,7 +315,6 @@ impl<'a> Batch<'a> {
     fn left(&self, group: GroupName) -> Result<(), Error> {
         let name = [group.as_str()];
         self.execute("UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?", name)?;
-        self.execute("DELETE FROM subscriptions WHERE talk = ?", name)?;
         self.execute("DELETE FROM roster WHERE talk = ?", name)?;
         self.execute("DELETE FROM backlogs WHERE talk = ?", name)
     }
@@ -387,23 +333,18 @@ impl<'a> Batch<'a> {
     ///
     /// If the name now belongs to another group with another order, the new group's members do not get the former
     /// group's messages. The last known number of each member stays: a member is never in both groups, and members of
-    /// the former group may return. A user who has left does not want the messages from the time outside.
+    /// the former group may return.
     fn joined(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) -> Result<(), Error> {
         let &mut StoredChat { number, last, .. } = self.stored(Chat::Group(group))?;
         let key = key.map(GroupKey::to_bytes);
         let sql = "DELETE FROM roster WHERE talk IN
                    (SELECT name FROM talks WHERE number = ? AND (group_order IS NOT ? OR secret IS NOT ?))";
         self.execute(sql, params![number, order.as_str(), key])?;
-        // The user may have returned earlier, on another computer.
-        let sql = "SELECT min(?1, coalesce(max(at), ?1)) FROM choices WHERE subject = ?2";
-        let subject = Choice::Group(group, None).subject();
-        let returned: i64 = self.transaction.query_row(sql, params![self.at, subject], |row| row.get(0))?;
         let sql = "UPDATE talks SET group_order = ?1, secret = ?4,
                    since = CASE WHEN group_order IS ?1 AND secret IS ?4 THEN since ELSE ?2 + 1 END,
-                   horizon = CASE WHEN joined = 0 AND group_order IS NOT NULL THEN max(horizon, ?5) ELSE horizon END,
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";
-        self.execute(sql, params![order.as_str(), last, number, key, returned])
+        self.execute(sql, params![order.as_str(), last, number, key])
     }
 
     fn set_fact(&self, name: &str, value: Option<impl ToSql>) -> Result<(), Error> {
@@ -418,99 +359,6 @@ impl<'a> Batch<'a> {
         self.execute(sql, params![peer.user.as_str(), peer.address.to_string()])?;
         let sql = "DELETE FROM met WHERE number NOT IN (SELECT number FROM met ORDER BY number DESC LIMIT ?)";
         self.execute(sql, params![KNOWN_PEERS_MAX as i64])
-    }
-
-    /// Returns whether the message is new.
-    pub(super) fn add_message(
-        &mut self,
-        chat: Chat,
-        message: &StoredMessage,
-        Times { written, sort_time }: Times,
-        arrival: Arrival,
-    ) -> Result<bool, Error> {
-        let (at, id, clock) = (self.at, message.id, message.clock.to_string());
-        let is_live = matches!(arrival, Arrival::Live(_));
-        let stored = self.stored(chat)?;
-        let place = stored.message(stored.last + 1);
-        let after_all =
-            || times::after(stored.highest.cast_unsigned(), written.unwrap_or(at.cast_unsigned()));
-        let sort_time = time_column(sort_time.unwrap_or_else(after_all));
-        stored.is_changed = true;
-        // A record about what is known follows history, as something before this message may be missing.
-        if matches!(chat, Chat::Group(_)) && is_live {
-            stored.note_known(id);
-        }
-        let (incarnation, joined, count) = id_columns(id);
-        let (from, text) = (message.from.as_str(), &message.payload[..]);
-        let target = amended(chat, message);
-        let row = params![
-            place,
-            incarnation,
-            joined,
-            count,
-            from,
-            at,
-            !is_live,
-            text,
-            clock,
-            message.proven,
-            proof_column(message.proof.as_deref()),
-            written.map(u64::cast_signed),
-            amends_column(target),
-            match arrival {
-                Arrival::Live(placement) =>
-                    u8::from(placement.is_first_of_view) + 2 * u8::from(placement.is_doubtful),
-                Arrival::CaughtUp => 0,
-                Arrival::Backfilled => BACKFILLED,
-            },
-            sort_time,
-        ];
-        if self.insert.execute(row)? == 0 {
-            return Ok(false);
-        }
-        let stored = self.stored(chat)?;
-        stored.last += 1;
-        stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
-        stored.highest = stored.highest.max(sort_time);
-        stored.has_amendments |= target.is_some();
-        let (number, has_amendments) = (stored.number, stored.has_amendments);
-        // A line has the time of this computer, whose clock may be ahead of the author's.
-        if is_live && stored.highest_line >= sort_time {
-            stored.highest_line = sort_time - 1;
-            let sql = "UPDATE lines SET sort_time = ?2 - 1 WHERE message >> 40 = ?1 AND sort_time >= ?2";
-            self.execute(sql, [number, sort_time])?;
-        }
-        if let Arrival::Live(placement) = arrival
-            && target.is_none()
-            && group_codec::subscription(text).is_none()
-        {
-            self.mark_first_of_view(chat, (sort_time, place), placement.is_first_of_view)?;
-        }
-        if let Some(original) = target.unwrap_or(Some(id)).filter(|_| has_amendments) {
-            self.review(chat, original, id)?;
-        }
-        Ok(true)
-    }
-
-    /// Moves the mark from the message that has arrived first in a view to one that is read before it.
-    fn mark_first_of_view(&mut self, chat: Chat, new: (i64, i64), is_marked: bool) -> Result<(), Error> {
-        let first = &mut self.stored(chat)?.first_of_view;
-        let former = first.take_if(|first| !is_marked && new < *first);
-        if is_marked || former.is_some() {
-            *first = Some(new);
-        }
-        let Some((_, former)) = former else { return Ok(()) };
-        let sql = "UPDATE messages SET placement = (placement & ~1) + (number = ?1) WHERE number IN (?1, ?2)";
-        self.execute(sql, [new.1, former])
-    }
-
-    pub(super) fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
-        let (db, stored) = (self.transaction, self.stored(chat)?);
-        if let Some((review, growth)) = (Talk { db, chat, number: stored.number }).review(original, new)? {
-            stored.bytes = stored.bytes.saturating_add_signed(growth);
-            self.answers.push(StoreReply::Reviewed(Box::new(review)));
-        }
-        Ok(())
     }
 
     /// Records that this message is shown. If it is no longer stored, nothing changes: a later run may show too much,
@@ -606,16 +454,4 @@ impl<'a> Batch<'a> {
         }
         Ok(())
     }
-}
-
-/// Returns `None` for a line of the conversation, and otherwise the message that this one amends, if any.
-pub(super) fn amended(chat: Chat, message: &StoredMessage) -> Option<Option<MessageId>> {
-    payload::hidden(chat, &message.payload).map(|extra| match extra {
-        Extra::Amendment(amendment) => Some(amendment.target),
-        _ => None,
-    })
-}
-
-pub(super) fn amends_column(amended: Option<Option<MessageId>>) -> Option<String> {
-    amended.map(|target| target.map(|id| id.to_string()).unwrap_or_default())
 }

@@ -88,6 +88,19 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
 }
 
 impl Talk<'_> {
+    /// Gives messages the times that a comparison has found.
+    pub(super) fn set_times(self, moved: &[Listed]) -> Result<(), Error> {
+        let mut update = self
+            .db
+            .prepare_cached(&format!("UPDATE messages SET sort_time = ?, written = ? WHERE {BY_ID}"))?;
+        for listed in moved {
+            let (incarnation, joined, count) = id_columns(listed.id);
+            let (sort_time, written) = (time_column(listed.sort_time), listed.written.map(u64::cast_signed));
+            update.execute(params![sort_time, written, self.number, incarnation, joined, count])?;
+        }
+        Ok(())
+    }
+
     /// Hashes a span. It stops once there are more messages than the other store has.
     fn part(self, span: Span, theirs: u32) -> Result<Part, Error> {
         let mut select = self.db.prepare_cached(

@@ -2,41 +2,26 @@
 //!
 //! A batch of tasks is one transaction.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use decury::base::id::{GroupName, MemberId, MessageId, UserName};
-use decury::base::limits::{KNOWN_SENDERS_MAX, STORE_BYTES, STORE_MESSAGES};
-use decury::endpoint::{Former, StoredMessage};
-use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury::base::id::{MessageId, UserName};
+use decury::identity::UserSecret;
 use decury_cli::database::{DatabaseError, explain};
-use decury_tracker::protocol::token::TrackerToken;
-use decury_tracker::protocol::tracker_key::TrackerKey;
-use rusqlite::types::Type;
-use rusqlite::{Connection, Error, MAIN_DB, OptionalExtension as _, Row, params};
+use rusqlite::{Connection, Error, MAIN_DB, params};
 
 use super::batch::{Batch, StoredChats};
+use super::export::{Exportable, export};
 use super::format::FORMAT;
+use super::limit;
 use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
-use super::row::{
-    BACKFILLED, COUNT_BITS, author_proof, bytes, chat, decoded, message_id, number, optional_number, parsed,
-    pending_invitation, subscription,
-};
-use super::{limit, offered_files};
-use crate::model::choice::DatedChoice;
-use crate::model::group_facts::StoredFacts;
-use crate::model::journal_record::{
-    ExportFormat, ExportRequest, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
-    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
-};
+use super::restoring::{list, restored, start, tidy};
+use super::row::{message_id, number, optional_number};
+use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::sync::Listed;
-use crate::model::roster::{Roster, RosterEntry};
-use crate::model::times::Times;
-use crate::model::{Chat, JournalRecord, Person, Restored, StoreReply, StoreTask};
-use crate::store::export::{Exportable, export};
+use crate::model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
 
 /// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
 const MEMORY_HISTORY: u64 = 8 << 20;
@@ -44,12 +29,8 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 const MEMORY_PAGES: u32 = 1 << 18;
 /// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
 const REBUILT_PAGES: u32 = 2_048;
-/// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
-const CHOICES_MAX: i64 = 16_384;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 112;
-const FACT: &str = "SELECT value FROM facts WHERE name = ?";
-
+const STATEMENTS: usize = 128;
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
 #[derive(Debug)]
 pub struct Database {
@@ -274,273 +255,4 @@ impl Database {
                 .and(written)
         }))
     }
-}
-
-/// Reads the state that a session starts with. If there is no key of the user yet, `fresh` becomes that.
-fn start(db: &Connection, me: UserName, history: u64, fresh: &UserSecret) -> Result<Restored, Error> {
-    db.execute("INSERT OR IGNORE INTO facts VALUES ('user', ?)", params![fresh.to_bytes()])?;
-    let restored = Restored { excess: limit::excess(db, history)?, ..restored(db, me)? };
-    check_user(db, &restored.user)?;
-    tidy(db)?;
-    Ok(restored)
-}
-
-/// Compares the user's secret key with the public one. Otherwise a disk that changes a bit would give this user another
-/// identity.
-fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
-    let sql = "INSERT OR IGNORE INTO facts VALUES ('public_key', ?)";
-    start.execute(sql, params![user.key().0])?;
-    let public: [u8; 32] = start.query_row(FACT, ["public_key"], |row| row.get(0))?;
-    if public == user.key().0 {
-        return Ok(());
-    }
-    Err(Error::FromSqlConversionFailure(0, Type::Blob, "the user's key has changed by itself".into()))
-}
-
-/// Reads the state that a session starts with.
-fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
-    let user: [u8; 32] = db.query_row(FACT, ["user"], |row| row.get(0))?;
-    Ok(Restored {
-        user: UserSecret::from_bytes(&user),
-        trackers: list(db, "SELECT host, key FROM trackers", |row| {
-            Ok((parsed(row, 0)?, TrackerKey(row.get(1)?)))
-        })?,
-        adopted: db.query_row(FACT, ["tracker"], |row| parsed(row, 0)).optional()?,
-        current: db.query_row(FACT, ["current"], |row| parsed(row, 0)).optional()?,
-        port: db.query_row(FACT, ["port"], |row| row.get(0)).optional()?,
-        tracker_tokens: list(
-            db,
-            "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'",
-            |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
-        )?,
-        pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
-        known_users: list(db, "SELECT name, key, verified FROM users", |row| {
-            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
-        })?,
-        groups: list(
-            db,
-            "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",
-            |row| Ok(StoredGroup { group: parsed(row, 0)?, order: parsed(row, 1)?, key: key(row, 2)? }),
-        )?,
-        known_peers: list(
-            db,
-            &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
-            |row| Ok(PeerAddress { user: parsed(row, 0)?, address: parsed(row, 1)? }),
-        )?,
-        former: former(db)?,
-        unsent: unsent(db)?,
-        senders: senders(db)?,
-        outbox: list(
-            db,
-            "SELECT incarnation, joined, count, recipient, text FROM outbox ORDER BY number",
-            |row| Ok(UnconfirmedMessage { id: message_id(row)?, to: parsed(row, 3)?, text: bytes(row, 4)? }),
-        )?,
-        last_private: list(db, "SELECT incarnation, joined, count, name FROM heard ORDER BY at", |row| {
-            Ok((parsed(row, 3)?, message_id(row)?))
-        })?,
-        unshown: unshown(db, me)?,
-        read: list(db, "SELECT kind, name, read FROM talks WHERE read IS NOT NULL", |row| {
-            Ok((chat(row, 0)?, parsed(row, 2)?))
-        })?,
-        files: offered_files::all(db)?,
-        excess: None,
-        people: people(db)?,
-        facts: facts(db)?,
-        times: times(db)?,
-        highest: list(
-            db,
-            "SELECT kind, name, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)
-             FROM talks",
-            |row| Ok((chat(row, 0)?, number(row, 2)?)),
-        )?,
-        rosters: rosters(db)?,
-        choices: list(db, "SELECT at, choice FROM choices", |row| {
-            Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
-        })?,
-        parcels: list(db, "SELECT at, parcel FROM parcels ORDER BY number", |row| {
-            Ok((number(row, 0)?, decoded(row, 1)?))
-        })?,
-        backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
-            Ok(((parsed(row, 3)?, parsed(row, 4)?), message_id(row)?))
-        })?,
-        subscriptions: list(db, "SELECT talk, user, subscription FROM subscriptions", |row| {
-            Ok(((parsed(row, 0)?, parsed(row, 1)?), subscription(row, 2)?))
-        })?,
-    })
-}
-
-fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
-    list(
-        db,
-        "SELECT talk GLOB '@*', ltrim(talk, '@'), group_order, secret, text FROM unsent ORDER BY number",
-        |row| {
-            let order = row.get::<_, Option<String>>(2)?.map(|_| parsed(row, 2)).transpose()?;
-            Ok(UnsentLine { chat: chat(row, 0)?, order, key: key(row, 3)?, payload: bytes(row, 4)? })
-        },
-    )
-}
-
-fn people(db: &Connection) -> Result<Vec<Person>, Error> {
-    list(db, "SELECT key, name, display_name, named_at, has_card, blocked FROM people", |row| {
-        let display_name = row.get::<_, Option<String>>(2)?.and_then(|name| name.parse().ok());
-        let (key, name, named_at) = (UserKey(row.get(0)?), parsed(row, 1)?, number(row, 3)?);
-        Ok(Person { key, name, display_name, named_at, has_card: row.get(4)?, is_blocked: row.get(5)? })
-    })
-}
-
-fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
-    list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
-        let facts = StoredFacts::decode(&row.get::<_, Vec<u8>>(1)?);
-        Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
-    })
-}
-
-/// Reads when the messages that other members may get were written.
-fn times(db: &Connection) -> Result<BTreeMap<MessageId, Times>, Error> {
-    let mut times = BTreeMap::new();
-    for talk in list::<i64, Vec<_>>(db, "SELECT number FROM talks WHERE joined > 0", |row| row.get(0))? {
-        let sql = format!(
-            "SELECT incarnation, joined, count, written, sort_time FROM messages WHERE number >= {talk} << 40
-             AND number < ({talk} + 1) << 40 AND NOT placement & {BACKFILLED} ORDER BY number DESC LIMIT {STORE_MESSAGES}"
-        );
-        times.append(&mut list(db, &sql, |row| Ok((message_id(row)?, times_at(row, 3)?)))?);
-    }
-    Ok(times)
-}
-
-/// Reads the columns `written` and `sort_time`.
-fn times_at(row: &Row<'_>, column: usize) -> Result<Times, Error> {
-    Ok(Times { written: optional_number(row, column)?, sort_time: Some(number(row, column + 1)?) })
-}
-
-fn rosters(db: &Connection) -> Result<BTreeMap<GroupName, Roster>, Error> {
-    let mut rosters = BTreeMap::<GroupName, Roster>::new();
-    let mut select = db.prepare("SELECT talk, key, name, floor, seen, has_left FROM roster")?;
-    let mut rows = select.query([])?;
-    while let Some(row) = rows.next()? {
-        let (name, floor, seen) = (parsed(row, 2)?, optional_number(row, 3)?, number(row, 4)?);
-        let entry = RosterEntry { name, floor, seen, has_left: row.get(5)? };
-        rosters.entry(parsed(row, 0)?).or_default().insert(UserKey(row.get(1)?), entry);
-    }
-    Ok(rosters)
-}
-
-/// Reads the key of a secret group.
-fn key(row: &Row<'_>, column: usize) -> Result<Option<GroupKey>, Error> {
-    Ok(row.get::<_, Option<[u8; 32]>>(column)?.map(GroupKey::from_bytes))
-}
-
-/// Reads the history of each group. Only groups that this node had not left have messages for other members.
-fn former(db: &Connection) -> Result<BTreeMap<GroupName, Former>, Error> {
-    let sql =
-        "SELECT name, coalesce(group_order, ''), number, since, joined > 0, secret FROM talks WHERE kind = 0";
-    list(db, sql, |row| {
-        let name = parsed(row, 0)?;
-        let order = row.get::<_, String>(1)?.parse().unwrap_or_default();
-        let number: i64 = row.get(2)?;
-        let is_joined = row.get(4)?;
-        let group = StoredGroup { group: name, order, key: key(row, 5)? }.id();
-        let sql = format!("SELECT incarnation, joined, count FROM known WHERE talk = {number}");
-        let known = list(db, &sql, |row| message_id(row).map(|id| (id.sender, id.count)))?;
-        let messages = if is_joined { last_messages(db, number, row.get(3)?)? } else { Vec::new() };
-        Ok((name, Former { group, is_complete: is_joined, known, messages }))
-    })
-}
-
-/// Reads the known senders of each group, the oldest first.
-fn senders(db: &Connection) -> Result<BTreeMap<GroupName, Vec<MemberId>>, Error> {
-    let sql =
-        "SELECT incarnation, known.joined, count, name FROM known JOIN talks ON talk = number ORDER BY at";
-    let mut senders: BTreeMap<GroupName, Vec<MemberId>> = BTreeMap::new();
-    for (group, last) in list::<_, Vec<_>>(db, sql, |row| Ok((parsed(row, 3)?, message_id(row)?)))? {
-        senders.entry(group).or_default().push(last.sender);
-    }
-    Ok(senders)
-}
-
-/// Returns the latest messages of a conversation from `since` on, as many as a member stores for others.
-///
-/// Catching up needs each sender's messages in order, so those that sync has brought are left out.
-fn last_messages(db: &Connection, chat: i64, since: i64) -> Result<Vec<StoredMessage>, Error> {
-    let mut select = db.prepare(
-        "SELECT incarnation, joined, count, sender, clock, text, proven, proof FROM messages
-         WHERE number >= (?1 << ?3) + ?2 AND number < (?1 + 1) << ?3 AND NOT placement & ?5
-         ORDER BY number DESC LIMIT ?4",
-    )?;
-    let mut rows = select.query(params![chat, since, COUNT_BITS, STORE_MESSAGES as i64, BACKFILLED])?;
-    let (mut messages, mut bytes) = (Vec::new(), 0);
-    while let Some(row) = rows.next()? {
-        let message = stored_message(row)?;
-        bytes += message.payload.len();
-        if bytes > STORE_BYTES {
-            break;
-        }
-        messages.push(message);
-    }
-    messages.reverse();
-    Ok(messages)
-}
-
-/// Reads a message from a row with the columns of its id, sender, clock, text and proof.
-fn stored_message(row: &Row<'_>) -> Result<StoredMessage, Error> {
-    let (from, clock, text) = (parsed(row, 3)?, parsed(row, 4)?, row.get::<_, Vec<u8>>(5)?);
-    let (proven, proof) = (row.get(6)?, author_proof(row, 7)?);
-    Ok(StoredMessage { id: message_id(row)?, from, clock, payload: text.into(), proven, proof })
-}
-
-/// Returns the messages that the former run may not have shown. Private messages from this user need no showing.
-fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error> {
-    let sql = "SELECT kind, name, coalesce(group_order, ''), (number << 40) + shown, (number + 1) << 40
-               FROM talks WHERE shown < last ORDER BY kind, name";
-    let mut select = db.prepare(
-        "SELECT incarnation, joined, count, sender, clock, text, proven, proof, placement, written FROM messages
-         WHERE number > ?1 AND number < ?2 AND sender IS NOT ?3 ORDER BY number DESC LIMIT ?4",
-    )?;
-    let mut all: Vec<_> = list(db, sql, |row| {
-        let chat = chat(row, 0)?;
-        let order = row.get::<_, String>(2)?.parse().unwrap_or_default();
-        let after: i64 = row.get(3)?;
-        let end: i64 = row.get(4)?;
-        let except = matches!(chat, Chat::User(_)).then_some(me.as_str());
-        let mut rows = select.query(params![after, end, except, UNSHOWN_MAX as i64 + 1])?;
-        let (mut messages, mut backfilled) = (Vec::new(), BTreeMap::new());
-        while let Some(row) = rows.next()? {
-            messages.push(stored_message(row)?);
-            if row.get::<_, u8>(8)? & BACKFILLED != 0 {
-                backfilled.insert(message_id(row)?, optional_number(row, 9)?);
-            }
-        }
-        messages.reverse();
-        Ok(UnshownMessages { chat, order, messages, backfilled })
-    })?;
-    all.retain(|unshown| !unshown.messages.is_empty());
-    Ok(all)
-}
-
-/// Deletes the oldest rows of tables that would otherwise grow without bound.
-fn tidy(connection: &Connection) -> Result<(), Error> {
-    connection.execute(
-        "DELETE FROM heard WHERE (name, incarnation, joined) IN
-         (SELECT name, incarnation, joined FROM heard ORDER BY at DESC LIMIT -1 OFFSET ?)",
-        params![SENDERS_MAX as i64],
-    )?;
-    connection.execute(
-        "DELETE FROM known WHERE (talk, incarnation, joined) IN
-         (SELECT talk, incarnation, joined FROM
-          (SELECT *, row_number() OVER (PARTITION BY talk ORDER BY at DESC) AS place FROM known) WHERE place > ?)",
-        params![KNOWN_SENDERS_MAX as i64],
-    )?;
-    connection.execute(
-        "DELETE FROM choices WHERE subject IN (SELECT subject FROM choices ORDER BY at DESC LIMIT -1 OFFSET ?)",
-        [CHOICES_MAX],
-    )?;
-    Ok(())
-}
-
-fn list<T, C: FromIterator<T>>(
-    connection: &Connection,
-    sql: &str,
-    read: impl FnMut(&Row<'_>) -> Result<T, Error>,
-) -> Result<C, Error> {
-    connection.prepare(sql)?.query_map([], read)?.collect()
 }

@@ -19,6 +19,7 @@ pub(crate) const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-13.sql"),
         include_str!("formats/to-14.sql"),
         include_str!("formats/to-15.sql"),
+        include_str!("formats/to-16.sql"),
     ],
 };
 
@@ -102,7 +103,7 @@ mod tests {
         drop(scratch.open(PLENTY));
         let aged = "DROP TABLE unsent; DROP TABLE lines; DROP TABLE receipts; DROP TABLE roster; DROP TABLE gaps;
             DROP INDEX reading_order; DROP INDEX unproven; DROP TABLE choices; DROP TABLE parcels;
-            ALTER TABLE talks DROP COLUMN read_time;
+            ALTER TABLE talks DROP COLUMN read_time; CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

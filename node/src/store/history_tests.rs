@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicBool;
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, answer, delivered, history, id, name, secret, write};
 use crate::model::journal_record::{ExportRequest, Exported, SearchQuery};
+use crate::model::sample;
 use crate::model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
 
 /// Returns the texts that a search finds.
@@ -42,8 +43,7 @@ fn a_search_keeps_the_order_of_each_conversation_whatever_the_clock_said() {
 fn the_last_sender_stays_the_last_when_the_clock_is_set_back() {
     let scratch = StoreDir::new();
     for (at, node) in [(900, 1), (20, 2), (10, 3)] {
-        let record =
-            JournalRecord::PrivateReceived { from: name("bob"), id: id(node, 0, 1), text: "psst".into() };
+        let record = sample::received(name("bob"), id(node, 0, 1), "psst".into());
         scratch.open(PLENTY).write([(at, StoreTask::Append(record))].iter()).unwrap();
     }
     let senders = scratch.open(PLENTY).restored().unwrap().last_private;

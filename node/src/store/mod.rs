@@ -8,10 +8,10 @@
 //! If the file cannot be written, the session gets one error and continues. Records that could not be written wait
 //! here, up to a limit, and are tried again.
 
+mod accepting;
 mod amending;
 #[cfg(test)]
 mod amending_tests;
-mod backfill;
 mod batch;
 mod comparing;
 pub mod data_dir;
@@ -25,9 +25,11 @@ mod limit;
 mod offered_files;
 #[cfg(test)]
 mod opening_tests;
+mod passing_on;
 mod place;
 mod reading;
 mod receipts;
+mod restoring;
 mod row;
 mod rows;
 mod serving;

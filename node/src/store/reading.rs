@@ -9,11 +9,11 @@ use rusqlite::{Connection, Error, OptionalExtension as _, params, params_from_it
 use super::place::{PLACE, Place, Stretch};
 use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
 use crate::model::journal_record::{
-    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, Lookup, SearchQuery,
+    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup, SearchQuery,
 };
 use crate::model::payload::{self, extra::Extra};
 use crate::model::rows::{Placement, Quote};
-use crate::model::{Amending, Chat, HistoryPart, Original, fold};
+use crate::model::{Amending, Chat, HistoryPart, MessageRef, fold};
 
 /// The most bytes of text in one answer.
 const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
@@ -93,14 +93,22 @@ impl<'a> Talk<'a> {
         select.query_row(id, |row| Place::of_message(row, 0)).optional()
     }
 
-    /// Quotes a message as it is shown now.
-    pub(super) fn quote(self, id: MessageId, hidden: &[UserName]) -> Result<Quote, Error> {
+    /// Returns a message's row number, and the message as it is shown now, if it is.
+    pub(super) fn shown(
+        self,
+        id: MessageId,
+        hidden: &[UserName],
+    ) -> Result<Option<(i64, HistoryEntry)>, Error> {
         match self.find(id)? {
-            Some((_, Some(line))) if !hidden.contains(&line.from) => {
-                Ok(line.revised(self.chat, self.amendments(id)?, hidden).quote())
+            Some((number, Some(line))) if !hidden.contains(&line.from) => {
+                Ok(Some((number, line.revised(self.chat, self.amendments(id)?, hidden))))
             }
-            _ => Ok(Quote::missing(id)),
+            _ => Ok(None),
         }
+    }
+
+    pub(super) fn quote(self, id: MessageId, hidden: &[UserName]) -> Result<Quote, Error> {
+        Ok(self.shown(id, hidden)?.map_or(Quote::missing(id), |(_, line)| line.quote()))
     }
 
     pub(super) fn add_quote(self, line: &mut HistoryEntry, hidden: &[UserName]) -> Result<(), Error> {
@@ -204,33 +212,56 @@ pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMe
     Ok(found.into_iter().take(query.last).rev().map(|(_, found)| found).collect())
 }
 
-/// Returns a message, and the highest version among the amendments that `me` has made to it.
-pub(super) fn look_up(
-    db: &Connection,
-    me: UserName,
-    lookup: &Lookup,
-) -> Result<Option<(Original, u64)>, Error> {
-    let talks = match *lookup {
-        Lookup::Id(None, _) => Talk::all(db)?,
-        Lookup::Id(Some(chat), _) | Lookup::Latest(chat, _) | Lookup::Last(chat, _) => {
-            Vec::from_iter(Talk::of(db, chat)?)
-        }
+pub(super) fn look_up(db: &Connection, me: UserName, lookup: &Lookup) -> Result<LookedUp, Error> {
+    let author = if let MessageRef::LatestOf(user) = lookup.message { Some(user) } else { None };
+    if lookup.may_be_private && is_latest_private(db, me, author, &lookup.hidden)? {
+        return Ok(LookedUp::Private);
+    }
+    let talks = match lookup.chat {
+        Some(chat) => Vec::from_iter(Talk::of(db, chat)?),
+        None => Talk::all(db)?,
     };
+    let is_meant =
+        |line: &HistoryEntry| author.is_none_or(|user| line.from == user) && !line.text.is_withdrawn();
     for talk in talks {
-        let line = match *lookup {
-            Lookup::Id(_, id) => talk.find(id)?.and_then(|(_, line)| line),
-            Lookup::Last(_, ref hidden) => talk.latest(1, hidden, |line| !line.text.is_withdrawn())?.pop(),
-            Lookup::Latest(_, user) => {
-                talk.latest(1, &[], |line| line.from == user && !line.text.is_withdrawn())?.pop()
-            }
+        let line = match lookup.message {
+            MessageRef::Id(id) => talk.find(id)?.and_then(|(_, line)| line),
+            MessageRef::LatestOf(_) | MessageRef::Last => talk.latest(1, &lookup.hidden, is_meant)?.pop(),
         };
         if let Some(line) = line {
             let own = talk.amendments(line.id)?.into_iter().filter(|one| one.from == me);
-            return Ok(Some((
-                line.original(talk.chat),
-                own.map(|one| one.amendment.version).max().unwrap_or(0),
-            )));
+            let version = own.map(|one| one.amendment.version).max().unwrap_or(0);
+            return Ok(LookedUp::Found(line.original(talk.chat), version));
         }
     }
-    Ok(None)
+    Ok(LookedUp::Missing)
+}
+
+/// Whether the latest message that the user has got from an author, or from anyone, is a private one.
+fn is_latest_private(
+    db: &Connection,
+    me: UserName,
+    author: Option<UserName>,
+    hidden: &[UserName],
+) -> Result<bool, Error> {
+    let (mut latest, mut is_private) = (0, false);
+    // Private conversations come first, so that a group is only read back to the latest of their messages.
+    for talk in Talk::all(db)?.into_iter().rev() {
+        let is_group = talk.chat.group().is_some();
+        if (is_group && !is_private)
+            || (!is_group && author.is_some_and(|user| talk.chat != Chat::User(user)))
+        {
+            continue;
+        }
+        talk.scan(&Stretch::UpTo(Place::END), hidden, |_, _, line| {
+            // Old messages may have come just now.
+            let at = if line.caught_up { line.text.written_at.unwrap_or(line.at) } else { line.at };
+            if at > latest && author.is_none_or(|user| line.from == user) && (is_group || line.from != me) {
+                latest = at;
+                is_private = !is_group;
+            }
+            at > latest
+        })?;
+    }
+    Ok(is_private)
 }

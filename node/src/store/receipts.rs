@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{MessageId, UserName};
 use decury::base::limits::STORE_MESSAGES;
-use rusqlite::{Error, params};
+use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;
 use super::row::{id_columns, message_id, parsed};
@@ -12,6 +12,17 @@ use crate::model::Chat;
 use crate::model::rows::{ByAuthor, MessageRange, Receipt};
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation = ?2 AND joined = ?3";
+
+/// Returns how far a message has come at each receiver, in whichever conversation it is.
+pub(super) fn of(db: &Connection, id: MessageId) -> Result<BTreeMap<UserName, Receipt>, Error> {
+    let mut receipts = BTreeMap::new();
+    for talk in Talk::all(db)? {
+        if talk.place(id)?.is_some() {
+            receipts.extend(talk.receipts(id)?);
+        }
+    }
+    Ok(receipts)
+}
 
 impl Talk<'_> {
     /// Stores a receipt for those messages in a range that are here and from `me`.

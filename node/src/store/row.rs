@@ -11,9 +11,9 @@ use rusqlite::{Error, Row};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::model::Chat;
 use crate::model::journal_record::HistoryEntry;
-use crate::model::payload::{group_codec, private_codec};
-use crate::model::{Chat, Subscription};
+use crate::model::payload::{self, private_codec};
 
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;
@@ -68,12 +68,6 @@ pub(super) fn author_proof(row: &Row<'_>, column: usize) -> Result<Option<Arc<Au
     Ok(Some(Arc::new(proof)))
 }
 
-/// Reads a member's subscription to a group's messages while away.
-pub(super) fn subscription(row: &Row<'_>, column: usize) -> Result<Subscription, Error> {
-    let subscription = Subscription::decode(&row.get::<_, Vec<u8>>(column)?);
-    subscription.ok_or_else(|| Error::InvalidColumnType(column, "subscription".to_owned(), Type::Blob))
-}
-
 /// Reads a conversation from the columns of its kind and its name.
 pub(super) fn chat(row: &Row<'_>, column: usize) -> Result<Chat, Error> {
     let kind: i64 = row.get(column)?;
@@ -92,11 +86,10 @@ pub(super) const ENTRY: &str =
 
 /// Reads a message as it was written.
 pub(super) fn entry(row: &Row<'_>, chat: Chat) -> Result<HistoryEntry, Error> {
-    let (id, payload) = (message_id(row)?, bytes(row, 6)?);
-    let text = match chat {
-        Chat::Group(_) => group_codec::decode(&payload).written(optional_number(row, 9)?),
-        Chat::User(_) => private_codec::text(id, payload),
-    };
+    let id = message_id(row)?;
+    let written =
+        if chat.group().is_some() { optional_number(row, 9)? } else { private_codec::written_at(id) };
+    let text = payload::text(chat, &bytes(row, 6)?).written(written);
     let (from, at, clock) = (parsed(row, 3)?, number(row, 4)?, parsed(row, 8)?);
     Ok(HistoryEntry { id, from, at, caught_up: row.get(5)?, text, proven: row.get(7)?, clock })
 }

@@ -1,12 +1,15 @@
 //! The timeline's part of the store: system lines, windows and unread counts.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
+use decury::base::id::{MessageId, UserName};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
+use crate::model::journal_record::HistoryEntry;
 use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows};
 use crate::model::rows::{Key, Position, SystemLine, UNREAD_MAX, Unread};
 
@@ -33,6 +36,11 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
         }
     }
     Ok(answer)
+}
+
+/// Whether a message can be unread.
+fn counts(line: &HistoryEntry) -> bool {
+    !line.text.is_withdrawn() && line.text.announcement.is_none()
 }
 
 pub(super) fn line_column(line: &SystemLine) -> Result<String, Error> {
@@ -152,7 +160,8 @@ impl Talk<'_> {
         Ok((within.map(|(_, row)| row).collect(), is_all))
     }
 
-    fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
+    /// Returns the rows that can be unread, and the sort time up to which the user has read on another computer.
+    fn unread_bounds(self) -> Result<(Range<i64>, i64), Error> {
         let mut select = self.db.prepare_cached("SELECT last, read_time FROM talks WHERE number = ?")?;
         let (last, read_time): (i64, i64) = select.query_row([self.number], |row| row.try_into())?;
         let mut rows = self.whole();
@@ -160,11 +169,35 @@ impl Talk<'_> {
         if let Some(read) = self.read_mark()? {
             rows.start = rows.start.max(read + 1);
         }
+        Ok((rows, read_time))
+    }
+
+    /// Returns the unread ones among these messages, and the last of them.
+    pub(super) fn unread_among(
+        self,
+        ids: &[MessageId],
+        hidden: &[UserName],
+    ) -> Result<(Vec<MessageId>, Option<HistoryEntry>), Error> {
+        let (rows, read_time) = self.unread_bounds()?;
+        let (mut unread, mut latest) = (Vec::new(), None);
+        for &id in ids {
+            let Some(((number, line), place)) = self.shown(id, hidden)?.zip(self.place(id)?) else {
+                continue;
+            };
+            if rows.contains(&number) && place.sort_time() > read_time && counts(&line) {
+                unread.push(id);
+                latest = latest.filter(|(later, _)| *later > place).or(Some((place, line)));
+            }
+        }
+        Ok((unread, latest.map(|(_, line)| line)))
+    }
+
+    fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
+        let (rows, read_time) = self.unread_bounds()?;
         let mut unread = Unread::default();
         let mut first = Place::END;
         self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
-            let is_line = !entry.text.is_withdrawn() && entry.text.announcement.is_none();
-            if is_line && !query.me.is(entry.from) && place.sort_time() > read_time {
+            if counts(&entry) && !query.me.is(entry.from) && place.sort_time() > read_time {
                 unread.count += 1;
                 unread.mentions += usize::from(query.me.is_mentioned(entry.from, &entry.text));
                 if place < first {
@@ -184,6 +217,7 @@ mod tests {
     use super::*;
     use crate::model::mentions::Me;
     use crate::model::rows::{MessageRange, Receipt};
+    use crate::model::sample;
     use crate::model::{Chat, JournalRecord, Names};
 
     fn count(db: &Connection, table: &str) -> i64 {
@@ -195,7 +229,7 @@ mod tests {
         let (scratch, bob) = (StoreDir::new(), name("bob"));
         let mut database = scratch.open(1_000);
         let chat = Chat::User(bob);
-        let sent = |n: u64| JournalRecord::PrivateSent { to: bob, id: id(1, 0, 100 * n), text: "x".into() };
+        let sent = |n: u64| sample::sent(bob, id(1, 0, 100 * n), "x".into());
         let receipt = |n: u64| {
             let range = MessageRange::of(id(1, 0, 100 * n));
             JournalRecord::Receipt { chat, user: bob, range, receipt: Receipt::Delivered }

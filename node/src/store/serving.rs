@@ -52,7 +52,7 @@ impl Talk<'_> {
     }
 
     /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.
-    fn first_shared_row(self) -> Result<i64, Error> {
+    pub(super) fn first_shared_row(self) -> Result<i64, Error> {
         let mut select = self.db.prepare_cached("SELECT since FROM talks WHERE number = ?")?;
         Ok((self.number << COUNT_BITS) + select.query_row([self.number], |row| row.get::<_, i64>(0))?)
     }

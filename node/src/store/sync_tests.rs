@@ -11,9 +11,9 @@ use crate::model::journal_record::{ExportFormat, ExportRequest};
 use crate::model::payload::group_codec;
 use crate::model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
 use crate::model::rows::SystemLine;
-use crate::model::sync::{Backfill, Comparison, Difference, Serving, Theirs};
+use crate::model::sync::{Comparison, Difference, Serving, Theirs};
 use crate::model::times::Times;
-use crate::model::{Chat, JournalRecord, StoreReply, StoreTask};
+use crate::model::{Accepted, Chat, JournalRecord, Origin, StoreReply, StoreTask};
 
 const ALL: Span = Span { from: 0, to: u64::MAX };
 
@@ -29,12 +29,12 @@ fn backfill(counts: impl IntoIterator<Item = u64>) -> JournalRecord {
         (StoredMessage::direct(id(1, 0, count), name("bob"), payload), times)
     };
     let messages = counts.into_iter().map(message).collect();
-    JournalRecord::Backfill(Box::new(Backfill {
+    JournalRecord::Accepted(Accepted {
         chat: chat(),
+        origin: Origin::Synced { is_fresh: false },
         messages,
-        moved: Vec::new(),
         hidden: Vec::new(),
-    }))
+    })
 }
 
 fn store(limit: u64, counts: impl IntoIterator<Item = u64>) -> Database {
@@ -147,6 +147,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         DROP TABLE roster; DROP TABLE gaps; DROP INDEX reading_order; DROP INDEX unproven; DROP INDEX line_order;
         ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
+        CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
         DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();
     let database = scratch.open(PLENTY);

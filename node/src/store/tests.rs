@@ -21,12 +21,14 @@ use crate::model::journal_record::{
     UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use crate::model::payload::group_codec;
+use crate::model::roster::RosterEntry;
 use crate::model::times::Times;
 use crate::model::visit::{HostTag, Visit};
 use crate::model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
-    StoreTask, Subscription, Ticket,
+    StoreTask, Ticket,
 };
+use crate::model::{Origin, sample};
 use crate::user_files::ScratchDir;
 
 pub(super) const PLENTY: u64 = 64 << 20;
@@ -65,13 +67,12 @@ pub(super) fn id(node: u64, join: u32, count: u64) -> MessageId {
 }
 
 pub(super) fn delivered(group: &str, id: MessageId, text: &str) -> JournalRecord {
-    JournalRecord::Delivered {
-        placement: Default::default(),
-        times: Default::default(),
-        group: name(group),
-        message: Box::new(entry(id, text)),
-        caught_up: false,
-    }
+    sample::accepted(
+        Chat::Group(name(group)),
+        Origin::Live(Default::default()),
+        entry(id, text),
+        Times::default(),
+    )
 }
 
 fn entry(id: MessageId, text: &str) -> StoredMessage {
@@ -93,8 +94,14 @@ fn former(
     (name, Former { group: GroupId::of(name, order), is_complete, known, messages })
 }
 
-fn unshown(chat: Chat, order: Order, message: StoredMessage) -> UnshownMessages {
-    UnshownMessages { chat, order, messages: vec![message], backfilled: BTreeMap::new() }
+fn unshown(
+    chat: Chat,
+    at: u64,
+    StoredMessage { id, from, clock, payload, proven, .. }: StoredMessage,
+) -> UnshownMessages {
+    let text = crate::model::payload::text(chat, &payload);
+    let message = HistoryEntry { id, from, at, caught_up: false, clock, proven, text };
+    UnshownMessages { chat, messages: vec![(message, Origin::CaughtUp)] }
 }
 
 fn joined(group: &str, order: Order) -> JournalRecord {
@@ -195,10 +202,10 @@ fn all_that_was_kept_comes_back() {
             JournalRecord::Read { chat: Chat::Group(name("a")), id: id(u64::MAX, 1, 6) },
             JournalRecord::Left { group: name("gone") },
             JournalRecord::Current { group: Some(name("a")) },
-            JournalRecord::PrivateSent { to: name("bob"), id: id(7, 3, 1), text: text() },
-            JournalRecord::PrivateSent { to: name("cid"), id: id(7, 4, 1), text: text() },
+            sample::sent(name("bob"), id(7, 3, 1), text()),
+            sample::sent(name("cid"), id(7, 4, 1), text()),
             JournalRecord::Settled { id: id(7, 3, 1) },
-            JournalRecord::PrivateReceived { from: name("bob"), id: id(9, 2, 3), text: text() },
+            sample::received(name("bob"), id(9, 2, 3), text()),
             peer_seen("bob", "192.0.2.1:7401"),
             peer_seen("cid", "[2001:db8::1]:7"),
             JournalRecord::Bound { port: 1 },
@@ -234,9 +241,9 @@ fn all_that_was_kept_comes_back() {
         last_private: vec![(name("bob"), id(9, 2, 3))],
         read: BTreeMap::from([(Chat::Group(name("a")), id(u64::MAX, 1, 6))]),
         unshown: vec![
-            unshown(Chat::Group(name("a")), Order::Total, entry(id(9, 0, 1), "three")),
-            unshown(Chat::Group(name("gone")), Order::Fifo, entry(id(9, 1, 1), "four")),
-            unshown(Chat::User(name("bob")), Order::default(), private),
+            unshown(Chat::Group(name("a")), 8, entry(id(9, 0, 1), "three")),
+            unshown(Chat::Group(name("gone")), 9, entry(id(9, 1, 1), "four")),
+            unshown(Chat::User(name("bob")), 17, private),
         ],
         times: (6..)
             .zip(all)
@@ -281,39 +288,33 @@ fn the_last_backlog_of_each_absent_member_lasts_as_long_as_the_group() {
     let (first, second) = (Some(id(9, 1, 4)), id(9, 1, 5));
     let records = [backlog("a", "ann", first), backlog("a", "bob", first), backlog("b", "bob", first)];
     write(&mut scratch.open(PLENTY), records);
+    write(&mut scratch.open(PLENTY), (4..=6).map(|count| delivered("a", id(9, 1, count), "x")));
     let left = JournalRecord::Left { group: name("b") };
     write(&mut scratch.open(PLENTY), [backlog("a", "ann", None), backlog("a", "bob", Some(second)), left]);
     let restored = scratch.open(PLENTY).restored().unwrap();
-    assert_eq!(restored.backlogs, [((name("a"), name("bob")), second)].into());
+    assert_eq!(
+        restored.backlogs,
+        [((name("a"), name("bob")), vec![(second, None), (id(9, 1, 6), None)])].into()
+    );
 }
 
 #[test]
 fn subscriptions_last_as_long_as_the_group() {
     let scratch = StoreDir::new();
-    let key = Subscription { key: secret(9).key(), ticket: Ticket([4; 32]) };
-    let record = |group, user, subscription| JournalRecord::Subscription {
-        group: name(group),
-        user: name(user),
-        subscription,
-    };
-    let some = Some(key);
-    let records = [record("a", "ann", some), record("a", "bob", some), record("b", "bob", some)];
-    write(&mut scratch.open(PLENTY), records);
-    write(&mut scratch.open(PLENTY), [record("a", "ann", None), JournalRecord::Left { group: name("b") }]);
-    assert_eq!(
-        scratch.open(PLENTY).restored().unwrap().subscriptions,
-        [((name("a"), name("bob")), key)].into()
-    );
+    let entry = RosterEntry { ticket: Some(Ticket([4; 32])), ..RosterEntry::new(name("bob"), 7) };
+    let record =
+        |group, user, entry| JournalRecord::Roster { group: name(group), key: secret(user).key(), entry };
+    let some = Some(entry);
+    write(&mut scratch.open(PLENTY), [record("a", 8, some), record("a", 9, some), record("b", 9, some)]);
+    write(&mut scratch.open(PLENTY), [record("a", 8, None), JournalRecord::Left { group: name("b") }]);
+    let expected = [(name("a"), [(secret(9).key(), entry)].into())];
+    assert_eq!(scratch.open(PLENTY).restored().unwrap().rosters, expected.into());
 }
 
 #[test]
 fn the_latest_senders_are_remembered_whatever_their_names() {
     let scratch = StoreDir::new();
-    let received = |from, run| JournalRecord::PrivateReceived {
-        from: name(from),
-        id: id(run, 0, 1),
-        text: "psst".to_owned().into(),
-    };
+    let received = |from, run| sample::received(name(from), id(run, 0, 1), "psst".to_owned().into());
     let others = (2..=SENDERS_MAX as u64).map(|run| received("bob", run));
     write(
         &mut scratch.open(PLENTY),
@@ -354,7 +355,7 @@ fn a_limited_number_of_messages_is_shown_again_and_the_last_ones_always_are() {
         write(&mut scratch.open(PLENTY), records);
         let unshown = scratch.open(PLENTY).restored().unwrap().unshown;
         assert_eq!(unshown[0].messages.len() as u64, last);
-        assert_eq!(unshown[0].messages[0].id.count, first);
+        assert_eq!(unshown[0].messages[0].0.id.count, first);
     }
     let chat = Chat::Group(name("a"));
     let shown = [last + 10, 5, last + 99].map(|count| JournalRecord::Shown { chat, id: id(1, 0, count) });
@@ -403,7 +404,7 @@ fn many_users_together_cannot_fill_the_disk() {
     let mut database = scratch.open(1_000);
     let received = |user: u64, count: u64| {
         let (from, id) = (name(&format!("user{user}")), id(user, 1, count));
-        JournalRecord::PrivateReceived { from, id, text: vec![b'x'; 100].into() }
+        sample::received(from, id, vec![b'x'; 100].into())
     };
     write(&mut database, [received(0, 1)]);
     for user in 1..=50 {
@@ -499,17 +500,9 @@ fn any_record(rng: &mut Rng) -> JournalRecord {
         0 => joined(group, Order::Total),
         1 => JournalRecord::Left { group: name(group) },
         2 => JournalRecord::Current { group: rng.chance(1, 2).then(|| name(group)) },
-        3 => JournalRecord::PrivateSent {
-            to: name("cid"),
-            id: id(8, 0, rng.bits() >> 1),
-            text: "hello".into(),
-        },
+        3 => sample::sent(name("cid"), id(8, 0, rng.bits() >> 1), "hello".into()),
         4 => JournalRecord::Settled { id: message_id },
-        5 => JournalRecord::PrivateReceived {
-            from: name("bob"),
-            id: id(1 + rng.below(2), 5, 1 + rng.below(40)),
-            text: "hi".into(),
-        },
+        5 => sample::received(name("bob"), id(1 + rng.below(2), 5, 1 + rng.below(40)), "hi".into()),
         _ => delivered(group, message, "text"),
     }
 }

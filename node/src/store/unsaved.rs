@@ -4,7 +4,7 @@ use decury::identity::UserSecret;
 use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
-use crate::model::journal_record::StoreTrouble;
+use crate::model::journal_record::{LookedUp, StoreTrouble};
 use crate::model::row_query::Row;
 use crate::model::rows::SystemLine;
 use crate::model::{StoreReply, StoreTask};
@@ -72,7 +72,7 @@ fn combine(saved: StoreReply, unsaved: Option<StoreReply>, why: StoreTrouble) ->
             }
             StoreReply::Rows(Ok(answer))
         }
-        (_, Some(found @ StoreReply::LookedUp(Ok(Some(_))))) => found,
+        (_, Some(found @ StoreReply::LookedUp(Ok(LookedUp::Found(..))))) => found,
         (_, Some(StoreReply::Quote(chat, quote))) if quote.said.is_some() => StoreReply::Quote(chat, quote),
         (saved, _) => saved,
     }

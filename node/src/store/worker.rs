@@ -160,7 +160,7 @@ impl Worker {
         let half = self.waiting.len() / 2;
         for (place, task) in std::mem::take(&mut self.waiting).into_iter().enumerate() {
             match task.1 {
-                StoreTask::Append(JournalRecord::Delivered { .. }) if place < half => {
+                StoreTask::Append(JournalRecord::Accepted(_)) if place < half && task.1.can_wait() => {
                     if let Some(failed) = &mut self.failed {
                         failed.lost += 1;
                     }
@@ -192,12 +192,8 @@ impl Worker {
 /// Estimates the memory that a task takes.
 pub(super) fn size(task: &StoreTask) -> usize {
     let text = match task {
-        StoreTask::Append(JournalRecord::Delivered { message, .. }) => message.payload.len(),
-        StoreTask::Append(
-            JournalRecord::PrivateSent { text, .. } | JournalRecord::PrivateReceived { text, .. },
-        ) => text.len(),
-        StoreTask::Append(JournalRecord::Backfill(backfill)) => {
-            backfill.messages.iter().map(|(message, _)| message.payload.len()).sum()
+        StoreTask::Append(JournalRecord::Accepted(accepted)) => {
+            accepted.messages.iter().map(|(message, _)| message.payload.len()).sum()
         }
         _ => 0,
     };
@@ -212,6 +208,7 @@ mod tests {
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
     use crate::model::rows::{MessageRange, Receipt, SystemLine};
+    use crate::model::sample;
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
@@ -231,7 +228,7 @@ mod tests {
         };
         worker.database.set_full(true);
         let from = "bob".parse().unwrap();
-        let private = JournalRecord::PrivateReceived { from, id: id(2, 0, 1), text: "psst".into() };
+        let private = sample::received(from, id(2, 0, 1), "psst".into());
         let messages = (1..=WAITING_MAX as u64).map(|count| delivered("lobby", id(3, 0, count), "x"));
         worker.waiting = (1..).zip([private].into_iter().chain(messages).map(StoreTask::Append)).collect();
         worker.write();

@@ -36,9 +36,7 @@ impl Reported {
 
     pub(super) fn apply(&mut self, event: &SessionEvent) {
         match event {
-            SessionEvent::Message { .. } | SessionEvent::Backfill { .. } | SessionEvent::Sent { .. } => {
-                return;
-            }
+            SessionEvent::Message(_) | SessionEvent::Sent { .. } => return,
             SessionEvent::Joined { group, view, is_open, .. } => {
                 let members = view.names().collect();
                 self.groups.insert(

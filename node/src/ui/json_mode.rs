@@ -17,8 +17,8 @@ use super::{FrontEnd, qr_code};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::rows::Receipt;
 use crate::model::{
-    Change, Chat, DeviceNotice, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names, Notice,
-    SessionEvent, Text,
+    Arrival, Change, Chat, DeviceNotice, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names,
+    Notice, Origin, SessionEvent, Text,
 };
 
 /// The front end for programs.
@@ -68,10 +68,10 @@ fn kind(event: &SessionEvent) -> &'static str {
         SessionEvent::Left { .. } => "left",
         SessionEvent::Current { .. } | SessionEvent::Talking { .. } => "current",
         SessionEvent::Sent { .. } | SessionEvent::PrivateSent { .. } => "sent",
-        SessionEvent::Private { .. } => "private",
         SessionEvent::Stored { .. } | SessionEvent::Receipt { .. } => "receipt",
-        SessionEvent::Message { .. } => "message",
-        SessionEvent::Backfill { .. } => "backfill",
+        SessionEvent::Message(arrival) if arrival.origin.is_synced() => "backfill",
+        SessionEvent::Message(arrival) if arrival.is_private() => "private",
+        SessionEvent::Message(_) => "message",
         SessionEvent::Read { .. } => "read",
         SessionEvent::Amended { change: Change::React(_), .. } => "reaction",
         SessionEvent::Amended { change: Change::Edit(_), .. } => "edited",
@@ -127,37 +127,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Talking { user, .. } => _ = object.field("group", Null).field("with", user),
         SessionEvent::Sent { group, id, .. } => _ = object.field("group", group).string("id", id),
         SessionEvent::PrivateSent { to, id, .. } => _ = object.field("to", to).string("id", id),
-        SessionEvent::Private { from, to, id, text, stored, again } => {
-            object.flag("again", *again).field("from", from).field("to", to).string("id", id);
-            content(object, text);
-            object.field("stored", stored);
-        }
-        SessionEvent::Stored { id, to, .. } => {
-            object.string("id", id).field("state", "stored").field("by", to);
+        SessionEvent::Stored { id, to, carrier, .. } => {
+            object.string("id", id).field("state", "stored").field("by", to).optional("carrier", *carrier);
         }
         SessionEvent::Receipt { id, by, .. } => {
             object.string("id", id).field("state", "delivered").field("by", by);
         }
-        SessionEvent::Message { message, order, text, again } => {
-            object.flag("again", *again).field("group", message.group);
-            object.field("from", message.from).string("id", message.id);
-            content(object, text);
-            object.field("order", order.as_str()).field("seq", message.id.count);
-            clock(object, &message.clock);
-            object.optional("position", message.position).optional("uniform", message.uniform);
-            object.field("caught_up", message.caught_up);
-            object.optional("proven", (!message.proven).then_some(false));
-        }
-        SessionEvent::Backfill { chat, to, order, message, again, .. } => {
-            object.flag("again", *again).optional("group", group_of(*chat)).optional("with", user_of(*chat));
-            object.field("from", message.from).optional("to", to.or(user_of(*chat))).string("id", message.id);
-            content(object, &message.text);
-            object
-                .optional("order", order.map(|order| order.as_str()))
-                .optional("seq", order.map(|_| message.id.count));
-            clock(object, &message.clock);
-            object.field("caught_up", true).optional("proven", (!message.proven).then_some(false));
-        }
+        SessionEvent::Message(arrival) => message(object, arrival),
         SessionEvent::Read { chat, id, .. } => {
             object.optional("group", group_of(*chat)).string("id", id).optional("with", user_of(*chat));
         }
@@ -257,6 +233,24 @@ fn group_of(chat: Chat) -> Option<GroupName> {
 
 fn user_of(chat: Chat) -> Option<UserName> {
     if let Chat::User(user) = chat { Some(user) } else { None }
+}
+
+fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
+    let &Arrival { chat, to, order, ref message, origin, again } = arrival;
+    let with = user_of(chat).filter(|_| origin.is_synced());
+    object.flag("again", again).optional("group", group_of(chat)).optional("with", with);
+    object.field("from", message.from).optional("to", to).string("id", message.id);
+    content(object, &message.text);
+    if arrival.is_private() {
+        object.field("stored", origin == Origin::Stored);
+        return;
+    }
+    object
+        .optional("order", order.map(|order| order.as_str()))
+        .optional("seq", order.map(|_| message.id.count));
+    clock(object, &message.clock);
+    object.optional("position", origin.delivery().position).optional("uniform", origin.delivery().uniform);
+    object.field("caught_up", origin.is_caught_up()).optional("proven", (!message.proven).then_some(false));
 }
 
 /// Adds the fields of a message's content, which are the same in all events.

@@ -5,7 +5,6 @@ use std::io::{self, Write};
 use std::sync::Arc;
 
 use decury::base::id::{MessageId, UserName};
-use decury::endpoint::Message;
 use unicode_bidi::Direction;
 
 use super::model::{Model, SharedModel};
@@ -15,7 +14,7 @@ use super::{FrontEnd, colour};
 use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::rings;
 use crate::model::rows::Quote;
-use crate::model::{Change, Chat, SessionEvent, Text, markup};
+use crate::model::{Arrival, Change, Chat, Origin, SessionEvent, Text, markup};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]
@@ -82,39 +81,31 @@ impl<M: Write, T: Write> LineMode<M, T> {
         (!lines.is_empty()).then(|| lines.join("\n"))
     }
 
-    /// Formats a message. A message that the user has just typed is already on the screen.
+    /// Formats a message. One that the user has just typed is already on the screen, and sync only reports a count.
+    fn arrival(&self, at: u64, arrival: &Arrival) -> Option<String> {
+        let &Arrival {
+            chat, message: HistoryEntry { id, from, proven, ref text, .. }, origin, again, ..
+        } = arrival;
+        let said = format!("{}: {}", self.speaker(from), self.answer(text));
+        let time = self.time(at, origin.is_late(), text);
+        if arrival.is_private() {
+            return Some(format!("{time}[private]{} {said}", if again { " (earlier)" } else { "" }));
+        }
+        let marks = marks(origin == Origin::CaughtUp, origin.delivery().uniform == Some(false), proven);
+        let is_mine = self.model.read(Model::me) == Some(from) && !self.typed_elsewhere.contains(&id);
+        let is_typed_here =
+            marks.is_empty() && self.lines.settings.interactive && is_mine && !origin.is_synced();
+        let mut label = self.place(chat);
+        if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(from, text) {
+            label = colour::inverted(&label);
+        }
+        let is_shown = !is_typed_here && origin != Origin::Synced { is_fresh: false };
+        is_shown.then(|| format!("{time}{label}{marks} {said}"))
+    }
+
     fn message(&self, at: u64, event: &SessionEvent) -> Option<String> {
         match event {
-            SessionEvent::Message {
-                message: Message { group, from, id, caught_up, uniform, proven, .. },
-                text,
-                ..
-            } => {
-                let marks = marks(*caught_up, *uniform == Some(false), *proven);
-                let is_mine = self.model.read(Model::me) == Some(*from) && !self.typed_elsewhere.contains(id);
-                let typed_here = marks.is_empty() && self.lines.settings.interactive && is_mine;
-                let mut label = self.place(Chat::Group(*group));
-                if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(*from, text) {
-                    label = colour::inverted(&label);
-                }
-                let time = self.time(at, *caught_up, text);
-                (!typed_here)
-                    .then(|| format!("{time}{label}{marks} {}: {}", self.speaker(*from), self.answer(text)))
-            }
-            SessionEvent::Private { from, text, again, stored, .. } => {
-                let (time, mark) =
-                    (self.time(at, *again || *stored, text), if *again { " (earlier)" } else { "" });
-                Some(format!("{time}[private]{mark} {}: {}", self.speaker(*from), self.answer(text)))
-            }
-            SessionEvent::Backfill { chat, message, is_live: true, .. } => {
-                let (time, mark) = (self.time(at, false, &message.text), marks(false, false, message.proven));
-                Some(format!(
-                    "{time}{}{mark} {}: {}",
-                    self.place(*chat),
-                    self.speaker(message.from),
-                    self.answer(&message.text)
-                ))
-            }
+            SessionEvent::Message(arrival) => self.arrival(at, arrival),
             SessionEvent::Amended { chat, from, change, quote, .. } => {
                 Some(self.amended(*chat, quote, *from, change))
             }
@@ -173,7 +164,7 @@ impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
         let message = self.message(at, event);
         match event {
             SessionEvent::Sent { re: None, id, .. } => _ = self.typed_elsewhere.insert(*id),
-            SessionEvent::Message { message, .. } => _ = self.typed_elsewhere.remove(&message.id),
+            SessionEvent::Message(arrival) => _ = self.typed_elsewhere.remove(&arrival.message.id),
             _ => {}
         }
         let Some(message) = message else { return Ok(()) };

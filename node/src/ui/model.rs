@@ -9,7 +9,7 @@ use decury::base::recent::Recent;
 
 use super::naming;
 use crate::model::mentions::Me;
-use crate::model::{Chat, Names, Notice, Restored, SessionEvent};
+use crate::model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.
 const NAMES_MAX: usize = 4_096;
@@ -108,7 +108,9 @@ impl Model {
             SessionEvent::Notice { notice: Notice::PeerSuspected { group, user }, .. } => {
                 self.groups.get_mut(group).into_iter().for_each(|group| _ = group.silent.insert(*user));
             }
-            SessionEvent::Private { from, .. } => self.known_users.remember([*from]),
+            SessionEvent::Message(Arrival { chat: Chat::User(user), .. }) => {
+                self.known_users.remember([*user])
+            }
             _ => {}
         }
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, MessageId, UserName};
 
 use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word};
-use crate::model::{Alerts, ErrorCode, Names, Restored, SessionEvent};
+use crate::model::{Alerts, Arrival, Chat, ErrorCode, Names, Restored, SessionEvent};
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
 const TYPED_MAX: usize = 400;
@@ -28,7 +28,7 @@ pub fn learn(names: &mut Names, event: &SessionEvent) {
         SessionEvent::Nearby { users, .. } => names.meet(users.iter().copied()),
         SessionEvent::Users { users, .. } => names.meet(users.iter().map(|user| user.name)),
         SessionEvent::Ready { user, .. }
-        | SessionEvent::Private { from: user, .. }
+        | SessionEvent::Message(Arrival { chat: Chat::User(user), .. })
         | SessionEvent::PrivateSent { to: user, .. } => names.meet([*user]),
         _ => {}
     }

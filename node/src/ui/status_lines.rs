@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{Cause, Message};
+use decury::endpoint::Cause;
 use decury_tracker::protocol::figures::Figures;
 
 use super::file_lines::{self, FileLines};
@@ -12,7 +12,9 @@ use super::model::Model;
 use super::nearby_lines::NearbyLines;
 use super::sleep_summary::AbsenceSummary;
 use super::{colour, figures, qr_code};
-use crate::model::{AlertRules, Chat, HostName, Invitation, Notice, Program, SessionEvent, UserSummary};
+use crate::model::{
+    AlertRules, Arrival, Chat, HostName, Invitation, Notice, Origin, Program, SessionEvent, UserSummary,
+};
 use crate::timeline::lines;
 
 /// The settings of a front end for people.
@@ -87,7 +89,7 @@ impl StatusLines {
         let is_awake = matches!(
             event,
             SessionEvent::Notice { notice: Notice::Settled, .. }
-                | SessionEvent::Message { message: Message { caught_up: true, .. }, .. }
+                | SessionEvent::Message(Arrival { origin: Origin::CaughtUp, .. })
                 | SessionEvent::Bye { .. }
         );
         let summary = self.absence.take_if(|_| is_awake).and_then(|it| it.summary(model));
@@ -192,7 +194,7 @@ impl StatusLines {
             }
             // A refusal ends the program, which reports it itself.
             SessionEvent::Refused { .. } => return None,
-            SessionEvent::Stored { to, text, .. } => {
+            SessionEvent::Stored { to, text, carrier: None, .. } => {
                 format!("{} is away, and will receive {} when back", model.short_name(*to), text.excerpt())
             }
             SessionEvent::Receipt { by, late: Some(text), .. } => {
@@ -201,6 +203,7 @@ impl StatusLines {
             SessionEvent::Sent { .. }
             | SessionEvent::Progress { .. }
             | SessionEvent::PrivateSent { .. }
+            | SessionEvent::Stored { .. }
             | SessionEvent::Receipt { late: None, .. } => return None,
             SessionEvent::Talking { user, .. } => {
                 format!("you are talking to {} in private - !help", model.name(*user))
@@ -221,15 +224,13 @@ impl StatusLines {
             SessionEvent::Entrance { group, url: Some(url), .. } => {
                 self.with_code(url, entrance(*group, url))
             }
-            SessionEvent::Message { .. }
-            | SessionEvent::Backfill { .. }
+            SessionEvent::Message(_)
             | SessionEvent::History { .. }
             | SessionEvent::Found { .. }
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
-            | SessionEvent::Door { .. }
-            | SessionEvent::Private { .. } => return None,
+            | SessionEvent::Door { .. } => return None,
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file)?,
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups)?,
         })

@@ -316,8 +316,7 @@ impl OutputThread {
 /// Returns the number of bytes in the texts of an event.
 fn text_size(event: &SessionEvent) -> usize {
     match event {
-        SessionEvent::Message { text, .. } | SessionEvent::Private { text, .. } => text.size(),
-        SessionEvent::Backfill { message, .. } => message.text.size(),
+        SessionEvent::Message(arrival) => arrival.message.text.size(),
         SessionEvent::History { messages, .. } => messages.iter().map(|message| message.text.size()).sum(),
         SessionEvent::Found { messages, .. } => messages.iter().map(|found| found.message.text.size()).sum(),
         _ => 0,
@@ -413,7 +412,7 @@ mod tests {
         let user = "ann".parse().unwrap();
         let id = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
         let text = Text::new(vec![b'x'; EVENTS_BYTES / 4].into());
-        let large = SessionEvent::Private { from: user, to: user, id, text, stored: false, again: false };
+        let large = SessionEvent::Message(crate::model::sample::private(user, user, id, text));
         let mut shown = 0;
         while output.has_room() {
             output.show(0, Some(large.clone()));

@@ -43,7 +43,7 @@ use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_tracker::tcp::Streams;
 
-use crate::model::{ErrorCode, Invitation, Restored, SessionEvent};
+use crate::model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
 use crate::wake::LoopWaker;
 use access::Access;
 pub(crate) use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
@@ -207,15 +207,17 @@ impl Pages {
         }
         match (&self.running, event) {
             // Pages see these in their scenes. So many events would make a slow page reconnect.
-            (_, event @ SessionEvent::Backfill { .. }) => Some(event),
+            (_, event @ SessionEvent::Message(Arrival { origin: Origin::Synced { .. }, .. })) => Some(event),
             (Some((connector, _)), SessionEvent::Door { re, request }) => {
                 connector.tell(News::Request(re, request));
                 None
             }
             (Some((connector, _)), event) => connector.show(at, event),
             (None, event) => {
-                if let Some((snapshot, _)) =
-                    self.dormant.as_mut().filter(|_| !matches!(event, SessionEvent::Message { .. }))
+                if let Some((snapshot, _)) = self
+                    .dormant
+                    .as_mut()
+                    .filter(|_| !matches!(event, SessionEvent::Message(Arrival { chat: Chat::Group(_), .. })))
                 {
                     snapshot.apply(at, &event, event.is_answer());
                 }

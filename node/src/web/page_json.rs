@@ -13,7 +13,7 @@ use crate::model::journal_record::HistoryEntry;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
 use crate::model::rows::Key;
-use crate::model::{Change, Notice, PeopleNotice, SessionEvent, Text};
+use crate::model::{Arrival, Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
 use crate::timeline::{Update, lines};
 use crate::ui::json_mode::JsonMode;
 
@@ -41,10 +41,7 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
     let line = plain(snapshot, at, event);
     let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
     let fields = match event {
-        SessionEvent::Message { message, text, .. } => {
-            about_message(snapshot, message.id, message.from, text)
-        }
-        SessionEvent::Private { from, id, text, .. } => about_message(snapshot, *id, *from, text),
+        SessionEvent::Message(arrival) => past(&arrival.message),
         SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
         SessionEvent::Found { messages, .. } => {
             return with_messages(line, messages.iter().map(|found| past(&found.message)));
@@ -100,12 +97,12 @@ pub(super) fn answering(line: &[u8], re: u64) -> Vec<u8> {
 
 /// Whether a page needs an event beside the timeline: to show it in passing, or to notify the user.
 pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
-    use SessionEvent::{Bye, Error, Left, Message, Notice, Private};
+    use SessionEvent::{Bye, Error, Left, Message, Notice};
     match event {
-        Message { message, text, .. } => {
-            Me::new(snapshot.me(), snapshot.names()).is_mentioned(message.from, text)
+        Message(Arrival { chat: Chat::Group(_), message, .. }) => {
+            Me::new(snapshot.me(), snapshot.names()).is_mentioned(message.from, &message.text)
         }
-        _ => matches!(event, Bye { .. } | Error { .. } | Left { .. } | Notice { .. } | Private { .. }),
+        _ => matches!(event, Bye { .. } | Error { .. } | Left { .. } | Notice { .. } | Message(_)),
     }
 }
 

@@ -7,7 +7,9 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
 use decury::endpoint::ViewInfo;
 
-use crate::model::{Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title};
+use crate::model::{
+    Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title,
+};
 use crate::timeline::standing::StandingNotices;
 use crate::ui::naming;
 
@@ -47,7 +49,6 @@ struct JoinedGroup {
     at: u64,
     view: ViewInfo,
     is_open: bool,
-    has_message: bool,
     title: Option<Title>,
 }
 
@@ -121,26 +122,18 @@ impl Snapshot {
         match event {
             SessionEvent::Ready { .. } => self.ready = Some((at, event.clone())),
             &SessionEvent::Joined { group, ref view, is_open, .. } => {
-                self.groups.insert(
-                    group,
-                    JoinedGroup { at, view: view.clone(), is_open, has_message: false, title: None },
-                );
+                self.groups.insert(group, JoinedGroup { at, view: view.clone(), is_open, title: None });
             }
             SessionEvent::View { group, view, .. } => {
                 if let Some(joined) = self.groups.get_mut(group) {
-                    joined.has_message &= joined.view.id == view.id;
                     (joined.at, joined.view) = (at, view.clone());
                 }
             }
             &SessionEvent::Read { chat, id, .. } => self.read.insert(chat, id),
             SessionEvent::Nearby { .. } => self.nearby = Some((at, event.clone())),
             SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
-            SessionEvent::Message { message, .. } if !message.caught_up => {
-                if let Some(group) = self.groups.get_mut(&message.group)
-                    && !std::mem::replace(&mut group.has_message, true)
-                {
-                    self.first_of_view.insert(message.id, ());
-                }
+            SessionEvent::Message(arrival) if arrival.origin.delivery().opens_view => {
+                self.first_of_view.insert(arrival.message.id, ())
             }
             SessionEvent::File { file, .. } => self.note_file(at, file),
             SessionEvent::Titled { group, title, .. } => {
@@ -150,7 +143,7 @@ impl Snapshot {
                 self.blocked.remove(user);
                 self.blocked.extend(is_on.then_some(*user));
             }
-            SessionEvent::Private { from, .. } => self.users.insert(*from, ()),
+            SessionEvent::Message(Arrival { chat: Chat::User(user), .. }) => self.users.insert(*user, ()),
             SessionEvent::PrivateSent { to, id, .. } => {
                 self.users.insert(*to, ());
                 self.unconfirmed.insert(*id, ());

@@ -7,7 +7,9 @@ use std::path::Path;
 
 use decury::base::id::GroupName;
 
-use crate::model::{AccountNotice, Command, ErrorCode, Management, Notice, PeopleCommand, SessionEvent};
+use crate::model::{
+    AccountNotice, Arrival, Chat, Command, ErrorCode, Management, Notice, Origin, PeopleCommand, SessionEvent,
+};
 
 /// Returns the command if a visitor of these groups may give it, and otherwise its refusal.
 pub(super) fn command(own: &[GroupName], command: Command) -> Command {
@@ -60,7 +62,9 @@ pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> 
         SessionEvent::Error { text, .. } => hide(text),
         SessionEvent::Members { members, .. } => members.iter_mut().for_each(|member| member.obstacle = None),
         // The session takes a moment to leave a group that the visitor has lost.
-        SessionEvent::Message { message, .. } if !own.contains(&message.group) => return None,
+        SessionEvent::Message(Arrival { chat: Chat::Group(group), .. }) if !own.contains(group) => {
+            return None;
+        }
         SessionEvent::Notice { notice, .. } if is_for_visitors(own, notice) => {}
         SessionEvent::Ready { .. }
         | SessionEvent::Joined { .. }
@@ -71,9 +75,11 @@ pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> 
         | SessionEvent::Read { .. }
         | SessionEvent::Sent { .. }
         | SessionEvent::PrivateSent { .. }
-        | SessionEvent::Private { .. }
         | SessionEvent::Receipt { .. }
-        | SessionEvent::Message { .. }
+        | SessionEvent::Message(Arrival {
+            origin: Origin::Live(_) | Origin::CaughtUp | Origin::Direct(_) | Origin::Stored,
+            ..
+        })
         | SessionEvent::Amended { .. }
         | SessionEvent::Named { .. }
         | SessionEvent::Titled { .. }

@@ -59,7 +59,7 @@ pub(super) fn hostile_messages(mut bytes: &[u8]) {
 }
 
 fn is_text(event: &SessionEvent) -> bool {
-    matches!(event, SessionEvent::Message { text, .. } if text.safe() == "still here")
+    matches!(event, SessionEvent::Message(arrival) if arrival.message.text.safe() == "still here")
 }
 
 impl Members {

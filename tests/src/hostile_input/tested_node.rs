@@ -11,7 +11,7 @@ use decury::identity::UserSecret;
 use decury::machine::{Machine as _, Transmit};
 use decury::order::Order;
 use decury_node::model::journal_record::StoredGroup;
-use decury_node::model::{HostName, Restored, SessionEvent, StoreReply, StoreTask};
+use decury_node::model::{HostName, Restored, SessionEvent, StoreReply, StoreTask, journal_record::LookedUp};
 use decury_node::session::{FileReply, FileTask, Session, SessionConfig};
 
 use super::name;
@@ -35,25 +35,14 @@ impl TestedNode {
     /// Creates a node on host 1, which wants to join the group `lobby`.
     pub(super) fn new(now: Instant, trackers: Vec<HostName>, peers: Vec<HostName>) -> TestedNode {
         let config = SessionConfig {
-            name: name("ann"),
-            protection: Protection::Plain(Incarnation(1)),
             is_guest: true,
-            tracker_key: None,
-            tracker_token: None,
-            tracker_choice: Default::default(),
             addresses: [address(1)].into_iter().collect(),
             trackers,
             port: address(1).port(),
             peers,
-            lists_nearby: false,
-            discover: false,
             suspect_after: Duration::from_secs(2),
-            rests: false,
-            multicast: false,
-            limits: decury::PeerLimits::default(),
             seed: 1,
-            faults: Vec::new(),
-            input_can_wait: true,
+            ..SessionConfig::new(name("ann"), Protection::Plain(Incarnation(1)))
         };
         let mut restored = Restored::nothing(UserSecret::from_bytes(&[1; 32]));
         restored.groups.push(StoredGroup { group: name("lobby"), order: Order::default(), key: None });
@@ -69,13 +58,16 @@ impl TestedNode {
                     StoreReply::Stored(self.records)
                 }
                 StoreTask::Query(_) => StoreReply::History(Ok(None)),
-                StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(None)),
+                StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(LookedUp::Missing)),
                 StoreTask::Export(_) => StoreReply::Exported(Ok(Default::default())),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
                 StoreTask::Holdings(group) => StoreReply::Holdings(group, Default::default()),
                 StoreTask::Receipts(..) => StoreReply::Receipts(Default::default()),
                 StoreTask::Serve(_) | StoreTask::Compare(_) => unreachable!("the node has no card"),
-                StoreTask::Rows(_) | StoreTask::Quote(..) => unreachable!("the node has no screen"),
+                StoreTask::Backlog(..) => unreachable!("the node has no tracker"),
+                StoreTask::Rows(_) | StoreTask::Quote(..) | StoreTask::Unread(..) => {
+                    unreachable!("the node has no screen")
+                }
             };
             self.session.handle_store_reply(now, reply);
         }

@@ -8,6 +8,7 @@
 )]
 
 use std::cell::{RefCell, RefMut};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use decury::base::id::{MessageId, UserName};
@@ -15,6 +16,7 @@ use decury::base::time::Instant;
 use decury::identity::UserSecret;
 use decury_node::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
 use decury_node::model::payload::sync::Listed;
+use decury_node::model::rows::Receipt;
 use decury_node::model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 use decury_node::store::Database;
 
@@ -75,6 +77,15 @@ impl NodeDisk {
     /// Returns all messages of a conversation in the order of reading.
     pub(super) fn listed(&self, chat: Chat) -> Vec<Listed> {
         self.0.borrow().listed(chat).expect("a readable database")
+    }
+
+    /// Returns how far a message of the user has come at each receiver.
+    pub(super) fn receipts(&self, id: MessageId) -> BTreeMap<UserName, Receipt> {
+        let replies = self.0.borrow_mut().run(&[(0, StoreTask::Receipts(id))]);
+        match replies.expect("a readable database").pop() {
+            Some(StoreReply::Receipts(receipts)) => receipts,
+            _ => BTreeMap::new(),
+        }
     }
 
     /// Whether a message is stored.

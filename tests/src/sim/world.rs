@@ -256,6 +256,11 @@ impl World {
         }
     }
 
+    /// Whether a host's program is stopped.
+    pub fn is_paused(&self, id: HostId) -> bool {
+        self.hosts[id.0].paused_until.is_some_and(|until| self.now < until)
+    }
+
     /// Lets a host's user read nothing for a time, while its protocol continues.
     pub fn stall(&mut self, id: HostId, duration: Duration) {
         let until = self.now + duration;

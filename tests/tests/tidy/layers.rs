@@ -45,15 +45,16 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 14] = [
+const SESSION: [(&str, &[&str]); 15] = [
     ("context", &[]),
     ("account", &["context"]),
     ("carrier", &["context"]),
-    ("devices", &["context", "groups", "keeper"]),
+    ("devices", &["context", "groups"]),
     ("files", &["context"]),
     ("groups", &["context"]),
     ("mail", &["context"]),
     ("network", &["context"]),
+    ("notifications", &["context"]),
     ("private", &["context", "mail"]),
     ("facts", &["context", "mail", "groups"]),
     ("keeper", &["context", "mail", "groups"]),

@@ -9,14 +9,13 @@ use decury::base::list::List;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
+use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
 use crate::model::PairingSecret;
 use crate::model::choice::DatedChoice;
 use crate::model::rows::MessageRange;
 use crate::model::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 
-/// The kind of a private message between a user's computers.
-const DEVICE: u8 = 6;
 /// The number of choices in one note.
 pub(crate) const CHOICES_MAX: usize = 128;
 const TRACKERS_MAX: usize = 8;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::rows::MessageRange;
 
 /// The first byte. No datagram about a file or an absent member begins with it.
-const HOLDING: u8 = 0xfe;
+pub(crate) const HOLDING: u8 = 0xfe;
 /// The number of ranges that always fit into a datagram.
 pub const RANGES_MAX: usize = 28;
 
@@ -23,12 +23,11 @@ pub struct Holding {
 impl Holding {
     /// Encodes the datagram.
     pub fn encode(&self) -> Bytes {
-        // Encoding into memory cannot fail.
-        postcard::to_extend(self, vec![HOLDING]).unwrap_or_default().into()
+        super::encode_kind(HOLDING, self)
     }
 
     /// Decodes a datagram, if it is of this kind.
     pub fn decode(bytes: &[u8]) -> Option<Holding> {
-        postcard::from_bytes(bytes.strip_prefix(&[HOLDING])?).ok()
+        super::decode_kind(HOLDING, bytes)
     }
 }

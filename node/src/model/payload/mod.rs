@@ -13,11 +13,83 @@ pub mod sync;
 mod tests;
 
 use bytes::Bytes;
+use decury::base::id::MessageId;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use thiserror::Error;
 
 use super::chat::Chat;
+use super::text::Text;
+use device::DeviceNote;
 use extra::Extra;
+use note::Note;
+use parcel::CarrierNote;
+use private_codec::GroupContent;
+use sync::SyncNote;
+
+/// The first byte of each kind of [`Payload`].
+mod kind {
+    pub(super) const MESSAGE: u8 = 1;
+    pub(super) const GROUP_MAIL: u8 = 2;
+    pub(super) const NOTE: u8 = 3;
+    pub(super) const SYNC: u8 = 4;
+    pub(super) const PARCEL: u8 = 5;
+    pub(super) const DEVICE: u8 = 6;
+}
+
+/// What one node sends another in private, directly or in a letter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Payload {
+    /// A private message for the user.
+    Message(MessageId, Bytes),
+    /// Messages of a group. Only letters have them.
+    GroupMail(GroupContent),
+    /// A name, or facts about a group.
+    Note(Note),
+    /// A step of sync.
+    Sync(SyncNote),
+    /// A parcel, or the answer to one.
+    Carrier(CarrierNote),
+    /// News from another computer of the user.
+    Device(DeviceNote),
+}
+
+/// The reason why some bytes are no [`Payload`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum BadPayload {
+    /// The kind may be that of a later release.
+    #[error("its kind is unknown")]
+    Unknown,
+    /// The rest does not fit this kind.
+    #[error("it is no valid payload of kind {0}")]
+    Malformed(u8),
+}
+
+impl Payload {
+    /// Decodes a payload.
+    pub fn decode(bytes: Bytes) -> Result<Payload, BadPayload> {
+        let &first = bytes.first().ok_or(BadPayload::Unknown)?;
+        let payload = match first {
+            kind::MESSAGE => private_codec::decode(bytes).map(|(id, text)| Payload::Message(id, text)),
+            kind::GROUP_MAIL => private_codec::group_letter(&bytes)
+                .map(|mail| Note::from_letter(&mail).map_or(Payload::GroupMail(mail), Payload::Note)),
+            kind::NOTE => Note::decode(&bytes).map(Payload::Note),
+            kind::SYNC => SyncNote::decode(&bytes).map(Payload::Sync),
+            kind::PARCEL => CarrierNote::decode(&bytes).map(Payload::Carrier),
+            kind::DEVICE => DeviceNote::decode(&bytes).map(Payload::Device),
+            _ => return Err(BadPayload::Unknown),
+        };
+        payload.ok_or(BadPayload::Malformed(first))
+    }
+}
+
+/// Returns the text of a message, without its time of writing.
+pub(crate) fn text(chat: Chat, payload: &Bytes) -> Text {
+    match chat {
+        Chat::Group(_) => group_codec::decode(payload),
+        Chat::User(_) => private_codec::content(payload.clone()),
+    }
+}
 
 /// Returns the content of a message that is no line of its conversation, such as a reaction.
 pub(crate) fn hidden(chat: Chat, payload: &Bytes) -> Option<Extra> {
@@ -35,11 +107,11 @@ fn extra(chat: Chat, payload: &Bytes) -> Option<Extra> {
 }
 
 /// Encodes a value behind the byte that names its kind.
-fn encode_kind(kind: u8, value: &impl Serialize) -> Bytes {
+pub(crate) fn encode_kind(kind: u8, value: &impl Serialize) -> Bytes {
     // Encoding into memory cannot fail.
     postcard::to_extend(value, vec![kind]).unwrap_or_default().into()
 }
 
-fn decode_kind<T: DeserializeOwned>(kind: u8, payload: &[u8]) -> Option<T> {
+pub(crate) fn decode_kind<T: DeserializeOwned>(kind: u8, payload: &[u8]) -> Option<T> {
     postcard::from_bytes(payload.strip_prefix(&[kind])?).ok()
 }

@@ -5,13 +5,12 @@ use decury::base::id::GroupId;
 use decury::base::limits::MESSAGE_MAX;
 use serde::{Deserialize, Serialize};
 
+use super::kind::NOTE;
 use super::private_codec::{self, GroupContent};
 use crate::model::group_facts::{Details, GroupFacts};
 use crate::model::short_text::DisplayName;
 use crate::model::subscription::Ticket;
 
-/// The kind of a private message that is a note.
-const NOTE: u8 = 3;
 /// In a letter, a note looks like the messages of a group with this ticket, which no user issues.
 const NO_GROUP: Ticket = Ticket([0; 32]);
 
@@ -56,7 +55,7 @@ impl Note {
     }
 
     pub(crate) fn from_letter(letter: &GroupContent) -> Option<Note> {
-        Note::decode(&letter.messages).filter(|_| letter.ticket == NO_GROUP)
+        if letter.ticket == NO_GROUP { Note::decode(&letter.messages) } else { None }
     }
 }
 

@@ -8,10 +8,10 @@ use decury::identity::UserKey;
 use decury::noise::LETTER_OVERHEAD;
 use serde::{Deserialize, Serialize};
 
+use super::holding::Holding;
+use super::kind::PARCEL;
 use super::{decode_kind, encode_kind};
 
-/// The kind of a private message about parcels, and of what a seal hides.
-const PARCEL: u8 = 5;
 /// The number of ids by which a removed user may know a group.
 const FORMER_IDS: usize = 32;
 
@@ -45,6 +45,8 @@ pub enum ParcelContent {
     Receipt(MessageId),
     /// The sender has removed the receiver from the group that had these ids.
     Removed(List<GroupId, FORMER_IDS>),
+    /// The sender has stored these messages, which the receiver has written in a group. Release 0.3.0 drops this.
+    Holding(Holding),
 }
 
 /// A private message about a parcel.
@@ -78,7 +80,7 @@ impl ParcelContent {
     pub fn decode(bytes: &[u8]) -> Option<ParcelContent> {
         decode_kind(PARCEL, bytes).filter(|content| match content {
             ParcelContent::Message { text, .. } => (1..=MESSAGE_MAX).contains(&text.len()),
-            ParcelContent::Receipt(_) | ParcelContent::Removed(_) => true,
+            ParcelContent::Receipt(_) | ParcelContent::Removed(_) | ParcelContent::Holding(_) => true,
         })
     }
 }

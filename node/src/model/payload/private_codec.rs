@@ -8,14 +8,10 @@ use decury::base::id::MessageId;
 use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
 use super::extra::Extra;
+use super::kind::{GROUP_MAIL, MESSAGE};
 use crate::model::invitation::Invitation;
 use crate::model::subscription::Ticket;
 use crate::model::text::Text;
-
-/// Payload with an id, followed by the text.
-const WITH_ID: u8 = 1;
-/// Messages of a group, behind the ticket that its members know. Only letters have them.
-const OF_GROUP: u8 = 2;
 
 /// Messages before those of a group's letter, the last one of each sender.
 pub(crate) const BEFORE_MAX: usize = 16;
@@ -35,12 +31,12 @@ const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a message's payload.
 pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
-    [&[WITH_ID][..], &id.to_bytes(), text].concat().into()
+    [&[MESSAGE][..], &id.to_bytes(), text].concat().into()
 }
 
 /// Decodes the id and the text of a payload. Returns `None` if it is malformed.
 pub(crate) fn decode(payload: Bytes) -> Option<(MessageId, Bytes)> {
-    let (id, text) = payload.strip_prefix(&[WITH_ID])?.split_at_checked(MessageId::BYTES)?;
+    let (id, text) = payload.strip_prefix(&[MESSAGE])?.split_at_checked(MessageId::BYTES)?;
     (1..=MESSAGE_MAX).contains(&text.len()).then_some((MessageId::from_bytes(id)?, payload.slice_ref(text)))
 }
 
@@ -89,7 +85,7 @@ pub(crate) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], 
     let before = &before[before.len().saturating_sub(BEFORE_MAX)..];
     let count = u8::try_from(before.len()).unwrap_or_default();
     let ids: Vec<u8> = before.iter().flat_map(|id| id.to_bytes()).collect();
-    [&[OF_GROUP][..], &ticket, &[count], &ids, messages].concat()
+    [&[GROUP_MAIL][..], &ticket, &[count], &ids, messages].concat()
 }
 
 /// The content of a letter with a group's messages.
@@ -105,7 +101,7 @@ pub struct GroupContent {
 
 /// Decodes a letter if it has a group's messages.
 pub fn group_letter(payload: &[u8]) -> Option<GroupContent> {
-    let [OF_GROUP, rest @ ..] = payload else { return None };
+    let [GROUP_MAIL, rest @ ..] = payload else { return None };
     let (&ticket, rest) = rest.split_first_chunk()?;
     let (&count, rest) = rest.split_first()?;
     let (before, messages) = rest.split_at_checked(usize::from(count) * MessageId::BYTES)?;
@@ -137,7 +133,7 @@ mod tests {
         let with_id = encode(id(7), b"x");
         let too_long = encode(id(7), "x".repeat(MESSAGE_MAX + 1).as_bytes());
         for payload in
-            [&b""[..], b"\0hello", &[WITH_ID], &[2, b'x'], &with_id[..with_id.len() - 1], &too_long]
+            [&b""[..], b"\0hello", &[MESSAGE], &[2, b'x'], &with_id[..with_id.len() - 1], &too_long]
         {
             assert_eq!(decode(Bytes::copy_from_slice(payload)), None);
         }

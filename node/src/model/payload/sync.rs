@@ -7,12 +7,10 @@ use decury::base::list::List;
 use decury::identity::{Author, AuthorProof, MessageHash, UserKey};
 use serde::{Deserialize, Serialize};
 
+use super::kind::SYNC;
 use super::{decode_kind, encode_kind};
 use crate::model::roster::{ROSTER_ENTRIES, RosterEntry};
 use crate::model::times;
-
-/// The kind of a private message that belongs to sync.
-const SYNC: u8 = 4;
 
 /// The number of parts in an answer, and the most messages that a query may want in each.
 pub const PARTS_MAX: usize = 64;

@@ -15,8 +15,8 @@ use decury::machine::Machine as _;
 use decury::order::Order;
 
 use super::trace::{Event, Message, Trace};
-use crate::model::{Command, InputLine, SessionEvent, sanitise};
-use crate::session::{Session, SessionConfig, TrackerChoice};
+use crate::model::{Arrival, Command, InputLine, SessionEvent, sanitise};
+use crate::session::{Session, SessionConfig};
 use crate::store::Database;
 
 pub(super) const NAMES: [&str; 3] = ["ann", "bob", "cid"];
@@ -65,25 +65,14 @@ impl Node {
         let (store, restored) = Database::in_memory(name, u64::MAX, &user).map_err(io::Error::other)?;
         let keys = NodeKeys::new(&restored.user, name, [index as u8 + 101; 32]);
         let config = SessionConfig {
-            name,
-            protection: Protection::Sealed(Box::new(keys)),
             is_guest: true,
-            tracker_key: None,
-            tracker_token: None,
             addresses: [address(index)].into_iter().collect(),
-            trackers: Vec::new(),
-            tracker_choice: TrackerChoice::Fixed,
             port: address(index).port(),
             peers: (0..index).map(|peer| address(peer).into()).collect(),
-            discover: false,
-            lists_nearby: false,
             suspect_after: SUSPECT_AFTER,
-            rests: false,
-            multicast: false,
-            limits: Default::default(),
             seed: index as u64,
-            faults: Vec::new(),
             input_can_wait: false,
+            ..SessionConfig::new(name, Protection::Sealed(Box::new(keys)))
         };
         let mut session = Session::new(config, restored, now);
         session.set_epoch(now, EPOCH);
@@ -199,7 +188,7 @@ impl Network {
                         trace.events.push(Event::Wrote { node, message: re as usize });
                     }
                 }
-                SessionEvent::Message { message, .. } => {
+                SessionEvent::Message(Arrival { message, .. }) => {
                     let (index, caught_up) = (trace.index_of(message.id), message.caught_up);
                     trace.events.extend(index.map(|message| Event::Delivered { node, message, caught_up }));
                 }

@@ -1,9 +1,12 @@
 //! The parcels that this node carries, within their quotas.
+//!
+//! A sender offers all that it still needs carried at each meeting. So a parcel that it has not offered again makes room.
 
 use std::collections::BTreeSet;
 
-use decury::base::time::Instant;
+use decury::base::id::Incarnation;
 use decury::identity::UserKey;
+use thiserror::Error;
 
 use crate::model::JournalRecord;
 use crate::model::payload::parcel::{Parcel, ParcelId};
@@ -15,14 +18,23 @@ const SENDER_BYTES: usize = 1 << 20;
 /// The quota of all senders.
 const ALL_PARCELS: usize = 16 * SENDER_PARCELS;
 const ALL_BYTES: usize = 8 * SENDER_BYTES;
-/// The microseconds for which a parcel is kept: 90 days.
-const KEPT_FOR: u64 = 90 * 24 * 3_600 * 1_000_000;
-/// The least gain for which the store learns that a parcel is kept longer: an hour.
-const RENEWED_AFTER: u64 = 3_600 * 1_000_000;
 
-/// The parcels in the order of arrival, each with its time of day.
+/// The parcels in the order of arrival, each with the node that has last offered it in this run.
 #[derive(Clone, Debug)]
-pub(super) struct Bag(Vec<(u64, Parcel)>);
+pub(super) struct Bag(Vec<(Option<Incarnation>, Parcel)>);
+
+/// The reason why a parcel is not carried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub(super) enum NotCarried {
+    #[error("its sender is no member, or is blocked")]
+    Unwelcome,
+    #[error("this node cannot save it")]
+    Unsaved,
+    #[error("another sender's parcel has its id")]
+    IdTaken,
+    #[error("there is no room")]
+    Full,
+}
 
 /// Whether one more parcel keeps these within a number and a size.
 fn has_room<'a>(parcels: impl Iterator<Item = &'a Parcel>, new: &Parcel, count: usize, bytes: usize) -> bool {
@@ -31,8 +43,8 @@ fn has_room<'a>(parcels: impl Iterator<Item = &'a Parcel>, new: &Parcel, count: 
 }
 
 impl Bag {
-    pub(super) fn new(parcels: Vec<(u64, Parcel)>) -> Bag {
-        Bag(parcels)
+    pub(super) fn new(parcels: Vec<Parcel>) -> Bag {
+        Bag(parcels.into_iter().map(|parcel| (None, parcel)).collect())
     }
 
     fn all(&self) -> impl Iterator<Item = &Parcel> {
@@ -51,42 +63,45 @@ impl Bag {
         self.all().map(|parcel| parcel.to).collect()
     }
 
-    /// Adds a parcel if there is room. Returns whether it is here now.
-    ///
-    /// One that comes again is kept anew and in its place, because later messages are useless without it.
-    pub(super) fn take(&mut self, core: &mut Core, now: Instant, parcel: Parcel) -> bool {
-        let at = core.time_of_day(now);
-        let place = self.all().position(|known| known.id() == parcel.id());
-        if let Some((since, known)) = place.map(|place| &self.0[place]) {
-            if known.from != parcel.from {
-                return false;
-            }
-            if *known == parcel && at <= since.saturating_add(RENEWED_AFTER) {
-                return true;
-            }
+    /// Adds a parcel that a node offers, or one of the user. One that comes again keeps its place, as later ones may need it.
+    pub(super) fn take(
+        &mut self,
+        core: &mut Core,
+        offerer: Option<Incarnation>,
+        parcel: Parcel,
+    ) -> Result<(), NotCarried> {
+        let id = parcel.id();
+        if self.all().any(|known| known.id() == id && known.from != parcel.from) {
+            return Err(NotCarried::IdTaken);
         }
-        let is_other = |known: &&Parcel| known.id() != parcel.id();
-        let fits = has_room(self.from(parcel.from).filter(is_other), &parcel, SENDER_PARCELS, SENDER_BYTES)
-            && has_room(self.all().filter(is_other), &parcel, ALL_PARCELS, ALL_BYTES);
-        if fits {
-            core.append(JournalRecord::ParcelTaken(at, Box::new(parcel.clone())));
-            match place {
-                Some(place) => self.0[place] = (at, parcel),
-                None => self.0.push((at, parcel)),
+        loop {
+            let is_other = |known: &&Parcel| known.id() != id;
+            let is_within_quota =
+                has_room(self.from(parcel.from).filter(is_other), &parcel, SENDER_PARCELS, SENDER_BYTES);
+            if is_within_quota && has_room(self.all().filter(is_other), &parcel, ALL_PARCELS, ALL_BYTES) {
+                break;
             }
+            let stale =
+                self.0.iter().filter(|(by, _)| by.is_none() || *by != offerer).map(|(_, known)| known);
+            let oldest = stale
+                .filter(is_other)
+                .find(|known| is_within_quota || known.from == parcel.from)
+                .ok_or(NotCarried::Full)?;
+            log::info!("dropped the oldest parcel from {} to make room", oldest.name);
+            self.drop_parcel(core, oldest.id());
         }
-        fits
+        if !self.all().any(|known| *known == parcel) {
+            core.append(JournalRecord::ParcelTaken(Box::new(parcel.clone())));
+        }
+        match self.0.iter_mut().find(|(_, known)| known.id() == id) {
+            Some(known) => *known = (offerer, parcel),
+            None => self.0.push((offerer, parcel)),
+        }
+        Ok(())
     }
 
     pub(super) fn drop_parcel(&mut self, core: &mut Core, id: ParcelId) {
         self.0.retain(|(_, parcel)| parcel.id() != id);
         core.append(JournalRecord::ParcelDropped(id));
-    }
-
-    pub(super) fn expire(&mut self, core: &mut Core, now: Instant) {
-        let oldest = core.time_of_day(now).saturating_sub(KEPT_FOR);
-        for (_, parcel) in self.0.extract_if(.., |(at, _)| *at < oldest) {
-            core.append(JournalRecord::ParcelDropped(parcel.id()));
-        }
     }
 }

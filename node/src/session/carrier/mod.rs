@@ -12,11 +12,14 @@ use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
+use thiserror::Error;
 
 use crate::model::payload::note::Note;
 use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
+use crate::model::rows::Receipt;
+use crate::model::{Chat, Origin};
 use crate::session::context::{Core, Effect, Part};
-use bag::{Bag, SENDER_PARCELS};
+use bag::{Bag, NotCarried, SENDER_PARCELS};
 
 /// The number of answers that wait for the disk. The sender asks again at the next meeting.
 const ANSWERS_MAX: usize = 4 * SENDER_PARCELS;
@@ -46,6 +49,19 @@ struct Contact {
     unanswered: BTreeMap<ParcelId, (UserName, MessageId)>,
 }
 
+/// The reason why a parcel for this node's user is dropped. Without a receipt, its sender tries again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+enum Unopened {
+    #[error("its seal does not open")]
+    Seal,
+    #[error("its content is malformed, or that of a later release")]
+    Malformed,
+    #[error("the message before it has not come")]
+    Early,
+    #[error("it does not come from another member")]
+    Stranger,
+}
+
 /// Returns one node of a user that takes parcels. A visitor's key is its host's too, so it gets none.
 fn node_of(core: &Core, key: UserKey) -> Option<Correspondent> {
     let any = core.endpoint.nodes_of(key).pop()?;
@@ -55,9 +71,10 @@ fn node_of(core: &Core, key: UserKey) -> Option<Correspondent> {
 
 fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Option<Parcel> {
     let encoded = content.encode();
-    // A message keeps its parcel's id when its text is withdrawn.
+    // A message keeps its parcel's id when its text is withdrawn, and a report replaces the earlier one.
     let subject = match content {
         ParcelContent::Message { id, .. } => &id.to_bytes()[..],
+        ParcelContent::Holding(holding) => holding.group.as_str().as_bytes(),
         ParcelContent::Receipt(_) | ParcelContent::Removed(_) => &encoded,
     };
     let id = core.letters.user().derive("parcel", &[&to.0, subject].concat());
@@ -77,7 +94,7 @@ fn contact<'a>(contacts: &'a mut BTreeMap<Incarnation, Contact>, node: &Correspo
 }
 
 impl Carrier {
-    pub(crate) fn new(parcels: Vec<(u64, Parcel)>) -> Carrier {
+    pub(crate) fn new(parcels: Vec<Parcel>) -> Carrier {
         Carrier { bag: Bag::new(parcels), contacts: BTreeMap::new(), answers: VecDeque::new() }
     }
 
@@ -85,14 +102,20 @@ impl Carrier {
     pub(crate) fn dispatch(
         &mut self,
         core: &mut Core,
-        now: Instant,
         user: UserName,
         key: UserKey,
         content: &ParcelContent,
     ) {
-        if let Some(parcel) = seal(core, user, key, content) {
-            self.bag.take(core, now, parcel);
-            core.push(Effect::Carry);
+        let Some(parcel) = seal(core, user, key, content) else {
+            return log::warn!("cannot seal a parcel for {user}: the key is invalid");
+        };
+        for contact in self.contacts.values_mut() {
+            contact.entrusted.remove(&parcel.id());
+            contact.delivering.retain(|_, under_way| *under_way != parcel.id());
+        }
+        match self.bag.take(core, None, parcel) {
+            Ok(()) => core.push(Effect::Carry),
+            Err(why) => log::warn!("cannot keep a parcel for {user}: {why}"),
         }
     }
 
@@ -102,7 +125,6 @@ impl Carrier {
         if core.host.is_some() || core.phase.is_over() {
             return;
         }
-        self.bag.expire(core, now);
         for key in self.bag.receivers() {
             if let Some(node) = node_of(core, key) {
                 self.deliver(core, now, &node, key);
@@ -186,10 +208,19 @@ impl Carrier {
         let is_member = core.rosters.lists(key) && core.host.is_none();
         let answer = match note {
             CarrierNote::Hold(parcel) => {
-                let (id, can_keep) = (parcel.id(), !core.config.is_guest && !core.journal.is_in_trouble());
-                let is_welcome = is_member && parcel.from == key && !core.is_blocked(node.name, Some(key));
+                let id = parcel.id();
+                let taken = if !is_member || parcel.from != key || core.is_blocked(node.name, Some(key)) {
+                    Err(NotCarried::Unwelcome)
+                } else if core.config.is_guest || core.journal.is_in_trouble() {
+                    Err(NotCarried::Unsaved)
+                } else {
+                    self.bag.take(core, Some(node.incarnation), parcel)
+                };
                 core.push(Effect::Carry);
-                CarrierNote::Held(id, is_welcome && can_keep && self.bag.take(core, now, parcel))
+                CarrierNote::Held(
+                    id,
+                    taken.inspect_err(|why| log::info!("refused a parcel from {}: {why}", node.name)).is_ok(),
+                )
             }
             CarrierNote::Held(parcel, is_held) => {
                 let asked =
@@ -199,9 +230,10 @@ impl Carrier {
                 }
                 return;
             }
-            CarrierNote::Deliver(parcel) => match open(core, &parcel, is_member) {
-                Some(receipt) => CarrierNote::Hold(receipt),
-                None => return,
+            CarrierNote::Deliver(parcel) => match open(core, now, &parcel, is_member) {
+                Ok(Some(receipt)) => CarrierNote::Hold(receipt),
+                Ok(None) => return,
+                Err(why) => return log::info!("dropped a parcel from {}: {why}", parcel.name),
             },
         };
         if self.answers.len() < ANSWERS_MAX {
@@ -242,31 +274,38 @@ impl Carrier {
 }
 
 /// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
-fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Option<Parcel> {
+fn open(
+    core: &mut Core,
+    now: Instant,
+    parcel: &Parcel,
+    is_from_member: bool,
+) -> Result<Option<Parcel>, Unopened> {
     let (from, key) = (core.name_of(parcel.name, parcel.from), parcel.from);
-    let opened = core.letters.open(from, key, core.config.name, parcel.letter())?;
-    match ParcelContent::decode(&opened)? {
-        ParcelContent::Message { after, id, text } => {
-            // Without a receipt, the sender tries again.
-            let is_early = after.is_some_and(|after| !core.journal.has_private(from, after));
-            if is_early || !is_from_member || key == core.me {
-                return None;
-            }
+    let opened = core.letters.open(from, key, core.config.name, parcel.letter()).ok_or(Unopened::Seal)?;
+    match ParcelContent::decode(&opened).ok_or(Unopened::Malformed)? {
+        ParcelContent::Message { .. } if !is_from_member || key == core.me => return Err(Unopened::Stranger),
+        ParcelContent::Message { after: Some(after), .. } if !core.intake.private.contains(from, after) => {
+            return Err(Unopened::Early);
+        }
+        ParcelContent::Message { id, text, .. } => {
             core.note_key(parcel.name, key);
-            if core.journal.note_letter(from, id) && !core.is_blocked(from, Some(key)) {
-                core.note_seen(from);
-                core.record_private(from, id, text, true);
-            }
-            return seal(core, from, key, &ParcelContent::Receipt(id));
+            core.accept_private(now, Origin::Stored, from, id, text);
+            return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
         }
         ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),
+        ParcelContent::Holding(holding) => {
+            core.rosters.get(holding.group, key).ok_or(Unopened::Stranger)?;
+            for &range in holding.ranges.iter() {
+                core.record_receipt(Chat::Group(holding.group), from, range, Receipt::Delivered);
+            }
+        }
         ParcelContent::Removed(ids) => {
             for &id in ids.iter() {
                 core.push(Effect::Note(from, key, Box::new(Note::Removed(id))));
             }
         }
     }
-    None
+    Ok(None)
 }
 
 impl Part for Carrier {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use decury::PeerLimits;
 use decury::base::address::Addresses;
 use decury::base::id::UserName;
+use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
@@ -38,6 +39,8 @@ pub struct SessionConfig {
     pub discover: bool,
     /// Whether to report the users and groups in reach unasked.
     pub lists_nearby: bool,
+    /// Whether to ask for each group's messages while away, unless the user types `!keep off`.
+    pub subscribes: bool,
     /// Time without a message after which a member is suspected.
     pub suspect_after: Duration,
     /// Whether heartbeats go only to members that owe an answer.
@@ -52,6 +55,34 @@ pub struct SessionConfig {
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
     pub input_can_wait: bool,
+}
+
+impl SessionConfig {
+    /// Returns the configuration of a script's node that knows no address, no tracker and no peer.
+    pub fn new(name: UserName, protection: Protection) -> SessionConfig {
+        SessionConfig {
+            name,
+            protection,
+            is_guest: false,
+            tracker_key: None,
+            tracker_token: None,
+            addresses: Addresses::new(),
+            trackers: Vec::new(),
+            tracker_choice: TrackerChoice::Fixed,
+            port: 0,
+            peers: Vec::new(),
+            discover: false,
+            lists_nearby: false,
+            subscribes: false,
+            suspect_after: SUSPECT_AFTER,
+            rests: false,
+            multicast: false,
+            limits: PeerLimits::default(),
+            seed: 0,
+            faults: Vec::new(),
+            input_can_wait: true,
+        }
+    }
 }
 
 /// How a session's trackers were chosen.

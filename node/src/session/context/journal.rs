@@ -9,16 +9,16 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use bytes::Bytes;
-use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::base::id::{GroupName, MessageId};
 
-use super::duplicates::DuplicateFilter;
-use crate::model::{Chat, JournalRecord, Restored, StoreTask, payload};
+use crate::model::{Accepted, JournalRecord, Restored, StoreTask, payload};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
 #[derive(Clone, Debug)]
 pub(crate) struct Journal {
-    tasks: VecDeque<StoreTask>,
+    /// The tasks that the session's parts have not seen, and the earlier ones.
+    new: VecDeque<StoreTask>,
+    seen: VecDeque<StoreTask>,
     /// The number of records so far.
     records: u64,
     /// How many of them are durable.
@@ -29,59 +29,53 @@ pub(crate) struct Journal {
     amended: u64,
     /// The groups that this node returns to after a restart.
     groups: BTreeSet<GroupName>,
-    /// The private messages that have arrived.
-    duplicates: DuplicateFilter,
     /// Private messages to accept, each with the number of records that must be durable before.
     unaccepted: VecDeque<(u64, MessageId)>,
+}
+
+fn may_amend(Accepted { chat, origin, messages, .. }: &Accepted) -> bool {
+    origin.is_synced()
+        || messages.iter().any(|(message, _)| payload::hidden(*chat, &message.payload).is_some())
 }
 
 impl Journal {
     pub(crate) fn new(restored: &Restored) -> Journal {
         Journal {
-            tasks: VecDeque::new(),
+            new: VecDeque::new(),
+            seen: VecDeque::new(),
             records: 0,
             stored: 0,
             released: 0,
             amended: 0,
             groups: restored.groups.iter().map(|place| place.group).collect(),
-            duplicates: DuplicateFilter::new(&restored.last_private),
             unaccepted: VecDeque::new(),
         }
     }
 
-    /// Changes the number of senders whose private messages are recognised as duplicates.
-    pub(crate) fn limit_senders(&mut self, limit: usize) {
-        self.duplicates.set_limit(limit);
-    }
-
     /// Returns the next task for the store.
     pub(crate) fn poll_task(&mut self) -> Option<StoreTask> {
-        self.tasks.pop_front()
+        self.seen.pop_front().or_else(|| self.new.pop_front())
+    }
+
+    /// Lends out the oldest task that the parts have not seen. [`Journal::pass_on`] takes it back.
+    pub(crate) fn poll_new(&mut self) -> Option<StoreTask> {
+        self.new.pop_front()
+    }
+
+    pub(crate) fn pass_on(&mut self, task: StoreTask) {
+        self.seen.push_back(task);
     }
 
     /// Passes a record to the store.
-    pub(crate) fn append(&mut self, record: JournalRecord) {
+    pub(super) fn append(&mut self, record: JournalRecord) {
+        self.records += 1;
         match &record {
             JournalRecord::Joined { group, .. } => _ = self.groups.insert(*group),
             JournalRecord::Left { group } => _ = self.groups.remove(group),
-            JournalRecord::Delivered { group, message, .. } => {
-                self.note_message(Chat::Group(*group), &message.payload)
-            }
-            JournalRecord::PrivateSent { to: user, text, .. }
-            | JournalRecord::PrivateReceived { from: user, text, .. } => {
-                self.note_message(Chat::User(*user), text)
-            }
-            JournalRecord::Backfill(_) => self.amended = self.records + 1,
+            JournalRecord::Accepted(accepted) if may_amend(accepted) => self.amended = self.records,
             _ => {}
         }
-        self.records += 1;
-        self.tasks.push_back(StoreTask::Append(record));
-    }
-
-    fn note_message(&mut self, chat: Chat, payload: &Bytes) {
-        if payload::hidden(chat, payload).is_some() {
-            self.amended = self.records + 1;
-        }
+        self.new.push_back(StoreTask::Append(record));
     }
 
     /// Whether the store has reported the effects of all amendments, or cannot.
@@ -111,7 +105,8 @@ impl Journal {
 
     /// Notes that this many records are durable. [`Journal::poll_accepted`] may have something new.
     pub(crate) fn note_stored(&mut self, records: u64) {
-        self.stored = self.stored.max(records.min(self.records));
+        debug_assert!(records <= self.records, "the store has more records than it was given");
+        self.stored = self.stored.max(records);
         self.release(self.stored);
     }
 
@@ -123,21 +118,6 @@ impl Journal {
     /// Whether this node returns to the group after a restart.
     pub(crate) fn returns_to(&self, group: GroupName) -> bool {
         self.groups.contains(&group)
-    }
-
-    /// Notes that a private message has come in this conversation; false if it is a duplicate.
-    pub(crate) fn note_private(&mut self, from: UserName, id: MessageId, conversation: MemberId) -> bool {
-        self.duplicates.insert(from, id, Some(conversation))
-    }
-
-    /// Whether a private message has come, in any way.
-    pub(crate) fn has_private(&self, from: UserName, id: MessageId) -> bool {
-        self.duplicates.contains(from, id)
-    }
-
-    /// Notes that a private message has come in a letter; false if it is a duplicate.
-    pub(crate) fn note_letter(&mut self, from: UserName, id: MessageId) -> bool {
-        self.duplicates.insert(from, id, None)
     }
 
     /// Queues a private message until all records so far are durable. It can then be accepted.
@@ -162,6 +142,6 @@ impl Journal {
 
     /// Queues a request to read, behind all records so far.
     pub(crate) fn request(&mut self, task: StoreTask) {
-        self.tasks.push_back(task);
+        self.new.push_back(task);
     }
 }

@@ -7,15 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{MemberId, UserName};
-use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
+use decury::base::id::{GroupName, MemberId, UserName};
+use decury::base::limits::{GROUPS_MAX, INSERTED_WITHIN, MEMBERS_MAX};
 use decury::base::time::Instant;
-use decury::endpoint::{Message, StoredMessage};
+use decury::endpoint::StoredMessage;
 
 use super::Core;
+use crate::model::payload::private_codec;
 use crate::model::payload::stamp::Stamp;
 use crate::model::times::{self, Times};
-use crate::model::{Chat, Notice, Restored};
+use crate::model::{Chat, LiveDelivery, Notice, Origin, Restored};
 
 /// How far a member's clock may be ahead before the user is told.
 const AHEAD_MAX: Duration = Duration::from_secs(3_600);
@@ -29,61 +30,101 @@ pub(super) struct SendingTimes {
 }
 
 impl Core {
-    /// Returns the label and the times of a message that is delivered now.
-    pub(crate) fn label(&mut self, now: Instant, message: &Message) -> (Option<Bytes>, Times) {
+    /// Returns the times of a message that comes in now. `told` are those that sync has brought.
+    pub(super) fn place(
+        &mut self,
+        now: Instant,
+        chat: Chat,
+        origin: Origin,
+        message: &StoredMessage,
+        told: Times,
+    ) -> Times {
         let today = self.time_of_day(now);
-        if message.caught_up {
-            return self.read_label(message, today);
+        match (chat, origin) {
+            (_, Origin::Synced { .. }) => {
+                self.sort_times.note_past(chat, told.sort_time.unwrap_or(0));
+                told
+            }
+            (Chat::Group(group), Origin::Live(delivery)) => self.write_label(group, message, delivery, today),
+            (Chat::Group(group), _) => self.read_label(group, message, today),
+            (Chat::User(_), _) => {
+                let written = private_codec::written_at(message.id);
+                self.sort_times.of_last(chat, written, 0);
+                Times { written, sort_time: None }
+            }
         }
-        let written = self.time_of_writing(message);
-        let sort_time = self.sort_times.of_live(message, written, today);
-        let card = self.endpoint.card(message.id.sender.incarnation);
-        let label = card.zip(written).map(|(card, written)| Stamp::label(card, written, sort_time));
-        if let Some(label) = &label {
-            self.endpoint.set_label(message.group, message.id, label.clone());
+    }
+
+    fn write_label(
+        &mut self,
+        group: GroupName,
+        message: &StoredMessage,
+        delivery: LiveDelivery,
+        today: u64,
+    ) -> Times {
+        let &StoredMessage { id, from, .. } = message;
+        let written = self.time_of_writing(id.sender, delivery.sent_at);
+        let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
+        if let Some((card, written)) = self.endpoint.card(id.sender.incarnation).zip(written) {
+            let label = Stamp::label(card, written, sort_time);
+            self.endpoint.set_label(group, id, label);
         }
         let ahead = Duration::from_micros(written.unwrap_or(0).saturating_sub(today));
         let reported = &mut self.sending_times.ahead;
-        if ahead > AHEAD_MAX && today > 0 && reported.len() < MEMBERS_MAX && reported.insert(message.from) {
-            self.notice(None, Notice::ClockAhead { user: message.from, ahead });
+        if ahead > AHEAD_MAX && today > 0 && reported.len() < MEMBERS_MAX && reported.insert(from) {
+            self.notice(None, Notice::ClockAhead { user: from, ahead });
         }
-        (label, Times { written, sort_time: Some(sort_time) })
+        Times { written, sort_time: Some(sort_time) }
     }
 
-    fn time_of_writing(&mut self, &Message { id, sent_at, .. }: &Message) -> Option<u64> {
-        let (card, times) = (self.endpoint.card(id.sender.incarnation)?, &mut self.sending_times.last);
+    fn time_of_writing(&mut self, sender: MemberId, sent_at: Option<Instant>) -> Option<u64> {
+        let (card, times) = (self.endpoint.card(sender.incarnation)?, &mut self.sending_times.last);
         if times.len() > GROUPS_MAX * MEMBERS_MAX {
             times.clear();
         }
-        times.extend(sent_at.map(|at| (id.sender, at)));
-        Some(Stamp::micros(card)?.saturating_add(times.get(&id.sender)?.as_micros()))
+        times.extend(sent_at.map(|at| (sender, at)));
+        Some(Stamp::micros(card)?.saturating_add(times.get(&sender)?.as_micros()))
     }
 
-    fn read_label(&mut self, message: &Message, today: u64) -> (Option<Bytes>, Times) {
-        let Message { group, from, id, .. } = *message;
-        let label = self.endpoint.label(group, id).cloned();
+    fn read_label(&mut self, group: GroupName, message: &StoredMessage, today: u64) -> Times {
+        let label = self.endpoint.label(group, message.id).cloned();
         let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
         let stamp = label.as_deref().and_then(Stamp::decode);
         let written = stamp.as_ref().map(|stamp| stamp.micros);
-        if let Some((key, stamp)) = signer.or_else(|| self.known_users.key(from)).zip(stamp) {
-            self.note_name(from, key, stamp);
+        // A label without a name may come from a member who does not know it.
+        if let Some(stamp) = stamp.filter(|stamp| stamp.name.is_some())
+            && let Some(key) = signer.or_else(|| self.known_users.key(message.from))
+        {
+            self.note_name(message.from, key, stamp);
         }
         let sort_time = match label.as_deref().and_then(Stamp::sort_time) {
             Some(named) => times::believed(named, written),
             None => self.sort_times.of_last(Chat::Group(group), written, today),
         };
         self.sort_times.note_past(Chat::Group(group), sort_time);
-        (label, Times { written, sort_time: Some(sort_time) })
+        Times { written, sort_time: Some(sort_time) }
+    }
+
+    /// Returns the label of a stored message from this user.
+    pub(crate) fn label(&self, from: UserName, times: Times) -> Option<Bytes> {
+        let name = self.people.names().get(&from).map(|name| name.chosen());
+        Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
+    }
+
+    /// Adds what sync has brought to the messages that a group passes on.
+    pub(super) fn offer_to_newcomers(&mut self, chat: Chat, messages: &[(StoredMessage, Times)]) {
+        let Chat::Group(group) = chat else { return };
+        let last = &messages[messages.len().saturating_sub(INSERTED_WITHIN)..];
+        let labelled =
+            last.iter().map(|(message, times)| (message.clone(), self.label(message.from, *times))).collect();
+        self.endpoint.insert_history(group, labelled, Stamp::sort_time);
     }
 
     /// Puts the labels of a former run behind their messages.
     pub(crate) fn restore_labels(&self, restored: &mut Restored) {
         let labelled = |message: StoredMessage| {
-            let name = self.people.names().get(&message.from).map(|name| name.chosen());
-            let label = restored.times.get(&message.id).and_then(|times| {
-                let stamp = Stamp { micros: 0, name }.encode();
-                Some(message.label(Stamp::label(&stamp, times.written?, times.sort_time?)))
-            });
+            let label = restored.times.get(&message.id).and_then(|times| self.label(message.from, *times));
+            let label = label.map(|label| message.label(label));
             std::iter::once(message).chain(label)
         };
         for former in restored.former.values_mut() {

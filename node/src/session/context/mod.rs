@@ -2,10 +2,10 @@
 //!
 //! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
-mod choices;
 mod config;
 mod duplicates;
 mod figures;
+mod intake;
 mod journal;
 mod known_users;
 mod labels;
@@ -19,6 +19,7 @@ mod roster;
 mod secret_groups;
 mod shared_errors;
 mod sort_times;
+mod subscriptions;
 mod user_verification;
 mod visitors;
 
@@ -39,10 +40,9 @@ use decury_tracker::protocol::frame_stream::StreamProtection;
 
 use crate::model::invitation::most_useful;
 use crate::model::payload::group_codec;
-use crate::model::payload::{self, private_codec};
-use crate::model::rows::{MessageRange, Placement, Receipt};
+use crate::model::rows::{MessageRange, Receipt};
 use crate::model::times::Times;
-use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Restored, SessionEvent};
+use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
 use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
@@ -78,7 +78,7 @@ pub(crate) struct Core {
     pub(crate) people: people::People,
     pub(crate) rosters: roster::Rosters,
     pub(crate) sort_times: sort_times::SortTimes,
-    pub(crate) choices: choices::Choices,
+    pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
     /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
     pub(crate) host: Option<UserKey>,
@@ -155,7 +155,7 @@ impl Core {
             is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
-            choices: choices::Choices::new(restored),
+            intake: intake::Intake::new(restored),
             devices: own_nodes::OwnNodes::default(),
             known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
@@ -286,9 +286,7 @@ impl Core {
     /// Passes a record to the store.
     pub(crate) fn append(&mut self, record: JournalRecord) {
         self.timeline.handle_record(&record);
-        self.rosters.handle_record(&record);
-        self.date_choice(&record);
-        self.note_for_devices(&record);
+        self.rosters.handle_record(&record, &self.sort_times);
         self.journal.append(record);
     }
 
@@ -320,26 +318,17 @@ impl Core {
         self.emit_at_once(SessionEvent::Sent { re, group, id });
     }
 
-    /// Records a delivery. Lines may wait for the user's last message to be in the history.
-    pub(crate) fn record_delivery(
-        &mut self,
-        group: GroupName,
-        message: StoredMessage,
-        caught_up: bool,
-        times: Times,
-        placement: Placement,
-    ) {
-        if let Some(own) = self.undelivered.get_mut(&group)
-            && message.id.sender.incarnation == self.endpoint.incarnation()
-            && let Some(index) = own.iter().position(|(id, _)| *id == message.id)
+    /// Lines may wait for the user's last message to be in the history.
+    fn note_delivered(&mut self, group: GroupName, delivered: MessageId) {
+        if delivered.sender.incarnation == self.endpoint.incarnation()
+            && let Some(own) = self.undelivered.get_mut(&group)
+            && let Some(index) = own.iter().position(|(id, _)| *id == delivered)
         {
             own.drain(..=index);
             if own.is_empty() {
                 self.stop_awaiting(group);
             }
         }
-        let message = Box::new(message);
-        self.append(JournalRecord::Delivered { group, message, caught_up, times, placement });
     }
 
     /// Returns the user's messages that their groups have accepted and not delivered here yet.
@@ -360,55 +349,22 @@ impl Core {
     }
 
     /// Records that a private message will arrive, now or later.
-    pub(crate) fn record_sent(&mut self, re: Option<u64>, to: UserName, id: MessageId, text: Bytes) {
+    pub(crate) fn record_sent(
+        &mut self,
+        now: Instant,
+        re: Option<u64>,
+        to: UserName,
+        id: MessageId,
+        text: Bytes,
+    ) {
         self.figures.sent(None);
-        self.sort_times.of_last(Chat::User(to), private_codec::written_at(id), 0);
-        self.append(JournalRecord::PrivateSent { to, id, text });
+        let message = StoredMessage::direct(id, self.config.name, text);
+        self.accept(now, Chat::User(to), Origin::Written, vec![(message, Times::default())]);
         self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
     }
 
-    /// Records a private message from another user, and shows it once it is durable. It may have been `stored` in the mailbox.
-    pub(crate) fn record_private(&mut self, from: UserName, id: MessageId, text: Bytes, stored: bool) {
-        self.sort_times.of_last(Chat::User(from), private_codec::written_at(id), 0);
-        self.append(JournalRecord::PrivateReceived { from, id, text: text.clone() });
-        if stored {
-            self.push(Effect::Letter(from, private_codec::written_at(id).unwrap_or(0)));
-        }
-        if payload::hidden(Chat::User(from), &text).is_none() {
-            let (to, text) = (self.config.name, private_codec::text(id, text));
-            self.emit_when_stored(SessionEvent::Private { from, to, id, text, stored, again: false });
-        }
-    }
-
-    /// Takes back the event of a private message that the store had already. It still waits for its record.
-    pub(crate) fn drop_repeated(&mut self, sender: UserName, repeated: MessageId) {
-        let place = self.events.iter().rposition(|(_, event)| {
-            matches!(*event, SessionEvent::Private { from, id, again: false, .. } if (from, id) == (sender, repeated))
-        });
-        if let Some(place) = place {
-            self.events.remove(place);
-        }
-    }
-
-    /// Replaces the text in the event of a letter whose withdrawal has come with it.
-    pub(crate) fn replace_unshown(&mut self, sender: UserName, erased: MessageId, content: &Bytes) {
-        for (_, event) in &mut self.events {
-            if let SessionEvent::Private { from, id, text, stored: true, .. } = event
-                && (*from, *id) == (sender, erased)
-            {
-                *text = private_codec::text(erased, content.clone());
-            }
-        }
-    }
-
-    /// Accepts a private message once all records so far are durable.
-    pub(crate) fn accept_when_stored(&mut self, now: Instant, id: MessageId) {
-        self.journal.accept_when_stored(id);
-        self.accept_stored(now);
-    }
-
-    /// Accepts the private messages whose records are durable.
-    pub(crate) fn accept_stored(&mut self, now: Instant) {
+    /// Confirms the private payloads whose records are durable.
+    pub(crate) fn confirm_stored(&mut self, now: Instant) {
         while let Some(id) = self.journal.poll_accepted() {
             self.endpoint.accept_private(now, id);
         }
@@ -434,8 +390,10 @@ impl Core {
         self.seen.insert(name, ());
     }
 
-    /// Remembers that the members of a view were online, and their keys.
-    pub(crate) fn note_view(&mut self, view: &ViewInfo) {
+    /// Begins a group's next view, and remembers that its members were online, and their keys.
+    pub(crate) fn note_view(&mut self, group: GroupName, view: &ViewInfo) {
+        self.sort_times.begin_view(group);
+        self.intake.begin_view(group);
         for member in &view.members {
             self.note_seen(member.name);
             if let Some(key) = member.key {

@@ -7,12 +7,8 @@ use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::wire::SYNC;
 
-use super::{Core, Effect};
+use super::Core;
 use crate::model::payload::device::{Status, is_key_request};
-use crate::model::payload::private_codec;
-use crate::model::payload::sync::News;
-use crate::model::rows::Receipt;
-use crate::model::{Chat, JournalRecord};
 
 /// The other nodes of this user.
 #[derive(Clone, Debug, Default)]
@@ -20,8 +16,6 @@ pub(crate) struct OwnNodes {
     pub(crate) nodes: BTreeMap<Incarnation, OwnNode>,
     /// The time of day at this node's start, as it has told them.
     pub(crate) started: u64,
-    /// What they have not been told of.
-    pub(crate) news: BTreeMap<Chat, News>,
 }
 
 #[derive(Clone, Debug)]
@@ -98,28 +92,5 @@ impl Core {
             members.filter_map(|own| Some(((own.status.as_ref()?.started, own.node.incarnation), own)));
         let (rank, first) = ranked.min_by_key(|(rank, _)| *rank)?;
         (rank < (self.devices.started, self.endpoint.incarnation())).then_some(&first.node)
-    }
-
-    /// Notes what the user's other computers must learn of a record.
-    pub(super) fn note_for_devices(&mut self, record: &JournalRecord) {
-        let (chat, from, is_live) = match *record {
-            _ if self.devices.is_empty() => return,
-            JournalRecord::Delivered { group, times, caught_up, .. } => {
-                (Chat::Group(group), times.sort_time, !caught_up)
-            }
-            JournalRecord::PrivateSent { to: user, id, .. }
-            | JournalRecord::PrivateReceived { from: user, id, .. } => {
-                (Chat::User(user), private_codec::written_at(id), true)
-            }
-            JournalRecord::Read { chat, .. } => (chat, Some(u64::MAX), true),
-            JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered }
-                if self.devices.contains(range.sender.incarnation) =>
-            {
-                return self.push(Effect::DeliveredForDevice(group, user, range));
-            }
-            _ => return,
-        };
-        let news = News { from: from.unwrap_or(0), is_live: is_live && from.is_some() };
-        self.devices.news.entry(chat).and_modify(|known| *known = known.and(news)).or_insert(news);
     }
 }

@@ -9,12 +9,10 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 
 use super::Core;
-use crate::model::choice::{Choice, DatedChoice};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
 use crate::model::payload::parcel::ParcelContent;
-use crate::model::rows::MessageRange;
 use crate::model::{Chat, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -55,8 +53,6 @@ pub(crate) enum Effect {
     Posted(Label, Result<(), QuestionFailure>),
     /// The mailbox has a receipt: this user's node has stored a private message.
     Receipt(UserName, MessageId),
-    /// A mailbox or a member has brought a private message of this user, which has this sort time.
-    Letter(UserName, u64),
     /// The inbox has letters with messages of groups.
     GroupLetters,
     /// The disk has read a file, so its offer can be sent.
@@ -75,6 +71,10 @@ pub(crate) enum Effect {
         chat: Chat,
         extra: Extra,
     },
+    /// The store has found the message that `!info` asks about.
+    Info(Option<u64>, MessageId),
+    /// It is time to notify the user of new messages.
+    NotificationsDue,
     /// A user with this key has left a note in the mailbox.
     Note(UserName, UserKey, Box<Note>),
     /// Peers may lack the facts of a group.
@@ -97,12 +97,6 @@ pub(crate) enum Effect {
     },
     /// Members must take this to the user with this login name and key.
     Dispatch(UserName, UserKey, Box<ParcelContent>),
-    /// The user's other computers must learn of a decision.
-    Chosen(Box<DatedChoice>),
-    /// This node must follow a decision that the user has made on another computer.
-    Adopt(Box<Choice>),
-    /// A member has messages that were written on another computer of the user.
-    DeliveredForDevice(GroupName, UserName, MessageRange),
     /// The user's other computers may not know who has subscribed to a group.
     ShareSubscribers,
     /// Another computer of the user must get this node's place in a group's view.

@@ -10,7 +10,8 @@ use super::Core;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Chat, DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent, looks,
+    Arrival, Chat, DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent,
+    looks,
 };
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
@@ -259,9 +260,7 @@ impl Core {
         let name =
             |user: &UserName| self.people.names().get(user).filter(|name| !name.is_look_alike()).cloned();
         match event {
-            SessionEvent::Message { message, text, .. } => text.display_name = name(&message.from),
-            SessionEvent::Private { from, text, .. } => text.display_name = name(from),
-            SessionEvent::Backfill { message, .. } => message.text.display_name = name(&message.from),
+            SessionEvent::Message(Arrival { message, .. }) => message.text.display_name = name(&message.from),
             SessionEvent::History { messages, .. } => {
                 messages.iter_mut().for_each(|past| past.text.display_name = name(&past.from));
             }

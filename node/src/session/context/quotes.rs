@@ -4,7 +4,7 @@ use decury::base::id::MessageId;
 
 use super::Core;
 use crate::model::rows::{Key, Quote};
-use crate::model::{Chat, SessionEvent, StoreTask};
+use crate::model::{Arrival, Chat, Origin, SessionEvent, StoreTask};
 
 impl Core {
     pub(crate) fn resolve_quotes(&mut self) {
@@ -23,19 +23,15 @@ impl Core {
     pub(crate) fn handle_quote(&mut self, chat: Chat, quote: Quote) {
         let Key::Message(id) = quote.key else { return };
         if let Some(index) = self.events.iter().position(|(_, it)| self.lacking_quote(it) == Some((chat, id)))
-            && let SessionEvent::Message { text, .. } | SessionEvent::Private { text, .. } =
-                &mut self.events[index].1
+            && let SessionEvent::Message(arrival) = &mut self.events[index].1
         {
-            text.quote = Some(Box::new(quote));
+            arrival.message.text.quote = Some(Box::new(quote));
         }
     }
 
     pub(super) fn lacking_quote(&self, event: &SessionEvent) -> Option<(Chat, MessageId)> {
-        let (chat, text) = match event {
-            SessionEvent::Message { message, text, .. } => (Chat::Group(message.group), text),
-            SessionEvent::Private { from, text, .. } => (Chat::User(*from), text),
-            _ => return None,
-        };
-        Some((chat, text.reply_to().filter(|_| self.resolves_quotes && text.quote.is_none())?))
+        let SessionEvent::Message(Arrival { chat, message, origin, .. }) = event else { return None };
+        let is_wanted = self.resolves_quotes && *origin != Origin::Synced { is_fresh: false };
+        Some((*chat, message.text.reply_to().filter(|_| is_wanted && message.text.quote.is_none())?))
     }
 }

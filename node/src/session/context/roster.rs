@@ -1,44 +1,66 @@
-//! The other users of each group: who is expected back, and from where on each may read (`docs/internals/sync.md`).
+//! The members of each group: who is expected back, from where on each may read, and who has a mailbox.
+//!
+//! This is the only table of members. The time of day only orders its entries; it decides no right and no expiry.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use decury::base::id::{GroupId, GroupName, UserName, ViewId};
+use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 use decury::order::Order;
 
-use super::Core;
+use super::sort_times::SortTimes;
+use super::{Core, Effect};
 use crate::model::journal_record::StoredGroup;
 use crate::model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
-use crate::model::{JournalRecord, Restored};
+use crate::model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
-/// The absence in microseconds after which a user of an open group is no longer expected back: 90 days.
-const EXPECTED_FOR: u64 = 90 * 24 * 3_600 * 1_000_000;
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
 
 /// The rosters of the groups that this node is in, or returns to.
 #[derive(Clone, Debug)]
-pub(crate) struct Rosters(BTreeMap<GroupName, GroupRoster>);
+pub(crate) struct Rosters(pub(super) BTreeMap<GroupName, GroupRoster>);
 
 #[derive(Clone, Debug)]
-struct GroupRoster {
+pub(super) struct GroupRoster {
     /// Another id means another group of this name.
     id: GroupId,
     order: Order,
+    /// The other users.
     entries: Roster,
+    /// The ticket of this node's user.
+    pub(super) ticket: Option<Ticket>,
     view: Option<CurrentView>,
+    /// The nodes that have been in a view, and have not shown a card yet. They may have gone again.
+    unrecognised: BTreeMap<UserKey, Incarnation>,
+    /// Whether the user has come back after leaving for good, and has not caught up since.
+    is_rejoined: bool,
 }
 
 #[derive(Clone, Debug)]
 struct CurrentView {
     id: ViewId,
-    users: BTreeSet<UserKey>,
-    /// The time of day at which it began, until its users have their floors.
-    began: Option<u64>,
+    users: BTreeMap<UserKey, MemberId>,
+    /// Whether its users have their floors.
+    is_settled: bool,
     seen_at: Instant,
+}
+
+impl GroupRoster {
+    fn new(id: GroupId, order: Order) -> GroupRoster {
+        GroupRoster {
+            id,
+            order,
+            entries: Roster::new(),
+            ticket: None,
+            view: None,
+            unrecognised: BTreeMap::new(),
+            is_rejoined: false,
+        }
+    }
 }
 
 impl Rosters {
@@ -47,20 +69,27 @@ impl Rosters {
         for (&group, former) in restored.former.iter().filter(|(_, former)| former.is_complete) {
             let place = restored.groups.iter().find(|place| place.group == group);
             let order = place.map(|place| place.order).unwrap_or_default();
-            let entries = restored.rosters.remove(&group).unwrap_or_default();
-            groups.insert(group, GroupRoster { id: former.group, order, entries, view: None });
+            let mut entries = restored.rosters.remove(&group).unwrap_or_default();
+            let ticket = entries.remove(&restored.user.key()).and_then(|own| own.ticket);
+            groups.insert(group, GroupRoster { entries, ticket, ..GroupRoster::new(former.group, order) });
         }
         Rosters(groups)
     }
 
     /// Begins and ends rosters as the store does.
-    pub(super) fn handle_record(&mut self, record: &JournalRecord) {
+    pub(super) fn handle_record(&mut self, record: &JournalRecord, times: &SortTimes) {
         match *record {
             JournalRecord::Joined { group, order, key } => {
                 let id = StoredGroup { group, order, key }.id();
-                let known = self.0.remove(&group).filter(|known| known.id == id);
-                let entries = known.map(|known| known.entries).unwrap_or_default();
-                self.0.insert(group, GroupRoster { id, order, entries, view: None });
+                let roster = match self.0.remove(&group) {
+                    Some(known) if known.id == id => GroupRoster { view: None, ..known },
+                    Some(_) => GroupRoster::new(id, order),
+                    None => GroupRoster {
+                        is_rejoined: times.has_messages(Chat::Group(group)),
+                        ..GroupRoster::new(id, order)
+                    },
+                };
+                self.0.insert(group, roster);
             }
             JournalRecord::Rekeyed { group, key } => {
                 self.0.entry(group).and_modify(|known| known.id = key.group(known.order));
@@ -72,6 +101,10 @@ impl Rosters {
 
     pub(super) fn id(&self, group: GroupName) -> Option<GroupId> {
         self.0.get(&group).map(|known| known.id)
+    }
+
+    pub(super) fn order(&self, group: GroupName) -> Option<Order> {
+        self.0.get(&group).map(|known| known.order)
     }
 
     /// Returns the users who are in a group with the one who has this key.
@@ -95,28 +128,54 @@ impl Rosters {
 
     /// Returns the last view, once this node has caught up in it and its users have their floors.
     pub(crate) fn settled_view(&self, group: GroupName) -> Option<ViewId> {
-        self.view(group).filter(|view| view.began.is_none()).map(|view| view.id)
+        self.view(group).filter(|view| view.is_settled).map(|view| view.id)
     }
 
     fn view(&self, group: GroupName) -> Option<&CurrentView> {
         self.0.get(&group)?.view.as_ref()
     }
 
-    fn is_here(&self, group: GroupName, key: UserKey) -> bool {
-        self.view(group).is_some_and(|view| view.users.contains(&key))
+    pub(crate) fn is_here(&self, group: GroupName, key: UserKey) -> bool {
+        self.view(group).is_some_and(|view| view.users.contains_key(&key))
+    }
+
+    /// In a full table, the entry with the lowest rank makes room.
+    fn rank(&self, group: GroupName, (key, entry): (UserKey, RosterEntry)) -> (bool, bool, u64) {
+        (self.is_here(group, key), !entry.has_left || entry.ticket.is_some(), entry.seen)
     }
 }
 
 impl Core {
-    fn set_entry(&mut self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) {
-        let Some(known) = self.rosters.0.get_mut(&group) else { return };
-        let before = match entry {
-            Some(entry) => known.entries.insert(key, entry),
-            None => known.entries.remove(&key),
-        };
-        if before != entry {
-            self.append(JournalRecord::Roster { group, key, entry });
+    /// Changes, adds or removes an entry. A full table takes a new one only in the place of one with a lower rank.
+    pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) {
+        debug_assert!(key != self.me);
+        let before = self.rosters.get(group, key);
+        if before == entry
+            || (before.is_none() && entry.is_some_and(|entry| !self.make_room(group, (key, entry))))
+        {
+            return;
         }
+        let Some(known) = self.rosters.0.get_mut(&group) else { return };
+        known.entries.remove(&key);
+        known.entries.extend(entry.map(|entry| (key, entry)));
+        self.append(JournalRecord::Roster { group, key, entry });
+        if before.and_then(|before| before.ticket) != entry.and_then(|entry| entry.ticket) {
+            self.push(Effect::ShareSubscribers);
+        }
+    }
+
+    fn make_room(&mut self, group: GroupName, new: (UserKey, RosterEntry)) -> bool {
+        while self.rosters.entries(group).count() >= ROSTER_ENTRIES {
+            let rank = |entry: &(UserKey, RosterEntry)| self.rosters.rank(group, *entry);
+            let lowest = self.rosters.entries(group).min_by_key(rank);
+            let Some((key, entry)) = lowest.filter(|lowest| rank(lowest) < rank(&new)) else { return false };
+            self.set_entry(group, key, None);
+            if entry.ticket.is_some() {
+                let user = self.name_of(entry.name, key);
+                self.notice(None, Notice::Account(AccountNotice::KeepFull { group, user }));
+            }
+        }
+        true
     }
 
     fn change_entry(&mut self, group: GroupName, key: UserKey, change: impl FnOnce(&mut RosterEntry)) {
@@ -126,65 +185,91 @@ impl Core {
         }
     }
 
+    /// Notes that another user was in a group at this time of day, unless a later one is known.
+    pub(crate) fn note_member(&mut self, group: GroupName, key: UserKey, name: UserName, seen: u64) {
+        if key != self.me {
+            let known = self.rosters.get(group, key).unwrap_or(RosterEntry::new(name, 0));
+            self.set_entry(group, key, Some(RosterEntry { seen: known.seen.max(seen), ..known }));
+        }
+    }
+
     /// Begins a group's next view, or notes that this node is in none.
     pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
         // The last view may have ended before this node had caught up in it.
         self.settle_roster(now, group);
         let (today, me) = (self.time_of_day(now), self.me);
         let members = view.iter().flat_map(|view| &view.members);
-        let others: BTreeMap<UserKey, UserName> =
-            members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member.name))).collect();
+        let others: Vec<_> =
+            members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member))).collect();
         let Some(known) = self.rosters.0.get_mut(&group) else { return };
-        let users: BTreeSet<UserKey> = others.keys().copied().collect();
-        let (before, seen_at) =
-            known.view.take().map_or((BTreeSet::new(), now), |view| (view.users, view.seen_at));
-        known.view =
-            view.map(|view| CurrentView { id: view.id, users: users.clone(), began: Some(today), seen_at });
-        for &key in before.symmetric_difference(&users) {
+        let users: BTreeMap<UserKey, MemberId> =
+            others.iter().map(|(key, member)| (*key, member.id)).collect();
+        let (mut before, seen_at) =
+            known.view.take().map_or((BTreeMap::new(), now), |view| (view.users, view.seen_at));
+        known.view = view.map(|view| CurrentView { id: view.id, users, is_settled: false, seen_at });
+        for (key, member) in others {
+            if before.remove(&key) != Some(member.id) {
+                let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(member.name, today));
+                self.set_entry(
+                    group,
+                    key,
+                    Some(RosterEntry { name: member.name.unmarked(), seen: today, ..entry }),
+                );
+                self.rosters
+                    .0
+                    .entry(group)
+                    .and_modify(|known| _ = known.unrecognised.insert(key, member.id.incarnation));
+            }
+        }
+        for key in before.into_keys() {
             self.change_entry(group, key, |entry| entry.seen = today);
         }
-        for (key, name) in others {
-            // Only a program that syncs says when its user leaves for good.
-            let new = RosterEntry { name: name.unmarked(), floor: None, seen: today, has_left: true };
-            let entry = RosterEntry { name: new.name, ..self.rosters.get(group, key).unwrap_or(new) };
-            self.set_entry(group, key, Some(entry));
+        self.recognise_members();
+    }
+
+    /// Expects the users back whose programs turn out to sync. Only those say when their user leaves for good.
+    pub(crate) fn recognise_members(&mut self) {
+        let mut nodes = Vec::new();
+        for (&group, known) in &mut self.rosters.0 {
+            known.unrecognised.retain(|_, node| self.endpoint.certificate(*node).is_some());
+            nodes.extend(known.unrecognised.iter().map(|(&key, &node)| (group, key, node)));
         }
-        while self.rosters.entries(group).count() > ROSTER_ENTRIES {
-            let rank =
-                |(key, entry): &(UserKey, RosterEntry)| (users.contains(key), !entry.has_left, entry.seen);
-            let Some((key, _)) = self.rosters.entries(group).min_by_key(rank) else { break };
-            self.set_entry(group, key, None);
+        for (group, key, node) in nodes {
+            if self.is_capable(node) {
+                self.expect_back(group, key, true);
+            }
         }
     }
 
     /// Gives floors to the users of the views in which this node has caught up, and notes from time to time who is here.
     pub(crate) fn settle_rosters(&mut self, now: Instant) {
-        let is_due = |group: GroupName, view: &CurrentView| {
-            (view.began.is_some() || now.since(view.seen_at) >= SEEN_EVERY)
-                && self.endpoint.is_caught_up(group)
+        let is_due = |group: &GroupName| {
+            let is_open = |view: &CurrentView| !view.is_settled || now.since(view.seen_at) >= SEEN_EVERY;
+            self.rosters.view(*group).is_some_and(is_open) && self.endpoint.is_caught_up(*group)
         };
-        let due = self
-            .rosters
-            .0
-            .iter()
-            .filter(|(group, known)| known.view.as_ref().is_some_and(|view| is_due(**group, view)));
-        for group in due.map(|(group, _)| *group).collect::<Vec<_>>() {
+        for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
             self.settle_roster(now, group);
         }
     }
 
     fn settle_roster(&mut self, now: Instant, group: GroupName) {
-        let (today, above_past) = (self.time_of_day(now), self.sort_times.above_past(group));
-        let Some(view) = self.rosters.0.get_mut(&group).and_then(|known| known.view.as_mut()) else { return };
-        // The clock covers the messages that this node lacks so far. The store covers a clock that is behind.
-        let floor = view.began.take().map(|began| began.max(above_past));
+        let (today, floor) = (self.time_of_day(now), self.sort_times.above_past(group));
+        let Some(GroupRoster { view: Some(view), is_rejoined, .. }) = self.rosters.0.get_mut(&group) else {
+            return;
+        };
         let is_stale = now.since(view.seen_at) >= SEEN_EVERY;
         if is_stale {
             view.seen_at = now;
         }
-        for key in view.users.clone() {
+        view.is_settled = true;
+        let users: Vec<UserKey> = view.users.keys().copied().collect();
+        // The others still have the user's former floor.
+        if std::mem::take(is_rejoined) {
+            self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time: floor });
+        }
+        for key in users {
             self.change_entry(group, key, |entry| {
-                entry.floor = lowest(entry.floor, floor);
+                entry.floor.get_or_insert(floor);
                 if is_stale {
                     entry.seen = today;
                 }
@@ -206,21 +291,11 @@ impl Core {
         let floor =
             if member == self.me { Some(0) } else { self.rosters.get(group, member).and_then(|it| it.floor) };
         let Some(limit) = floor else { return lowered };
-        for &(key, told) in theirs {
-            let known = self.rosters.get(group, key);
-            if key == self.me
-                || key == member
-                || (known.is_none() && self.rosters.entries(group).count() >= ROSTER_ENTRIES)
-            {
-                continue;
-            }
-            let mut entry = known.unwrap_or(RosterEntry {
-                name: told.name.unmarked(),
-                floor: None,
-                seen: 0,
-                has_left: true,
-            });
-            if !self.rosters.is_here(group, key) && told.seen > entry.seen {
+        let me = self.me;
+        for &(key, told) in theirs.iter().filter(|(key, _)| ![me, member].contains(key)) {
+            let mut entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(told.name, 0));
+            // Without a floor, this node has only heard of the user.
+            if !self.rosters.is_here(group, key) && (told.seen > entry.seen || entry.floor.is_none()) {
                 entry.seen = told.seen.min(today).max(entry.seen);
                 entry.has_left = told.has_left;
             }
@@ -236,6 +311,7 @@ impl Core {
 
     /// Notes whether a user will be back after the present stay.
     pub(crate) fn expect_back(&mut self, group: GroupName, key: UserKey, is_expected: bool) {
+        self.rosters.0.entry(group).and_modify(|known| _ = known.unrecognised.remove(&key));
         self.change_entry(group, key, |entry| entry.has_left = !is_expected);
     }
 
@@ -280,11 +356,10 @@ impl Core {
 
     fn absent(&self, now: Instant, group: GroupName, except: &BTreeSet<UserKey>) -> Vec<AwayMember> {
         let today = self.time_of_day(now);
-        let oldest = if self.secrets.contains(group) { 0 } else { today.saturating_sub(EXPECTED_FOR) };
         let mut away = Vec::new();
         for (key, entry) in self.rosters.entries(group) {
             let is_here = self.rosters.is_here(group, key) || except.contains(&key);
-            if !entry.has_left && entry.seen >= oldest && !is_here {
+            if !entry.has_left && !is_here {
                 away.push(AwayMember {
                     name: self.name_of(entry.name, key),
                     last_seen: entry.seen.min(today),

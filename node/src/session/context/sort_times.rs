@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
-use decury::endpoint::Message;
+use decury::endpoint::StoredMessage;
 
 use crate::model::{Chat, times};
 
@@ -36,9 +36,9 @@ struct MemberTimes {
 
 impl ChatTimes {
     /// Returns the highest time among the messages that must be read before this one.
-    fn latest_cause(&self, message: &Message) -> u64 {
+    fn latest_cause(&self, message: &StoredMessage, has_position: bool) -> u64 {
         // A position follows all earlier ones, and in `fifo` nothing says what the author had read.
-        if message.position.is_some() || message.clock.is_empty() {
+        if has_position || message.clock.is_empty() {
             return self.highest;
         }
         let of_member = |(name, count): (UserName, u64)| {
@@ -57,6 +57,10 @@ impl SortTimes {
         SortTimes { chats, unsure: BTreeMap::new() }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.chats.values().all(|times| times.highest == 0)
+    }
+
     pub(crate) fn has_messages(&self, chat: Chat) -> bool {
         self.chats.get(&chat).is_some_and(|times| times.highest > 0)
     }
@@ -69,7 +73,7 @@ impl SortTimes {
         })
     }
 
-    pub(crate) fn begin_view(&mut self, group: GroupName) {
+    pub(super) fn begin_view(&mut self, group: GroupName) {
         let times = self.chats.entry(Chat::Group(group)).or_default();
         times.past = times.highest;
         times.members.clear();
@@ -81,10 +85,17 @@ impl SortTimes {
     }
 
     /// Returns the time of a message in the current view. `today` stands in for an unknown time of writing.
-    pub(super) fn of_live(&mut self, message: &Message, written: Option<u64>, today: u64) -> u64 {
-        let chat = Chat::Group(message.group);
+    pub(super) fn of_live(
+        &mut self,
+        group: GroupName,
+        message: &StoredMessage,
+        has_position: bool,
+        written: Option<u64>,
+        today: u64,
+    ) -> u64 {
+        let chat = Chat::Group(group);
         let times = self.chats.entry(chat).or_default();
-        let time = times::after(times.latest_cause(message), written.unwrap_or(today));
+        let time = times::after(times.latest_cause(message, has_position), written.unwrap_or(today));
         times.highest = times.highest.max(time);
         let member = times.members.entry(message.from).or_default();
         member.count += 1;

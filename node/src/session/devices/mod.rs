@@ -3,6 +3,7 @@
 //! They tell each other the user's decisions, and which groups they are in. `sync` copies the messages. A view has one node
 //! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.
 
+mod choices;
 mod pairing;
 mod request;
 
@@ -14,11 +15,12 @@ use decury::identity::UserKey;
 
 use crate::model::choice::DatedChoice;
 use crate::model::payload::device::{CHOICES_MAX, DeviceNote, Status};
-use crate::model::rows::MessageRange;
-use crate::model::{DeviceNotice, Notice};
+use crate::model::rows::Receipt;
+use crate::model::subscription::SUBSCRIPTIONS_MAX;
+use crate::model::{Chat, DeviceNotice, JournalRecord, Notice, Restored};
 use crate::session::context::{Core, Effect, OwnNode};
 use crate::session::groups::Groups;
-use crate::session::keeper::Keeper;
+use choices::Choices;
 pub(crate) use pairing::Pairing;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 
@@ -30,6 +32,7 @@ const UNSENT_MAX: usize = 1_024;
 /// The exchange with the user's other computers.
 #[derive(Clone, Debug)]
 pub(crate) struct Devices {
+    pub(crate) choices: Choices,
     started: Instant,
     links: BTreeMap<Incarnation, Link>,
     /// The users of the view that this node has last given up in each group.
@@ -46,8 +49,8 @@ struct Link {
 }
 
 impl Link {
-    fn new(core: &Core) -> Link {
-        let choices: Vec<&DatedChoice> = core.choices.all().collect();
+    fn new(choices: &Choices) -> Link {
+        let choices: Vec<&DatedChoice> = choices.all().collect();
         let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
         Link { told: None, unsent: choices.chunks(CHOICES_MAX).map(note).collect() }
     }
@@ -65,8 +68,9 @@ fn status(core: &Core, groups: &Groups) -> Status {
 }
 
 impl Devices {
-    pub(crate) fn new(now: Instant) -> Devices {
+    pub(crate) fn new(restored: &Restored, now: Instant) -> Devices {
         Devices {
+            choices: Choices::new(restored),
             started: now,
             links: BTreeMap::new(),
             given_up: BTreeMap::new(),
@@ -85,7 +89,7 @@ impl Devices {
         let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
         for node in own.take(NODES_MAX).collect::<Vec<_>>() {
             let status = former.remove(&node.incarnation).and_then(|known| known.status);
-            self.links.entry(node.incarnation).or_insert_with(|| Link::new(core));
+            self.links.entry(node.incarnation).or_insert_with(|| Link::new(&self.choices));
             core.devices.nodes.insert(node.incarnation, OwnNode { node, status });
         }
         self.links.retain(|node, _| core.devices.contains(*node));
@@ -140,43 +144,44 @@ impl Devices {
         }
     }
 
-    /// Tells all other computers of a decision.
-    pub(crate) fn share_choice(
+    /// Tells the other computers of decisions, and that a member has messages which one of them has written.
+    pub(crate) fn handle_record(
         &mut self,
         core: &mut Core,
         groups: &Groups,
         now: Instant,
-        dated: DatedChoice,
+        record: &JournalRecord,
     ) {
-        self.share(core, groups, now, &DeviceNote::Choices([dated].into_iter().collect()));
-    }
-
-    /// Tells them that a member has messages which one of them has written.
-    pub(crate) fn share_receipt(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        (group, user, range): (GroupName, UserName, MessageRange),
-    ) {
-        if let Some(id) = groups.id(group) {
-            self.share(core, groups, now, &DeviceNote::Delivered(id, user, range));
+        match *record {
+            JournalRecord::Chosen(ref dated) => {
+                self.share(
+                    core,
+                    groups,
+                    now,
+                    &DeviceNote::Choices([(**dated).clone()].into_iter().collect()),
+                );
+            }
+            JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
+                if let Some(id) = groups.id(group).filter(|_| core.devices.contains(range.sender.incarnation))
+                {
+                    self.share(core, groups, now, &DeviceNote::Delivered(id, user, range));
+                }
+            }
+            _ => self.choices.handle_record(core, now, record),
         }
     }
 
     /// Tells those that follow this one who wants messages in a mailbox. Only members of a view learn that otherwise.
-    pub(crate) fn share_subscribers(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        keeper: &Keeper,
-        now: Instant,
-    ) {
+    pub(crate) fn share_subscribers(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
         for group in groups.joined() {
             if let Some(id) = groups.id(group).filter(|id| core.devices.are_in(*id))
                 && core.leader(group).is_none()
             {
-                let subscribers = keeper.subscribers(core, group).map(|(user, it)| (user.unmarked(), it));
+                let subscribers = core
+                    .subscribers(group)
+                    .into_iter()
+                    .take(SUBSCRIPTIONS_MAX)
+                    .map(|(user, it)| (user.unmarked(), it));
                 self.share(core, groups, now, &DeviceNote::Subscribers(id, subscribers.collect()));
             }
         }
@@ -186,7 +191,7 @@ impl Devices {
         for link in self.links.values_mut() {
             link.unsent.push_back(note.clone());
             if link.unsent.len() > UNSENT_MAX {
-                *link = Link::new(core);
+                *link = Link::new(&self.choices);
             }
         }
         self.send(core, groups, now);

@@ -8,6 +8,7 @@ use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 use decury_tracker::client::QuestionFailure;
 
+use super::roster::SECOND;
 use super::{Facts, KnownGroup, reader};
 use crate::model::charter::Charter;
 use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
@@ -28,8 +29,15 @@ pub(super) struct ReceivedFacts {
 }
 
 impl KnownGroup {
-    fn note(&self, id: GroupId) -> Note {
-        Note::Facts(id, Box::new(self.stored.facts.clone()))
+    fn note(&self, core: &Core, now: Instant, group: GroupName, id: GroupId) -> Note {
+        let mut facts = self.stored.facts.clone();
+        let seen = |&key: &UserKey| {
+            let is_here = key == core.me || core.rosters.is_here(group, key);
+            let seen = if is_here { core.time_of_day(now) } else { core.rosters.get(group, key)?.seen };
+            Some((key, seen / SECOND))
+        };
+        facts.details.seen = facts.roster.keys().filter_map(seen).collect();
+        Note::Facts(id, Box::new(facts))
     }
 }
 
@@ -73,7 +81,10 @@ impl Facts {
                 if let Some((node, key)) = reader(core, user)
                     && (is_member(node.incarnation) || entitled.contains(&key))
                     && !known.told.contains_key(&node.incarnation)
-                    && core.endpoint.send_private(now, &node, known.note(id).encode()).is_ok()
+                    && core
+                        .endpoint
+                        .send_private(now, &node, known.note(core, now, group, id).encode())
+                        .is_ok()
                 {
                     known.told.insert(node.incarnation, user);
                 }
@@ -81,7 +92,10 @@ impl Facts {
             let own: Vec<_> = core.devices.nodes.values().map(|own| own.node.clone()).collect();
             for node in own {
                 if !known.told.contains_key(&node.incarnation)
-                    && core.endpoint.send_private(now, &node, known.note(id).encode()).is_ok()
+                    && core
+                        .endpoint
+                        .send_private(now, &node, known.note(core, now, group, id).encode())
+                        .is_ok()
                 {
                     known.told.insert(node.incarnation, node.name);
                 }
@@ -102,7 +116,8 @@ impl Facts {
             let entitled = known.entitled();
             for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
                 self.posting.insert((group, key));
-                outbox.post_note(core, now, (name, key), Some(group), &known.note(id));
+                let note = known.note(core, now, group, id);
+                outbox.post_note(core, now, (name, key), Some(group), &note);
             }
         }
     }

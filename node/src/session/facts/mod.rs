@@ -42,8 +42,6 @@ struct KnownGroup {
     told: BTreeMap<Incarnation, UserName>,
     /// The nodes in the last view.
     present: BTreeSet<Incarnation>,
-    /// Their users, if the group is secret.
-    members: BTreeSet<UserKey>,
     /// The title that the front ends have.
     shown_title: Option<Title>,
     /// The nodes of visitors that the user has been told of.
@@ -91,6 +89,12 @@ impl Facts {
                 core.append(JournalRecord::Rekeyed { group, key });
             }
             let mut known = KnownGroup { stored, ..KnownGroup::default() };
+            // Release 0.3.0 has stored these times here.
+            for (key, seen) in std::mem::take(&mut known.stored.facts.details.seen) {
+                if let Some(&name) = known.stored.facts.roster.get(&key) {
+                    core.note_member(group, key, name, seen.saturating_mul(roster::SECOND));
+                }
+            }
             if let Some(former) = restored.former.get(&group) {
                 known.find_title_author(core, group, &former.messages);
             }
@@ -164,7 +168,7 @@ impl Facts {
             let charter = &mut known.stored.facts.charter;
             *charter =
                 charter.take().filter(|charter| charter.fits(key)).or_else(|| Charter::founded(core.me, key));
-            known.enrol_view(core, now, group, view);
+            known.enrol_view(core, group, view);
         }
         if known.stored != before {
             known.save(core, group);

@@ -14,9 +14,8 @@ use crate::model::visit::{HostTag, Visit};
 use crate::model::{Notice, PeopleNotice};
 use crate::session::context::Core;
 
-fn seconds(core: &Core, now: Instant) -> u64 {
-    core.time_of_day(now) / 1_000_000
-}
+/// The microseconds in a second. The facts of a group travel with seconds.
+pub(super) const SECOND: u64 = 1_000_000;
 
 impl KnownGroup {
     /// Returns the users who have the group's key or were promised it, unless they have been removed since.
@@ -50,18 +49,13 @@ impl KnownGroup {
         self.stored.facts.details.visits.contains_key(&user)
     }
 
-    /// Notes the members of a view, and that those of the view before it were here until now.
-    pub(super) fn enrol_view(&mut self, core: &mut Core, now: Instant, group: GroupName, view: &ViewInfo) {
+    /// Notes the members of a view.
+    pub(super) fn enrol_view(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
         let GroupFacts { roster, details, .. } = &mut self.stored.facts;
-        let before = std::mem::take(&mut self.members);
         for member in &view.members {
             if let Some(key) = member.key {
                 roster.entry(key).or_insert(member.name.unmarked());
-                self.members.insert(key);
             }
-        }
-        for &key in before.union(&self.members) {
-            details.seen.insert(key, seconds(core, now));
         }
         if let Some(host) = core.host {
             details
@@ -69,7 +63,7 @@ impl KnownGroup {
                 .entry(core.me)
                 .or_insert_with(|| Visit::signed(core.letters.user(), HostTag::of(host)));
         }
-        for user in self.trim_roster(core, now) {
+        for user in self.trim_roster(core, group) {
             self.report_dropped(core, group, user);
         }
     }
@@ -84,8 +78,8 @@ impl KnownGroup {
         key: UserKey,
     ) {
         self.stored.facts.roster.insert(key, name);
-        self.stored.facts.details.seen.insert(key, seconds(core, now));
-        for user in self.trim_roster(core, now) {
+        core.note_member(group, key, name, core.time_of_day(now));
+        for user in self.trim_roster(core, group) {
             self.report_dropped(core, group, user);
         }
     }
@@ -99,16 +93,16 @@ impl KnownGroup {
         theirs: &GroupFacts,
         counts: impl Fn(&UserKey) -> bool,
     ) {
-        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
+        let roster = &mut self.stored.facts.roster;
         let before = roster.clone();
-        for (&key, name) in theirs.roster.iter().filter(|(key, _)| counts(key)) {
+        for (&key, &name) in theirs.roster.iter().filter(|(key, _)| counts(key)) {
             roster.entry(key).or_insert(name.unmarked());
-            if let Some(&at) = theirs.details.seen.get(&key) {
-                let seen = details.seen.entry(key).or_default();
-                *seen = at.max(*seen);
+            if let Some(seen) = theirs.details.seen.get(&key) {
+                // A clock that is ahead must not keep a user here for ever.
+                core.note_member(group, key, name, core.time_of_day(now).min(seen.saturating_mul(SECOND)));
             }
         }
-        for user in self.trim_roster(core, now) {
+        for user in self.trim_roster(core, group) {
             if before.contains_key(&user.0) {
                 self.report_dropped(core, group, user);
             }
@@ -116,15 +110,12 @@ impl KnownGroup {
     }
 
     /// Drops the users who have been away longest until the roster fits, and returns them.
-    fn trim_roster(&mut self, core: &Core, now: Instant) -> Vec<(UserKey, UserName)> {
-        let GroupFacts { roster, details, charter, .. } = &mut self.stored.facts;
-        // A clock that is ahead must not keep a user here for ever.
-        for seen in details.seen.values_mut() {
-            *seen = seconds(core, now).min(*seen);
-        }
-        let rank = |key: &UserKey| {
-            let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(*key));
-            (self.members.contains(key), has_office, details.seen.get(key))
+    fn trim_roster(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+        let GroupFacts { roster, charter, .. } = &mut self.stored.facts;
+        let rank = |&key: &UserKey| {
+            let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(key));
+            let seen = core.rosters.get(group, key).map(|entry| entry.seen);
+            (key == core.me || core.rosters.is_here(group, key), has_office, seen)
         };
         let mut dropped = Vec::new();
         while roster.len() > ROSTER_MAX
@@ -147,9 +138,7 @@ impl KnownGroup {
     /// Forgets the details of users who no longer belong to the group.
     pub(super) fn prune_details(&mut self) {
         let listed = self.listed();
-        let GroupFacts { roster, details, .. } = &mut self.stored.facts;
-        details.seen.retain(|key, _| roster.contains_key(key));
-        details.visits.retain(|key, _| listed.contains(key));
+        self.stored.facts.details.visits.retain(|key, _| listed.contains(key));
     }
 
     /// Takes the genuine statements of visitors from another member. A visitor cannot take its first one back.

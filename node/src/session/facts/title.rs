@@ -106,8 +106,8 @@ impl Facts {
         group_codec::encode_extra(&Extra::Title(next.max(core.time_of_day(now)), title))
     }
 
-    /// Handles such a message.
-    pub(crate) fn handle_title(
+    /// Handles a message of a group, which may be such a one.
+    pub(crate) fn handle_message(
         &mut self,
         core: &mut Core,
         now: Instant,

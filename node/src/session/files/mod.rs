@@ -23,12 +23,12 @@ use std::path::PathBuf;
 
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Message, ReceivedDatagram};
+use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
 
 use crate::model::{
-    Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Notice, Original,
-    SessionEvent,
+    Arrival, Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Notice, Origin,
+    Original, SessionEvent,
 };
 use crate::session::context::{Core, Effect, Part};
 pub use cache::CacheContents;
@@ -129,28 +129,21 @@ impl Files {
 
     /// Makes the files known that an event offers, and withdraws those that it refuses.
     pub(crate) fn note_offer(&mut self, core: &mut Core, now: Instant, event: &SessionEvent) {
-        let (message, from, to, text, is_old) = match event {
-            SessionEvent::Message {
-                message: Message { id, from, group, caught_up, .. },
-                text,
-                again,
-                ..
-            } => ((Chat::Group(*group), *id), *from, Chat::Group(*group), text, *caught_up || *again),
-            SessionEvent::Private { id, from, to, text, again, .. } => {
-                ((Chat::User(*from), *id), *from, Chat::User(*to), text, *again)
-            }
-            // Old offers must not push out recent ones.
-            SessionEvent::Backfill { chat, to, message, is_live, .. }
-                if *is_live || self.known.has_room() =>
-            {
-                ((*chat, message.id), message.from, to.map_or(*chat, Chat::User), &message.text, true)
-            }
-            _ => return self.note_answer(core, event),
+        let &SessionEvent::Message(Arrival { chat, to, ref message, origin, again, .. }) = event else {
+            return self.note_answer(core, event);
         };
-        if let Some(offer) = text.offer()
-            && !self.withdrawn.contains(&message)
+        // Old offers must not push out recent ones.
+        let has_room = origin != Origin::Synced { is_fresh: false } || self.known.has_room();
+        if let Some(offer) = message.text.offer().filter(|_| has_room)
+            && !self.withdrawn.contains(&(chat, message.id))
         {
-            self.handle_offer(core, from, to, offer, is_old);
+            self.handle_offer(
+                core,
+                message.from,
+                to.map_or(chat, Chat::User),
+                offer,
+                origin.is_caught_up() || again,
+            );
             self.plan_cache(core, now);
         }
     }

@@ -6,12 +6,17 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::endpoint::JoinGroup;
 
-use super::Groups;
 use super::state::{GroupState, JoinIntent, Leave};
+use super::{Groups, select};
 use crate::session::context::Core;
 
 /// The time in which the members merge with the other computer, before they can find this one again.
 const ASIDE_FOR: Duration = Duration::from_secs(3);
+
+/// Whether another computer of the user is in the group that this node wants to join.
+pub(super) fn is_elsewhere(core: &Core, group: GroupName, intent: JoinIntent) -> bool {
+    intent.order.is_some_and(|order| core.devices.are_in(core.secrets.id(group, order)))
+}
 
 impl Groups {
     /// Leaves a view, in order to enter the group again alone.
@@ -26,6 +31,25 @@ impl Groups {
         self.aside_until.remove(&group);
         if let Some(&GroupState::Asking(intent)) = self.get(group) {
             self.join(core, now, group, intent);
+        }
+    }
+
+    /// Stops asking for a place that another computer of the user turns out to have. The members would refuse only after seconds.
+    pub(crate) fn handle_own_status(&mut self, core: &mut Core, now: Instant) {
+        for group in select(&self.states, GroupState::is_joining) {
+            match self.get(group) {
+                Some(&GroupState::Joining { intent, id, order, .. })
+                    if !intent.is_alone && core.devices.are_in(id) =>
+                {
+                    self.leave(core, now, group, Leave::Retry(JoinIntent { order: Some(order), ..intent }));
+                }
+                Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent)))
+                    if is_elsewhere(core, group, intent) =>
+                {
+                    self.join(core, now, group, intent);
+                }
+                _ => {}
+            }
         }
     }
 

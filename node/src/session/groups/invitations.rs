@@ -38,7 +38,8 @@ impl Groups {
     /// Whether an invitation leads elsewhere than the pending one to a group of its name.
     pub(crate) fn is_superseded(&self, core: &Core, invitation: &Invitation) -> bool {
         let &Invitation { group, order, key, .. } = invitation;
-        let has_other_order = self.is_member(group) && self.order(core, group) != order;
+        let has_other_order =
+            self.is_member(group) && self.get(group).and_then(GroupState::order) != Some(order);
         self.pending.contains(&group)
             && self.get(group).is_some()
             && (core.secrets.key(group) != key || has_other_order)

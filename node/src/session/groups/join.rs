@@ -21,6 +21,7 @@ use decury::order::Order;
 use decury::wire::membership::Refusal;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
+use super::aside::is_elsewhere;
 use super::state::{GroupState, JoinIntent, Leave};
 use super::{Groups, select};
 use crate::model::rows::SystemLine;
@@ -60,7 +61,7 @@ impl Groups {
         if self.aside_until.contains_key(&group) {
             return;
         }
-        if intent.order.is_some_and(|order| core.devices.are_in(core.secrets.id(group, order))) {
+        if is_elsewhere(core, group, intent) {
             return self.enter_alone(core, now, group, intent);
         }
         if !core.config.trackers.is_empty() {
@@ -328,6 +329,15 @@ impl Groups {
         };
         core.ask_to_leave(now, group);
         self.fail(core, group, intent, failure)
+    }
+
+    /// Gives each join the time back that this computer has slept.
+    pub(crate) fn handle_sleep(&mut self, slept: Duration) {
+        for state in self.states.values_mut() {
+            if let GroupState::Joining { until, .. } = state {
+                *until = *until + slept;
+            }
+        }
     }
 
     /// Handles the deadline of a join: asks the tracker again, or gives up.

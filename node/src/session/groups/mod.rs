@@ -10,26 +10,20 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::member::NamedNode;
-use decury::base::recent::Recent;
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, Message, SendError, ViewInfo};
+use decury::endpoint::{Cause, SendError, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::model::{
-    Chat, ErrorCode, JournalRecord, MessageRef, Notice, PeopleNotice, Restored, SessionEvent,
-};
+use crate::model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent};
 use crate::session::context::{Core, Effect, Part};
 use crate::timeline::Membership;
 pub(crate) use join::node_contact;
 use state::Leave;
 pub(crate) use state::{GroupState, JoinIntent};
-
-/// Users whose latest messages are remembered, counted once for each group.
-const LATEST_MAX: usize = 4_096;
 
 /// This node's groups.
 #[derive(Clone, Debug, Default)]
@@ -47,11 +41,6 @@ pub(crate) struct Groups {
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
     is_chosen: bool,
-    latest: LatestOfUsers,
-    /// The latest message of anyone in each group.
-    last: BTreeMap<GroupName, MessageId>,
-    /// Whether the last message that the user has seen was private.
-    is_last_private: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
@@ -66,31 +55,6 @@ pub(crate) struct Groups {
     shared: BTreeSet<GroupName>,
     /// Groups that a former run has not left, or has lines for.
     stored: BTreeSet<GroupName>,
-}
-
-/// What each user has written last since the start, so that a name can stand for it.
-#[derive(Clone, Debug)]
-struct LatestOfUsers {
-    in_groups: Recent<(GroupName, UserName), MessageId>,
-    /// Users whose latest message was private.
-    private: Recent<UserName, ()>,
-}
-
-impl Default for LatestOfUsers {
-    fn default() -> LatestOfUsers {
-        LatestOfUsers { in_groups: Recent::new(LATEST_MAX), private: Recent::new(LATEST_MAX) }
-    }
-}
-
-/// Explains that a message is not known.
-pub(crate) fn unknown(core: &Core, message: MessageRef) -> String {
-    match message {
-        MessageRef::Id(id) => format!("unknown message {id}"),
-        MessageRef::LatestOf(user) => {
-            format!("{} has written nothing here since you started", core.names().of(user))
-        }
-        MessageRef::Last => "no one has written here since you started".to_owned(),
-    }
 }
 
 impl Groups {
@@ -283,60 +247,11 @@ impl Groups {
         is_automatic
     }
 
-    /// Notes who has written what the user sees, and who is removed.
+    /// Notes who is removed.
     pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
-        match event {
-            SessionEvent::Private { from, .. } => {
-                self.is_last_private = true;
-                self.latest.private.insert(*from, ());
-            }
-            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
-                self.present.entry(*group).and_modify(|present| _ = present.remove(user));
-            }
-            SessionEvent::Message { message: Message { from, .. }, .. } => {
-                self.is_last_private = false;
-                self.latest.private.remove(from);
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns the id of the message that the user answers in a group.
-    ///
-    /// The answer must not reach others than the message, so the message must be one of the group.
-    pub(crate) fn resolve_answered(
-        &self,
-        core: &Core,
-        group: Option<GroupName>,
-        message: MessageRef,
-    ) -> Result<MessageId, String> {
-        let place = group.or(self.current).filter(|group| self.is_member(*group));
-        match (message, place) {
-            (MessageRef::Id(id), Some(group)) if !core.endpoint.has_delivered(group, id) => {
-                Err(format!("there is no message {id} in #{group}"))
-            }
-            (MessageRef::LatestOf(user), _) if group.is_none() && self.latest.private.contains(&user) => {
-                Err(format!(
-                    "the latest message of {user} is private; answer with !p {user}, or name the group, as in !re #lobby \
-                     {user}"
-                ))
-            }
-            (MessageRef::Last, _) if group.is_none() && self.is_last_private => {
-                let advice = "answer with !p USER, or name the group, as in !re #lobby last";
-                Err(format!("the latest message is private; {advice}"))
-            }
-            _ => self.resolve(group, message).ok_or_else(|| unknown(core, message)),
-        }
-    }
-
-    /// Returns the id of a message that the user names.
-    pub(crate) fn resolve(&self, group: Option<GroupName>, message: MessageRef) -> Option<MessageId> {
-        match message {
-            MessageRef::Id(id) => Some(id),
-            MessageRef::Last => self.last.get(&group.or(self.current)?).copied(),
-            MessageRef::LatestOf(user) => {
-                self.latest.in_groups.get(&(group.or(self.current)?, user)).copied()
-            }
+        if let SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } = event
+        {
+            self.present.entry(*group).and_modify(|present| _ = present.remove(user));
         }
     }
 
@@ -358,20 +273,6 @@ impl Groups {
             Err(SendError::NotAMember) => core.not_a_member(re, group),
         }
         None
-    }
-
-    /// Notes a user's latest message in a group, so that the name can stand for it.
-    pub(crate) fn note_latest(&mut self, group: GroupName, from: UserName, id: MessageId) {
-        self.last.insert(group, id);
-        self.latest.in_groups.insert((group, from), id);
-    }
-
-    /// Returns a group's order.
-    pub(crate) fn order(&self, core: &Core, group: GroupName) -> Order {
-        match self.get(group) {
-            Some(&GroupState::Member { order, .. }) => order,
-            _ => core.endpoint.view(group).map(|view| view.order).unwrap_or_default(),
-        }
     }
 
     /// Reports a group's members to the tracker.

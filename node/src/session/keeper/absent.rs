@@ -3,13 +3,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury::base::limits::STORE_MESSAGES;
 use decury::base::time::Instant;
-use decury::endpoint::{Spread, StoredMessage};
+use decury::endpoint::Spread;
 use decury::noise::LETTER_OVERHEAD;
-use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_BYTES};
+use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::messages::FoundUser;
 
 use super::report::STORED_MAX;
@@ -26,32 +25,15 @@ pub(super) const AGAIN_AFTER: Duration = Duration::from_secs(5);
 /// The size of the messages in one letter, so that it has one part. A longer message is alone in its letter.
 const LETTER_ROOM: usize = LETTER_PART_MAX - LETTER_OVERHEAD - GROUP_LETTER_HEAD;
 
-/// A message of the group.
-#[derive(Clone, Debug)]
+/// The number of messages that the store is asked for at once.
+const READ_MAX: usize = 128;
+
+/// A message of the group. Only the store has its content.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct KeptMessage {
     pub(super) id: MessageId,
     /// When the first member may store it.
     pub(super) at: Instant,
-    /// The encoded message.
-    pub(super) bytes: Bytes,
-}
-
-impl KeptMessage {
-    pub(super) fn of(message: &StoredMessage, label: Option<&Bytes>, at: Instant) -> KeptMessage {
-        let mut bytes = message.encode();
-        bytes.extend(label.into_iter().flat_map(|label| message.label(label.clone()).encode()));
-        KeptMessage { id: message.id, at, bytes: bytes.into() }
-    }
-
-    /// Gives the message another content, if it is this one.
-    pub(super) fn replace(&mut self, id: MessageId, payload: &Bytes) {
-        if self.id == id
-            && let Some([message, label @ ..]) = StoredMessage::decode_all(&self.bytes).as_deref()
-        {
-            let message = StoredMessage { payload: payload.clone(), proof: None, ..message.clone() };
-            *self = KeptMessage::of(&message, label.first().map(|label| &label.payload), self.at);
-        }
-    }
 }
 
 /// The condition that the messages are waiting for.
@@ -61,6 +43,8 @@ pub(super) enum KeeperStage {
     Waiting { until: Instant },
     /// The tracker's answer whether the user is away.
     Asking,
+    /// The next messages, from the store.
+    Reading,
     /// The tracker's answer to a letter with these messages.
     Posting(Vec<MessageRange>),
     /// The user's return, because the tracker accepts no more.
@@ -75,7 +59,6 @@ pub(super) struct AbsentMember {
     /// Messages that the user or the mailbox has, as far as this member knows: one range for each of the last senders.
     pub(super) stored: Vec<MessageRange>,
     queue: VecDeque<KeptMessage>,
-    bytes: usize,
     pub(super) stage: KeeperStage,
     /// When the tracker passed on the first request that the user's node has not answered.
     sought_at: Option<Instant>,
@@ -97,7 +80,7 @@ impl AbsentMember {
         let stage = KeeperStage::Waiting { until: now };
         let range = |id: &MessageId| MessageRange { sender: id.sender, first: 1, last: id.count };
         let stored = before.iter().filter(|_| has_before).map(range).collect();
-        AbsentMember { before, stored, queue: VecDeque::new(), bytes: 0, stage, sought_at: None }
+        AbsentMember { before, stored, queue: VecDeque::new(), stage, sought_at: None }
     }
 
     /// Returns the first message that waits.
@@ -119,22 +102,29 @@ impl AbsentMember {
     }
 
     /// Whether another message can wait.
-    pub(super) fn has_room(&self, message: &KeptMessage) -> bool {
-        let fits = self.queue.len() < STORE_MESSAGES && self.bytes + message.bytes.len() <= MAILBOX_BYTES;
-        fits && !matches!(self.stage, KeeperStage::Refused)
+    pub(super) fn has_room(&self) -> bool {
+        self.queue.len() < STORE_MESSAGES && !matches!(self.stage, KeeperStage::Refused)
     }
 
     /// Adds a message, unless it is stored or too many wait.
     pub(super) fn push(&mut self, message: KeptMessage) {
-        if !self.is_stored(message.id) && self.has_room(&message) {
-            self.bytes += message.bytes.len();
+        if !self.is_stored(message.id) && self.has_room() {
             self.queue.push_back(message);
         }
     }
 
-    pub(super) fn replace(&mut self, id: MessageId, payload: &Bytes) {
-        self.queue.iter_mut().for_each(|message| message.replace(id, payload));
-        self.bytes = self.queue.iter().map(|message| message.bytes.len()).sum();
+    /// Does the same for a message that may precede others of its sender.
+    pub(super) fn insert(&mut self, message: KeptMessage) {
+        let MessageId { sender, count } = message.id;
+        match self.queue.iter().position(|other| other.id.sender == sender && other.id.count >= count) {
+            None => self.push(message),
+            Some(place)
+                if self.queue[place].id.count > count && !self.is_stored(message.id) && self.has_room() =>
+            {
+                self.queue.insert(place, message);
+            }
+            Some(_) => {}
+        }
     }
 
     /// Returns when it is this member's turn to store the next message.
@@ -173,18 +163,31 @@ impl AbsentMember {
     pub(super) fn is_idle(&self, rank: u32) -> bool {
         match self.stage {
             KeeperStage::Waiting { .. } => rank > 0 || self.queue.is_empty(),
-            KeeperStage::Asking | KeeperStage::Posting(_) => false,
+            KeeperStage::Asking | KeeperStage::Reading | KeeperStage::Posting(_) => false,
             KeeperStage::Refused => true,
         }
     }
 
-    /// Returns the messages for the next letter. Those of each sender follow each other without a gap.
-    pub(super) fn next_letter(&self) -> Option<LetterContent> {
-        let (mut bytes, mut content) = (Vec::new(), Vec::<MessageRange>::new());
-        let mut id = self.queue.front()?.id;
-        for message in &self.queue {
-            let MessageId { sender, count } = message.id;
-            if !bytes.is_empty() && bytes.len() + message.bytes.len() > LETTER_ROOM {
+    /// Returns the messages to read for the next letter.
+    pub(super) fn next_ids(&self) -> Vec<MessageId> {
+        self.queue.iter().take(READ_MAX).map(|message| message.id).collect()
+    }
+
+    /// Gives up messages that the store no longer has.
+    pub(super) fn skip(&mut self, gone: &[MessageId]) {
+        self.queue.retain(|message| !gone.contains(&message.id));
+    }
+
+    /// Returns a letter with the first of these encoded messages that still wait. Those of each sender have no gap.
+    pub(super) fn next_letter(
+        &self,
+        messages: impl Iterator<Item = (MessageId, Vec<u8>)>,
+    ) -> Option<LetterContent> {
+        let (mut bytes, mut content, mut last) = (Vec::new(), Vec::<MessageRange>::new(), None);
+        let waiting = self.next_ids();
+        for (id, encoded) in messages.filter(|(id, _)| waiting.contains(id)) {
+            let MessageId { sender, count } = id;
+            if !bytes.is_empty() && bytes.len() + encoded.len() > LETTER_ROOM {
                 break;
             }
             match content.iter().position(|range| range.sender == sender) {
@@ -196,16 +199,15 @@ impl AbsentMember {
                 }
                 _ => break,
             }
-            bytes.extend_from_slice(&message.bytes);
-            id = message.id;
+            bytes.extend(encoded);
+            last = Some(id);
         }
-        Some(LetterContent { bytes, content, id })
+        Some(LetterContent { bytes, content, id: last? })
     }
 
     /// Removes these messages, because the user or the mailbox has them.
     pub(super) fn settle(&mut self, stored: &[MessageRange]) {
         self.queue.retain(|message| !stored.iter().any(|range| range.contains(message.id)));
-        self.bytes = self.queue.iter().map(|message| message.bytes.len()).sum();
         for &(mut range) in stored {
             if let Some(place) = self.stored.iter().position(|former| former.sender == range.sender) {
                 let former = self.stored.remove(place);
@@ -228,26 +230,28 @@ mod tests {
 
     use super::*;
 
-    fn message(sender: u64, count: u64, len: usize) -> KeptMessage {
+    /// Returns a message whose time stands for its length.
+    fn message(sender: u64, count: u64, len: u32) -> KeptMessage {
         let id = MessageId { sender: MemberId { incarnation: Incarnation(sender), join: 0 }, count };
-        KeptMessage { id, at: Instant::ZERO, bytes: vec![7; len].into() }
+        KeptMessage { id, at: Instant::ZERO + Duration::from_micros(len.into()) }
     }
 
     fn absent(messages: &[KeptMessage]) -> AbsentMember {
         let mut absent = AbsentMember::new(Instant::ZERO, Vec::new(), false);
-        messages.iter().for_each(|message| absent.push(message.clone()));
+        messages.iter().for_each(|message| absent.push(*message));
         absent
     }
 
     /// Returns the letters, each with its size and its ranges of messages.
     fn letters(mut absent: AbsentMember) -> Vec<(usize, Vec<[u64; 3]>)> {
         let mut letters = Vec::new();
-        while let Some(letter) = absent.next_letter() {
+        let encoded = |message: &KeptMessage| (message.id, vec![7; message.at.as_micros() as usize]);
+        while let Some(letter) = absent.next_letter(absent.queue.iter().map(encoded)) {
             absent.settle(&letter.content);
             let ranges = letter.content.iter().map(|it| [it.sender.incarnation.0, it.first, it.last]);
             letters.push((letter.bytes.len(), ranges.collect()));
         }
-        assert_eq!(absent.bytes, 0);
+        assert_eq!(absent.first(), None);
         letters
     }
 
@@ -283,7 +287,7 @@ mod tests {
 
     #[test]
     fn members_store_messages_in_turn() {
-        let waiting = absent(&[message(1, 1, 1)]);
+        let waiting = absent(&[message(1, 1, 0)]);
         assert_eq!([0, 2].map(|rank| waiting.due(rank)), [Instant::ZERO, Instant::ZERO + 2 * TURN].map(Some));
         assert_eq!(absent(&[]).due(0), None);
     }

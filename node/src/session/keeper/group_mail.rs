@@ -8,7 +8,6 @@ use decury::base::id::{GroupId, GroupName, MessageId};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 
-use super::Keeper;
 use crate::model::payload::private_codec::GroupContent;
 use crate::model::{AccountNotice, Notice, Restored, Ticket};
 use crate::session::context::Core;
@@ -65,18 +64,26 @@ impl GroupMail {
     }
 
     /// Takes the letters that the inbox has for groups.
-    pub(crate) fn receive(&mut self, core: &mut Core, inbox: &mut Inbox, keeper: &Keeper, groups: &Groups) {
+    pub(crate) fn receive(&mut self, core: &mut Core, inbox: &mut Inbox, groups: &Groups) {
         let letters = inbox.take_group_letters();
         self.is_open |= !letters.is_empty();
         for letter in letters {
             let GroupLetter { content: GroupContent { ticket, before, messages }, numbers } = letter;
-            let place = match keeper.group_of(core, ticket) {
+            let issued = core.own_tickets().find(|(_, own)| own.root() == ticket.root());
+            let place = match issued.map(|(group, _)| group) {
                 Some(group) if is_of_known_key(core, group, ticket) => LetterPlace::Group(group),
                 Some(_) => LetterPlace::LaterKey,
                 None => self.place(core, ticket, groups),
             };
             match (place, StoredMessage::decode_all(&messages)) {
-                (LetterPlace::Nowhere, _) | (_, None) => self.done.extend(numbers),
+                (LetterPlace::Nowhere, _) => {
+                    log::info!("dropped a letter: its ticket is for none of the user's groups");
+                    self.done.extend(numbers);
+                }
+                (_, None) => {
+                    log::warn!("dropped a letter of a group: its messages are malformed");
+                    self.done.extend(numbers);
+                }
                 (LetterPlace::Group(group), Some(messages)) => {
                     self.has_unclaimed |= !groups.is_member(group);
                     self.letters.push(OpenLetter { group, before, messages, numbers });
@@ -115,7 +122,6 @@ impl GroupMail {
         core: &mut Core,
         inbox: &mut Inbox,
         now: Instant,
-        keeper: &Keeper,
         groups: &Groups,
     ) -> bool {
         let is_member = |group| groups.is_member(group);
@@ -139,7 +145,7 @@ impl GroupMail {
             return true;
         }
         if !has_delivered && inbox.was_full() {
-            let subscribed = keeper.subscribed(core);
+            let subscribed: Vec<GroupName> = core.own_tickets().map(|(group, _)| group).collect();
             inbox.report_full(core, &subscribed, is_member);
         }
         has_delivered

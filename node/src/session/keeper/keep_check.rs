@@ -29,8 +29,6 @@ pub(crate) enum NoStorage {
 pub(crate) struct KeepChecks {
     /// The address of the tracker in this process.
     pub(crate) own_tracker: Option<SocketAddr>,
-    /// Whether the user subscribes to all groups without `!keep`.
-    pub(crate) is_default: bool,
     /// The group of each question about a member.
     asked: BTreeMap<u32, GroupName>,
     /// The best answer for each group so far, and the time of the latest one.

@@ -1,4 +1,4 @@
-//! The subscriptions in one group, and the messages that wait for its absent members.
+//! The messages that wait for the absent members of one group.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -7,13 +7,13 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
-use decury::endpoint::{Former, StoredMessage, ViewInfo};
+use decury::endpoint::ViewInfo;
 
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
 use super::report::KeeperReport;
+use crate::model::JournalRecord;
 use crate::model::rows::MessageRange;
-use crate::model::{JournalRecord, Subscription};
 use crate::session::context::Core;
 
 /// Messages that a member who has crashed may lack, although they were sent before the others noticed it.
@@ -21,13 +21,13 @@ const RECENT_MAX: usize = 1_000;
 /// Time in which a member who is back gets the history and saves it.
 const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(30);
 
-/// A group with subscriptions.
+/// How long before a member was last here a message may be written that the member lacks, in microseconds: an hour.
+const MISSED_WITHIN: u64 = 3_600 * 1_000_000;
+
+/// This node's work for one group.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeptGroup {
-    /// The subscriptions by user, this node's one included.
-    pub(super) subscriptions: BTreeMap<UserName, Subscription>,
-    /// The subscribers who have written or been in a view, the latest last.
-    active: Vec<UserName>,
+    pub(super) latest: LatestMessages,
     /// This member's rank.
     pub(super) rank: u32,
     /// The users in the current view.
@@ -38,51 +38,34 @@ pub(super) struct KeptGroup {
     /// Members who came back while messages waited for them, and when. They may crash before they have those.
     returned: BTreeMap<UserName, (Instant, AbsentMember)>,
     /// The first waiting message of each absent member, as the journal has it.
-    saved: BTreeMap<UserName, MessageId>,
+    saved: BTreeMap<UserName, Option<MessageId>>,
     /// When to tell new members the subscriptions.
     pub(super) report_at: Option<Instant>,
 }
 
+/// Whether a user may read a message with this sort time, and may lack it. Sync also brings the messages of years ago.
+fn may_lack(core: &Core, group: GroupName, user: UserName, sort_time: u64) -> bool {
+    let entry =
+        core.subscription(group, user).and_then(|subscription| core.rosters.get(group, subscription.key));
+    let is_readable = entry.and_then(|entry| entry.floor).is_some_and(|floor| floor <= sort_time);
+    is_readable && entry.is_some_and(|entry| entry.seen < sort_time.saturating_add(MISSED_WITHIN))
+}
+
 impl KeptGroup {
-    /// Notes a sign of life of a user.
-    pub(super) fn note_active(&mut self, user: UserName) {
-        if self.active.last() != Some(&user) && self.subscriptions.contains_key(&user) {
-            self.active.retain(|other| *other != user && self.subscriptions.contains_key(other));
-            self.active.push(user);
-        }
-    }
-
-    /// Returns the absent subscriber whose last sign of life is the oldest.
-    pub(super) fn longest_away(&self, me: UserName) -> Option<UserName> {
-        let away = self.subscriptions.keys().filter(|user| **user != me && !self.here.contains(user));
-        away.min_by_key(|user| self.active.iter().position(|other| other == *user)).copied()
-    }
-
-    /// Queues again what a former run had not stored for a user: the history from the message `first` on.
+    /// Queues again what a former run had not stored for a user. The messages that sync has brought have their sort times.
     pub(super) fn restore_backlog(
         &mut self,
+        core: &Core,
         now: Instant,
-        user: UserName,
-        first: MessageId,
-        former: Option<&Former>,
-        latest: &LatestMessages,
+        (group, user): (GroupName, UserName),
+        backlog: &[(MessageId, Option<u64>)],
     ) {
-        self.saved.insert(user, first);
-        let Some(Former { messages, known, .. }) = former else { return };
-        let passed = match messages.iter().position(|message| message.id == first) {
-            Some(position) => position,
-            // The history has outgrown its limit since, so all that is left of it came later.
-            None if known.get(&first.sender) >= Some(&first.count) => 0,
-            // A crash came before the message was saved.
-            None => return,
-        };
-        let labelled = messages[passed..].chunk_by(|_, next| next.is_label());
-        let kept = |both: &[StoredMessage]| {
-            Some(KeptMessage::of(both.first()?, both.get(1).map(|it| &it.payload), now))
-        };
-        let waiting: Vec<_> = labelled.filter_map(kept).collect();
-        if self.subscriptions.contains_key(&user) && !waiting.is_empty() {
-            let mut absent = AbsentMember::new(now, latest.before(waiting.iter()), false);
+        self.saved.insert(user, backlog.first().map(|(id, _)| *id));
+        let waiting =
+            backlog.iter().filter(|(_, time)| time.is_none_or(|time| may_lack(core, group, user, time)));
+        let waiting: Vec<_> = waiting.map(|&(id, _)| KeptMessage { id, at: now }).collect();
+        if core.subscription(group, user).is_some() && !waiting.is_empty() {
+            let mut absent = AbsentMember::new(now, self.latest.before(waiting.iter()), false);
             waiting.into_iter().for_each(|message| absent.push(message));
             self.absent.insert(user, absent);
         }
@@ -99,25 +82,23 @@ impl KeptGroup {
         });
         for (&user, absent) in &self.absent {
             if let Some(first) = absent.first()
-                && self.saved.insert(user, first) != Some(first)
+                && self.saved.insert(user, Some(first)) != Some(Some(first))
             {
                 core.append(JournalRecord::Backlog { group, user, first: Some(first) });
             }
         }
     }
 
-    /// Notes who is away.
+    /// Notes who is away. The users in `left` had all messages when they left.
     pub(super) fn update(
         &mut self,
-        core: &Core,
+        core: &mut Core,
         now: Instant,
+        group: GroupName,
         view: &ViewInfo,
         left: &[UserName],
-        latest: &LatestMessages,
     ) {
-        for user in view.names() {
-            self.note_active(user);
-        }
+        let subscribers = core.subscribers(group);
         let is_here = |user: &UserName| view.names().any(|name| name == *user);
         let is_me = |rank: &usize| view.members[*rank].id.incarnation == core.endpoint.incarnation();
         let rank = (0..view.members.len()).find(is_me).unwrap_or_default();
@@ -133,11 +114,10 @@ impl KeptGroup {
                 self.returned.insert(user, (now, absent));
             }
         }
-        self.absent.retain(|user, _| self.subscriptions.contains_key(user));
-        self.returned.retain(|user, _| self.subscriptions.contains_key(user) && !left.contains(user));
+        self.absent.retain(|user, _| subscribers.contains_key(user));
+        self.returned.retain(|user, _| subscribers.contains_key(user) && !left.contains(user));
         self.forget_caught_up(now);
-        let away = self.subscriptions.keys().filter(|user| **user != core.config.name && !is_here(user));
-        for &user in away {
+        for user in subscribers.into_keys().filter(|user| !is_here(user)) {
             self.absent.entry(user).or_insert_with(|| {
                 if let Some((_, mut absent)) = self.returned.remove(&user) {
                     absent.stage = KeeperStage::Waiting { until: now };
@@ -146,13 +126,14 @@ impl KeptGroup {
                     return absent;
                 }
                 let missed = || self.recent.iter().filter(|_| !left.contains(&user));
-                let before = latest.before(missed());
+                let before = self.latest.before(missed());
                 let mut absent = AbsentMember::new(now, before, self.here.contains(&user));
-                missed().for_each(|message| absent.push(message.clone()));
+                missed().for_each(|message| absent.push(*message));
                 absent
             });
         }
         self.here = view.names().collect();
+        self.save_backlogs(core, group);
     }
 
     fn forget_caught_up(&mut self, now: Instant) {
@@ -164,9 +145,9 @@ impl KeptGroup {
         let at = message.at;
         self.forget_caught_up(at);
         // The newest messages are those that a crash most likely costs, and `recent` has them.
-        self.returned.retain(|_, (_, absent)| absent.has_room(&message));
+        self.returned.retain(|_, (_, absent)| absent.has_room());
         let returned = self.returned.values_mut().map(|(_, absent)| absent);
-        self.absent.values_mut().chain(returned).for_each(|absent| absent.push(message.clone()));
+        self.absent.values_mut().chain(returned).for_each(|absent| absent.push(message));
         self.save_backlogs(core, group);
         self.recent.push_back(message);
         let noticed_within = 3 * core.endpoint.suspect_after();
@@ -177,43 +158,50 @@ impl KeptGroup {
         }
     }
 
-    /// Gives a waiting message another content.
-    pub(super) fn replace(&mut self, id: MessageId, payload: &bytes::Bytes) {
-        let returned = self.returned.values_mut().map(|(_, absent)| absent);
-        self.absent.values_mut().chain(returned).for_each(|absent| absent.replace(id, payload));
-        self.recent.iter_mut().for_each(|message| message.replace(id, payload));
+    /// Adds a message that sync has brought. Without a sort time, it has just been written.
+    pub(super) fn insert(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        message: KeptMessage,
+        sort_time: Option<u64>,
+    ) {
+        for (&user, absent) in &mut self.absent {
+            if sort_time.is_none_or(|time| may_lack(core, group, user, time)) {
+                absent.insert(message);
+            }
+        }
+        self.save_backlogs(core, group);
     }
 
     /// Reports this user's subscription to the other members.
     ///
     /// The first member, and those who know what absent users have, also report the subscriptions of these users.
     pub(super) fn report_subscriptions(&self, core: &mut Core, now: Instant, group: GroupName) {
-        self.report(core, now, group, core.config.name, &[]);
+        report(core, now, group, core.config.name, &[]);
         for (&user, absent) in &self.absent {
             if self.rank == 0 || !absent.stored.is_empty() {
-                self.report(core, now, group, user, &absent.stored);
+                report(core, now, group, user, &absent.stored);
             }
         }
     }
+}
 
-    /// Tells the other members a user's subscription, and which messages are in the user's mailbox.
-    pub(super) fn report(
-        &self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        user: UserName,
-        stored: &[MessageRange],
-    ) {
-        let (Some(&subscription), Some(view)) = (self.subscriptions.get(&user), core.endpoint.view(group))
-        else {
-            return;
-        };
-        let report =
-            KeeperReport { group, user, subscription, stored: stored.iter().copied().collect() }.encode();
-        for member in &view.members {
-            let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
-            core.endpoint.send_datagram(now, &to, report.clone());
-        }
+/// Tells the other members a user's subscription, and which messages are in the user's mailbox.
+pub(super) fn report(
+    core: &mut Core,
+    now: Instant,
+    group: GroupName,
+    user: UserName,
+    stored: &[MessageRange],
+) {
+    let (Some(subscription), Some(view)) = (core.subscription(group, user), core.endpoint.view(group)) else {
+        return;
+    };
+    let report =
+        KeeperReport { group, user, subscription, stored: stored.iter().copied().collect() }.encode();
+    for member in &view.members {
+        let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
+        core.endpoint.send_datagram(now, &to, report.clone());
     }
 }

@@ -1,6 +1,6 @@
 //! Stores a group's messages for members who are away and have subscribed.
 //!
-//! A subscription is a message in the group, and all members remember it. While the user is away, each member holds the
+//! A subscription is a message in the group, and all members remember it. While the user is away, each member notes the
 //! messages that the user's mailbox may lack. The member with the lowest rank seals them at once and reports that to the
 //! others. If it does not, because it is gone or has no tracker, the next one does it a few seconds later. So some
 //! messages may be stored twice. The receiver merges them by their ids (`group_mail.rs`).
@@ -15,25 +15,23 @@ pub(crate) mod report;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
+use crate::model::journal_record::StoreTrouble;
 use crate::model::payload::{group_codec, private_codec};
 use crate::model::rows::MessageRange;
 use crate::model::subscription::SUBSCRIPTIONS_MAX;
-use crate::model::{
-    AccountNotice, ErrorCode, JournalRecord, Notice, Restored, SessionEvent, Subscription, Ticket,
-};
-use crate::session::context::{Answer, Asker, Core, Effect, Label, Part};
+use crate::model::times::Times;
+use crate::model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription};
+use crate::session::context::{Answer, Asker, Core, Label, Part};
 use crate::session::mail::Outbox;
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, KeptMessage, LetterContent};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
-use kept_group::KeptGroup;
-use latest::LatestMessages;
+use kept_group::{KeptGroup, report};
 use report::KeeperReport;
 
 /// Time for all members to be in a new view.
@@ -44,65 +42,24 @@ const HISTORY_AFTER: Duration = Duration::from_secs(1);
 /// This node's part in storing messages for absent members.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Keeper {
-    /// The groups with subscriptions.
     groups: BTreeMap<GroupName, KeptGroup>,
-    /// The last messages of each group.
-    latest: BTreeMap<GroupName, LatestMessages>,
 }
 
 impl Keeper {
-    /// Restores the subscriptions and the messages that a former session knew.
-    pub(crate) fn new(restored: &Restored, now: Instant) -> Keeper {
+    /// Restores what a former session had not stored.
+    pub(crate) fn new(core: &Core, restored: &Restored, now: Instant) -> Keeper {
         let mut keeper = Keeper::default();
-        for (&group, former) in &restored.former {
-            let latest = keeper.latest.entry(group).or_default();
-            former.messages.iter().for_each(|message| latest.note(message.id));
+        for (&group, former) in restored.former.iter().filter(|(_, former)| former.is_complete) {
+            let kept = keeper.groups.entry(group).or_default();
+            former.messages.iter().for_each(|message| kept.latest.note(message.id));
         }
-        for (&(group, user), &subscription) in &restored.subscriptions {
-            keeper.groups.entry(group).or_default().subscriptions.insert(user, subscription);
-        }
-        for (group, kept) in &mut keeper.groups {
-            for message in restored.former.get(group).into_iter().flat_map(|former| &former.messages) {
-                kept.note_active(message.from);
-            }
-        }
-        for (&(group, user), &first) in &restored.backlogs {
-            let former = restored.former.get(&group);
-            let latest = keeper.latest.entry(group).or_default();
-            keeper.groups.entry(group).or_default().restore_backlog(now, user, first, former, latest);
+        for (&(group, user), backlog) in &restored.backlogs {
+            keeper.groups.entry(group).or_default().restore_backlog(core, now, (group, user), backlog);
         }
         keeper
     }
 
-    /// Returns the group for which this node's user has given this ticket, under whichever key.
-    pub(crate) fn group_of(&self, core: &Core, ticket: Ticket) -> Option<GroupName> {
-        let is_mine = |kept: &KeptGroup| {
-            kept.subscriptions.get(&core.config.name).is_some_and(|own| own.ticket.root() == ticket.root())
-        };
-        self.groups.iter().find(|(_, kept)| is_mine(kept)).map(|(group, _)| *group)
-    }
-
-    /// Whether this node's user wants a group's messages while away.
-    pub(crate) fn is_subscribed(&self, core: &Core, group: GroupName) -> bool {
-        self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&core.config.name))
-    }
-
-    /// Returns the groups whose messages this node's user wants while away.
-    pub(crate) fn subscribed(&self, core: &Core) -> Vec<GroupName> {
-        self.groups.keys().copied().filter(|group| self.is_subscribed(core, *group)).collect()
-    }
-
-    /// Returns the subscriptions of the other users in a group.
-    pub(crate) fn subscribers(
-        &self,
-        core: &Core,
-        group: GroupName,
-    ) -> impl Iterator<Item = (UserName, Subscription)> {
-        let all = self.groups.get(&group).into_iter().flat_map(|kept| &kept.subscriptions);
-        all.map(|(user, subscription)| (*user, *subscription)).filter(|(user, _)| *user != core.config.name)
-    }
-
-    /// Replaces them with those that another computer of the user knows.
+    /// Takes over the subscriptions that another computer of the user knows. A full list may lack some.
     pub(crate) fn adopt_subscribers(
         &mut self,
         core: &mut Core,
@@ -110,13 +67,13 @@ impl Keeper {
         group: GroupName,
         theirs: &[(UserName, Subscription)],
     ) {
-        let mut changes: BTreeMap<_, _> =
-            self.subscribers(core, group).map(|(user, _)| (user, None)).collect();
+        let ended = core.subscribers(group).into_keys().filter(|_| theirs.len() < SUBSCRIPTIONS_MAX);
+        let mut changes: BTreeMap<_, _> = ended.map(|user| (user, None)).collect();
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
             changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));
         }
         for (user, subscription) in changes {
-            self.note_subscription(core, now, group, user, subscription);
+            self.subscribe(core, now, group, user, subscription);
         }
     }
 
@@ -139,7 +96,6 @@ impl Keeper {
     /// Forgets a group that the user has left.
     pub(crate) fn forget(&mut self, group: GroupName) {
         self.groups.remove(&group);
-        self.latest.remove(&group);
     }
 
     /// Handles a new view. The users in `left` had all messages when they left.
@@ -151,212 +107,195 @@ impl Keeper {
         view: &ViewInfo,
         left: &[UserName],
     ) {
-        if let Some(kept) = self.groups.get_mut(&group) {
-            kept.update(core, now, view, left, self.latest.entry(group).or_default());
-            kept.report_at = (!kept.subscriptions.is_empty()).then_some(now + REPORT_AFTER);
-            kept.save_backlogs(core, group);
-        }
+        let kept = self.groups.entry(group).or_default();
+        kept.update(core, now, group, view, left);
+        let has_subscriptions = core.is_subscribed(group) || !core.subscribers(group).is_empty();
+        kept.report_at = has_subscriptions.then_some(now + REPORT_AFTER);
     }
 
-    /// Handles a message that is delivered in a group.
+    /// Handles a message of a group, by whichever route it has come.
     pub(crate) fn handle_message(
         &mut self,
         core: &mut Core,
         now: Instant,
-        group: GroupName,
-        (message, label): (&StoredMessage, Option<&Bytes>),
-        caught_up: bool,
+        (group, origin): (GroupName, Origin),
+        message: &StoredMessage,
+        times: Times,
     ) {
-        if let Some(subscription) = group_codec::subscription(&message.payload).filter(|_| message.proven) {
-            if subscription.is_some() {
-                self.make_room(core, now, group, message.from);
-            }
-            self.note_subscription(core, now, group, message.from, subscription);
-        }
-        if let Some(kept) = self.groups.get_mut(&group) {
-            kept.note_active(message.from);
-        }
-        self.latest.entry(group).or_default().note(message.id);
-        if caught_up {
-            // A new member learns the subscriptions later.
-            self.groups.entry(group).or_default().push(
-                core,
-                group,
-                KeptMessage::of(message, label, now + HISTORY_AFTER),
-            );
-        } else if let Some(kept) = self.groups.get_mut(&group)
-            && kept.subscriptions.keys().any(|user| *user != core.config.name)
+        // Sync brings the latest messages first, so an old wish would replace a later one.
+        if message.proven
+            && origin != (Origin::Synced { is_fresh: false })
+            && let Some(wish) = group_codec::subscription(&message.payload)
         {
-            kept.push(core, group, KeptMessage::of(message, label, now));
+            self.subscribe(core, now, group, message.from, wish);
+        }
+        let (kept, id) = (self.groups.entry(group).or_default(), message.id);
+        kept.latest.note(id);
+        match origin {
+            // The computer that has the user's place in the view stores these.
+            Origin::Synced { .. } if core.leader(group).is_some() => {}
+            Origin::Synced { is_fresh: true } => kept.insert(core, group, KeptMessage { id, at: now }, None),
+            Origin::Synced { is_fresh: false } => {
+                kept.insert(core, group, KeptMessage { id, at: now + HISTORY_AFTER }, times.sort_time);
+            }
+            // A new member learns the subscriptions later.
+            Origin::CaughtUp => kept.push(core, group, KeptMessage { id, at: now + HISTORY_AFTER }),
+            _ if core.rosters.entries(group).any(|(_, entry)| entry.ticket.is_some()) => {
+                kept.push(core, group, KeptMessage { id, at: now });
+            }
+            _ => {}
         }
     }
 
     /// Begins or ends this user's subscription without a message in the group. The members learn of a new one from a report.
     pub(crate) fn set_own(&mut self, core: &mut Core, now: Instant, group: GroupName, id: Option<GroupId>) {
-        let subscription = id.map(|id| core.letters.subscription(id));
-        self.note_subscription(core, now, group, core.config.name, subscription);
-        let kept = self.groups.entry(group).or_default();
-        kept.report(core, now, group, core.config.name, &[]);
-        kept.report_at = Some(now + REPORT_AFTER);
+        core.subscribe(group, core.config.name, id.map(|id| core.letters.subscription(id)));
+        report(core, now, group, core.config.name, &[]);
+        self.groups.entry(group).or_default().report_at = Some(now + REPORT_AFTER);
     }
 
-    /// Ends the subscription of the member who has been away longest, if a new one of this user would not fit.
-    fn make_room(&mut self, core: &mut Core, now: Instant, group: GroupName, new: UserName) {
-        if let Some(kept) = self.groups.get(&group)
-            && kept.subscriptions.len() >= SUBSCRIPTIONS_MAX
-            && !kept.subscriptions.contains_key(&new)
-            && let Some(user) = kept.longest_away(core.config.name)
-        {
-            self.note_subscription(core, now, group, user, None);
-            core.notice(None, Notice::Account(AccountNotice::KeepFull { group, user }));
-        }
-    }
-
-    fn note_subscription(
+    fn subscribe(
         &mut self,
         core: &mut Core,
         now: Instant,
         group: GroupName,
         user: UserName,
-        subscription: Option<Subscription>,
+        wish: Option<Subscription>,
     ) {
-        let subscription = subscription.and_then(|subscription| core.secrets.renewed(group, subscription));
-        let kept = self.groups.entry(group).or_default();
-        let former = match subscription {
-            Some(_)
-                if kept.subscriptions.len() >= SUBSCRIPTIONS_MAX
-                    && !kept.subscriptions.contains_key(&user) =>
-            {
-                return;
-            }
-            Some(subscription) => kept.subscriptions.insert(user, subscription),
-            None => kept.subscriptions.remove(&user),
-        };
-        if former == subscription {
-            return;
-        }
-        core.append(JournalRecord::Subscription { group, user, subscription });
-        core.push(Effect::ShareSubscribers);
-        if user == core.config.name
-            && core.journal.returns_to(group)
-            && former.is_some() != subscription.is_some()
+        if core.subscribe(group, user, wish)
+            && let Some(view) = core.endpoint.view(group)
         {
-            core.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: subscription.is_some() }));
-        }
-        if let Some(view) = core.endpoint.view(group) {
-            kept.update(core, now, &view, &[], self.latest.entry(group).or_default());
-            kept.save_backlogs(core, group);
+            self.groups.entry(group).or_default().update(core, now, group, &view, &[]);
         }
     }
 
     /// Ends the subscriptions of users who may not have a group's present key, and binds the others to that key.
     pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        for (user, subscription) in
-            self.groups.get(&group).map(|kept| kept.subscriptions.clone()).unwrap_or_default()
-        {
-            self.note_subscription(core, now, group, user, Some(subscription));
+        for user in core.subscribers(group).into_keys().chain([core.config.name]) {
+            self.subscribe(core, now, group, user, core.subscription(group, user));
         }
         if let Some(kept) = self.groups.get_mut(&group) {
-            kept.absent.retain(|user, _| kept.subscriptions.contains_key(user));
+            kept.absent.retain(|user, _| core.subscription(group, *user).is_some());
         }
     }
 
-    /// Gives a message that waits for absent members another content.
-    pub(crate) fn replace(&mut self, group: GroupName, id: MessageId, payload: &Bytes) {
-        self.groups.get_mut(&group).into_iter().for_each(|kept| kept.replace(id, payload));
-    }
-
-    /// Handles a datagram if it is a report of another member. Returns whether it is one.
-    pub(crate) fn handle_datagram(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        datagram: &ReceivedDatagram,
-    ) -> bool {
-        let Some(report) = KeeperReport::decode(&datagram.payload) else { return false };
-        let KeeperReport { group, user, subscription, stored } = report;
-        let view = core.endpoint.view(group);
+    /// Handles a report of another member.
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+        let Some(KeeperReport { group, user, subscription, stored }) =
+            KeeperReport::decode(&datagram.payload)
+        else {
+            return;
+        };
         let is_member =
-            view.as_ref().is_some_and(|view| view.members.iter().any(|m| m.id.incarnation == datagram.from));
-        if is_member && user != core.config.name {
-            let is_known = self.groups.get(&group).is_some_and(|kept| kept.subscriptions.contains_key(&user));
-            if !is_known {
-                // Reports about absent users would displace each other for ever.
-                if view.is_some_and(|view| view.names().any(|name| name == user)) {
-                    self.make_room(core, now, group, user);
-                }
-                self.note_subscription(core, now, group, user, Some(subscription));
-            }
-            if let Some(kept) = self.groups.get_mut(&group)
-                // The report may be about another user with the same name.
-                && kept.subscriptions.get(&user).is_some_and(|known| known.key == subscription.key)
-                && let Some(absent) = kept.absent.get_mut(&user)
-            {
-                absent.settle(&stored);
-                absent.yield_turn(now, kept.rank);
-                kept.save_backlogs(core, group);
-            }
+            core.endpoint.members(group).iter().any(|member| member.id.incarnation == datagram.from);
+        if !is_member || user == core.config.name {
+            return;
         }
-        true
+        if core.subscription(group, user).is_none() {
+            self.subscribe(core, now, group, user, Some(subscription));
+        }
+        // The report may be about another user with the same name.
+        if core.subscription(group, user).is_some_and(|known| known.key == subscription.key)
+            && let Some(kept) = self.groups.get_mut(&group)
+            && let Some(absent) = kept.absent.get_mut(&user)
+        {
+            absent.settle(&stored);
+            absent.yield_turn(now, kept.rank);
+            kept.save_backlogs(core, group);
+        }
     }
 
     /// Handles the tracker's answer about a user.
-    pub(crate) fn handle_answer(
-        &mut self,
-        core: &mut Core,
-        outbox: &mut Outbox,
-        now: Instant,
-        answer: Answer,
-    ) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
         let TrackerQuestion::Find { user } = answer.question else { return };
         for (&group, kept) in &mut self.groups {
-            let (Some(absent), Some(subscription)) =
-                (kept.absent.get_mut(&user), kept.subscriptions.get(&user))
+            let Some(absent) =
+                kept.absent.get_mut(&user).filter(|it| matches!(it.stage, KeeperStage::Asking))
             else {
                 continue;
             };
-            if !matches!(absent.stage, KeeperStage::Asking) {
-                continue;
-            }
+            let own_key = core.subscription(group, user).map(|subscription| subscription.key);
             match &answer.result {
-                Ok(Reply::Away { key }) if *key == subscription.key => {
-                    post(core, outbox, now, (group, user), subscription, absent)
-                }
-                Ok(Reply::Found(found)) if found.key == Some(subscription.key) => {
+                Ok(Reply::Away { key }) if Some(*key) == own_key => read(core, now, group, user, absent),
+                Ok(Reply::Found(found)) if found.key == own_key => {
                     match absent.handle_signed_in(now, found) {
                         Some(until) => absent.stage = KeeperStage::Waiting { until },
-                        None => post(core, outbox, now, (group, user), subscription, absent),
+                        None => read(core, now, group, user, absent),
                     }
                 }
-                // The user has no mailbox, or another user has the name at this tracker.
                 Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
-                    absent.stage = KeeperStage::Refused
+                    log::info!(
+                        "no letters of #{group} for {user}: the tracker has no mailbox with that user's key"
+                    );
+                    absent.stage = KeeperStage::Refused;
                 }
                 _ => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
             }
         }
     }
 
-    /// Handles the fate of a letter, and writes the next one.
-    pub(crate) fn handle_posted(
+    /// Gives the tracker a letter with the messages that the store has read.
+    pub(crate) fn handle_backlog(
         &mut self,
         core: &mut Core,
         outbox: &mut Outbox,
         now: Instant,
         (group, to): (GroupName, UserName),
-        result: Result<(), QuestionFailure>,
+        backlog: Result<Backlog, StoreTrouble>,
     ) {
         let Some(kept) = self.groups.get_mut(&group) else { return };
-        let (Some(absent), Some(subscription)) = (kept.absent.get_mut(&to), kept.subscriptions.get(&to))
+        let Some(absent) = kept.absent.get_mut(&to).filter(|it| matches!(it.stage, KeeperStage::Reading))
         else {
             return;
         };
+        absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER };
+        let Some(Subscription { key, ticket }) = core.subscription(group, to) else { return };
+        let Backlog { messages, gone } = match backlog {
+            Ok(backlog) if !core.journal.is_in_trouble() => backlog,
+            Ok(_) => return log::info!("a letter of #{group} for {to} waits until its messages are saved"),
+            Err(trouble) => return log::warn!("cannot read a letter of #{group} for {to}: {trouble}"),
+        };
+        absent.skip(&gone);
+        let encoded = messages.iter().map(|(message, times)| {
+            let mut bytes = message.encode();
+            bytes.extend(
+                core.label(message.from, *times).into_iter().flat_map(|label| message.label(label).encode()),
+            );
+            (message.id, bytes)
+        });
+        match absent.next_letter(encoded) {
+            Some(LetterContent { bytes, content, id }) => {
+                let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
+                outbox.post(
+                    core,
+                    now,
+                    Label { to, key, group: Some(group), id, is_note: false },
+                    &[],
+                    &payload,
+                );
+                absent.stage = KeeperStage::Posting(content);
+            }
+            None => read(core, now, group, to, absent),
+        }
+        kept.save_backlogs(core, group);
+    }
+
+    /// Handles the fate of a letter, and begins the next one.
+    pub(crate) fn handle_posted(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        (group, to): (GroupName, UserName),
+        result: Result<(), QuestionFailure>,
+    ) {
+        let Some(kept) = self.groups.get_mut(&group) else { return };
+        let Some(absent) = kept.absent.get_mut(&to) else { return };
         let KeeperStage::Posting(content) = absent.stage.clone() else { return };
         match result {
             Ok(()) => {
                 absent.settle(&content);
-                post(core, outbox, now, (group, to), subscription, absent);
-                kept.report(core, now, group, to, &content);
+                read(core, now, group, to, absent);
+                report(core, now, group, to, &content);
                 kept.save_backlogs(core, group);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
@@ -372,7 +311,7 @@ impl Keeper {
 
     /// Withdraws the user's subscription before the user leaves a group.
     pub(crate) fn withdraw_subscription(&self, core: &mut Core, now: Instant, group: GroupName) {
-        if self.is_subscribed(core, group) {
+        if core.is_subscribed(group) {
             // The others need not store anything for a user who has left for good.
             if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_subscription(None)) {
                 core.emit_at_once(SessionEvent::Sent { re: None, group, id });
@@ -421,18 +360,13 @@ impl Part for Keeper {
     }
 }
 
-/// Gives the tracker the next letter for a user who is away.
-fn post(
-    core: &mut Core,
-    outbox: &mut Outbox,
-    now: Instant,
-    (group, to): (GroupName, UserName),
-    &Subscription { key, ticket }: &Subscription,
-    absent: &mut AbsentMember,
-) {
-    absent.stage = KeeperStage::Waiting { until: now };
-    let Some(LetterContent { bytes, content, id }) = absent.next_letter() else { return };
-    let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
-    outbox.post(core, now, Label { to, key, group: Some(group), id, is_note: false }, &[], &payload);
-    absent.stage = KeeperStage::Posting(content);
+/// Asks the store for the next messages to a user who is away, if any wait.
+fn read(core: &mut Core, now: Instant, group: GroupName, to: UserName, absent: &mut AbsentMember) {
+    let ids = absent.next_ids();
+    if ids.is_empty() {
+        absent.stage = KeeperStage::Waiting { until: now };
+    } else {
+        absent.stage = KeeperStage::Reading;
+        core.journal.request(StoreTask::Backlog(group, to, ids));
+    }
 }

@@ -6,10 +6,11 @@ use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
 use crate::model::Subscription;
+use crate::model::payload::{decode_kind, encode_kind};
 use crate::model::rows::MessageRange;
 
 /// The first byte of a report. No datagram about a file begins with it.
-const REPORT: u8 = 0xff;
+pub(crate) const REPORT: u8 = 0xff;
 /// Senders in a report.
 pub(super) const STORED_MAX: usize = 24;
 
@@ -25,13 +26,11 @@ pub(crate) struct KeeperReport {
 
 impl KeeperReport {
     pub(crate) fn encode(&self) -> Bytes {
-        // Encoding into memory cannot fail.
-        postcard::to_extend(self, vec![REPORT]).unwrap_or_default().into()
+        encode_kind(REPORT, self)
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Option<KeeperReport> {
-        let [REPORT, report @ ..] = bytes else { return None };
-        postcard::from_bytes(report).ok()
+        decode_kind(REPORT, bytes)
     }
 }
 

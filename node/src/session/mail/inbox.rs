@@ -17,9 +17,9 @@ use decury_tracker::limits::{
 use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
-use crate::model::payload::note::Note;
+use crate::model::payload::Payload;
 use crate::model::payload::private_codec::{self, GroupContent};
-use crate::model::{AccountNotice, Notice};
+use crate::model::{AccountNotice, Notice, Origin, SessionEvent};
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -141,7 +141,7 @@ impl Inbox {
                 done.push(item.number);
             }
         }
-        let UnopenedLetters { mut damaged, early } = self.open_all(core, letters, &mut done);
+        let UnopenedLetters { mut damaged, early } = self.open_all(core, now, letters, &mut done);
         if more && !pass.is_exhausted() {
             pass.early = early;
             self.pass = Some(pass);
@@ -149,6 +149,9 @@ impl Inbox {
             self.is_pass_due = true;
         } else if !self.is_pass_due {
             // Nothing has arrived during this pass, so the messages before these are lost.
+            for letter in &early {
+                log::warn!("dropped a letter from {}: the one before it is missing", letter.from);
+            }
             damaged.extend(early);
         }
         drop_letters(core, now, &damaged);
@@ -175,6 +178,7 @@ impl Inbox {
     fn open_all(
         &mut self,
         core: &mut Core,
+        now: Instant,
         mut letters: Vec<WholeLetter>,
         done: &mut Vec<u64>,
     ) -> UnopenedLetters {
@@ -182,7 +186,7 @@ impl Inbox {
         loop {
             let count = letters.len();
             for letter in std::mem::take(&mut letters) {
-                match self.open(core, &letter) {
+                match self.open(core, now, &letter) {
                     OpenedLetter::Done => done.extend(letter.numbers),
                     OpenedLetter::OfGroup(content) => {
                         self.group_letters.push(GroupLetter { content, numbers: letter.numbers });
@@ -235,7 +239,7 @@ impl Inbox {
     }
 
     /// Opens a letter. Shows it if it has a private message that has not come before.
-    fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
+    fn open(&mut self, core: &mut Core, now: Instant, letter: &WholeLetter) -> OpenedLetter {
         let WholeLetter { from, key, id, .. } = *letter;
         let to = core.config.name;
         if core.known_users.key(from).is_some_and(|known| known != key) {
@@ -244,26 +248,30 @@ impl Inbox {
             return OpenedLetter::Stays;
         }
         let (after, sealed) = private_codec::split_envelope(&letter.bytes);
-        if after.is_some_and(|after| after != id && !core.journal.has_private(from, after)) {
+        if after.is_some_and(|after| after != id && !core.intake.private.contains(from, after)) {
             return OpenedLetter::Early;
         }
-        let payload = core.letters.open(from, key, to, sealed).unwrap_or_default();
-        if let Some(content) = private_codec::group_letter(&payload) {
-            let Some(note) = Note::from_letter(&content) else { return OpenedLetter::OfGroup(content) };
-            self.unannounced = self.unannounced.saturating_sub(1);
-            core.push(Effect::Note(from, key, Box::new(note)));
-            return OpenedLetter::Done;
-        }
-        let Some((id, text)) = private_codec::decode(payload.into()) else {
-            log::warn!("dropped a letter from {from} that does not open");
+        let Some(payload) = core.letters.open(from, key, to, sealed) else {
+            log::warn!("dropped a letter from {from}: its seal does not open");
             return OpenedLetter::Damaged;
         };
-        // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
-        core.note_key(from, key);
-        if core.journal.note_letter(from, id) && !core.is_blocked(from, Some(key)) {
-            self.announce_count(core);
-            core.note_seen(from);
-            core.record_private(from, id, text, true);
+        match Payload::decode(payload.into()) {
+            Ok(Payload::GroupMail(content)) => return OpenedLetter::OfGroup(content),
+            Ok(Payload::Note(note)) => {
+                self.unannounced = self.unannounced.saturating_sub(1);
+                core.push(Effect::Note(from, key, Box::new(note)));
+            }
+            Ok(Payload::Message(id, text)) => {
+                // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
+                core.note_key(from, key);
+                if core.accept_private(now, Origin::Stored, from, id, text) {
+                    self.announce_count(core);
+                }
+            }
+            Ok(Payload::Sync(_) | Payload::Carrier(_) | Payload::Device(_)) | Err(_) => {
+                log::warn!("dropped a letter from {from}: it has neither a message nor a note");
+                return OpenedLetter::Damaged;
+            }
         }
         OpenedLetter::Done
     }
@@ -272,7 +280,10 @@ impl Inbox {
     pub(crate) fn announce_count(&mut self, core: &mut Core) {
         if self.unannounced > 0 {
             let count = std::mem::take(&mut self.unannounced);
-            core.notice(None, Notice::Account(AccountNotice::Mailbox { count }));
+            core.emit_at_once(SessionEvent::Notice {
+                re: None,
+                notice: Notice::Account(AccountNotice::Mailbox { count }),
+            });
         }
     }
 
@@ -306,7 +317,7 @@ fn drop_letters(core: &mut Core, now: Instant, letters: &[WholeLetter]) {
     for part in numbers.chunks(MAIL_PAGE_MAX) {
         core.ask(now, Asker::Inbox, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
     }
-    let missed = letters.iter().filter(|letter| !core.journal.has_private(letter.from, letter.id));
+    let missed = letters.iter().filter(|letter| !core.intake.private.contains(letter.from, letter.id));
     for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
         core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
     }

@@ -38,7 +38,10 @@ impl Outbox {
     ) {
         match seal(core, label, envelope, payload) {
             Some(parts) => self.post_next(core, now, label, parts),
-            None => core.push(Effect::Posted(label, Err(QuestionFailure::Unavailable))),
+            None => {
+                log::warn!("cannot seal a letter to {}: the key is invalid", label.to);
+                core.push(Effect::Posted(label, Err(QuestionFailure::Unavailable)));
+            }
         }
     }
 
@@ -72,7 +75,10 @@ impl Outbox {
         let Some(Posting { label, rest, .. }) = place.and_then(|place| self.0.remove(&place)) else { return };
         match answer.result {
             Ok(_) => self.post_next(core, now, label, rest),
-            Err(failure) => core.push(Effect::Posted(label, Err(failure))),
+            Err(failure) => {
+                log::info!("the tracker has not stored a letter to {}: {failure}", label.to);
+                core.push(Effect::Posted(label, Err(failure)));
+            }
         }
     }
 }

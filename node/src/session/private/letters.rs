@@ -22,10 +22,10 @@ use decury_tracker::client::QuestionFailure;
 
 impl PrivateMessages {
     /// Puts all messages to a user on this node's disk, and reports them as sent. Returns whether any was not.
-    pub(super) fn accept(&mut self, core: &mut Core, to: UserName) -> bool {
+    pub(super) fn accept(&mut self, core: &mut Core, now: Instant, to: UserName) -> bool {
         let accepted = self.queues.accept(to);
         for message in &accepted {
-            core.record_sent(message.re, to, message.id, message.text.clone());
+            core.record_sent(now, message.re, to, message.id, message.text.clone());
         }
         core.push(Effect::RetryLines);
         !accepted.is_empty()
@@ -33,7 +33,7 @@ impl PrivateMessages {
 
     /// Accepts all messages to a user whom neither this node nor a tracker can serve now. They wait here.
     pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
-        if self.accept(core, to) {
+        if self.accept(core, now, to) {
             core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
         }
         self.queues.pause(now, to);
@@ -49,7 +49,10 @@ impl PrivateMessages {
     pub(crate) fn handle_carried(&mut self, core: &mut Core, to: UserName, id: MessageId, by: UserName) {
         let Some(is_news) = self.queues.note_carried(to, id) else { return };
         core.record_fate(to, id, Receipt::Stored);
-        if is_news && self.queues.is_last(to, id) {
+        let Some(message) = self.queues.find(to, id).filter(|_| is_news) else { return };
+        let text = private_codec::text(id, message.text.clone());
+        core.emit(SessionEvent::Stored { id, to, text, carrier: Some(by) });
+        if self.queues.is_last(to, id) {
             core.notice(None, Notice::Carried { user: to, by });
         }
     }
@@ -71,7 +74,7 @@ impl PrivateMessages {
             );
             return self.refuse_unsent(core, now, to, (ErrorCode::KeyMismatch, text));
         }
-        self.accept(core, to);
+        self.accept(core, now, to);
         self.queues.pause(now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
@@ -97,7 +100,12 @@ impl PrivateMessages {
             Ok(()) => {
                 if let Some(text) = self.queues.note_stored(to, id) {
                     core.record_fate(to, id, Receipt::Stored);
-                    core.emit(SessionEvent::Stored { id, to, text: private_codec::text(id, text) });
+                    core.emit(SessionEvent::Stored {
+                        id,
+                        to,
+                        text: private_codec::text(id, text),
+                        carrier: None,
+                    });
                 }
                 return self.write_letters(core, outbox, now, to, key);
             }

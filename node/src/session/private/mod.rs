@@ -21,7 +21,7 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::{self, Correspondent, SendError};
+use decury::endpoint::{Correspondent, SendError};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_tracker::protocol::messages::TrackerRefusal;
@@ -132,7 +132,10 @@ impl PrivateMessages {
             }
             // The question to the tracker stays open, but its answer may take longer than the program runs.
             let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.is_signed_in();
-            if is_stuck && core.keeps_unsent() && core.other_with_name(to).is_none() && self.accept(core, to)
+            if is_stuck
+                && core.keeps_unsent()
+                && core.other_with_name(to).is_none()
+                && self.accept(core, now, to)
             {
                 core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
             }
@@ -216,7 +219,7 @@ impl PrivateMessages {
                 Ok(id) => {
                     core.note_key_of(node.incarnation);
                     if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
-                        core.record_sent(re, to, id, text);
+                        core.record_sent(now, re, to, id, text);
                     }
                 }
                 Err(SendError::Busy) => {
@@ -295,20 +298,8 @@ impl PrivateMessages {
         core.push(Effect::RetryLines);
     }
 
-    /// Handles the endpoint's events about messages in both directions.
-    pub(crate) fn handle_event(&mut self, core: &mut Core, now: Instant, event: endpoint::Event) {
-        match event {
-            endpoint::Event::Private { from, id, sent_at, payload } => {
-                receive(core, now, from, id, sent_at, payload);
-            }
-            endpoint::Event::Confirmed { to, id } => self.handle_confirmed(core, to, id),
-            endpoint::Event::Unconfirmed { to, .. } => self.handle_unconfirmed(core, now, to),
-            _ => {}
-        }
-    }
-
     /// The other's node has a message for good. The message stays in the store until the receipt is shown.
-    fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
+    pub(crate) fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         if let Some(PrivateMessage { id, text, status, .. }) = self.queues.confirm(by, id) {
             let is_late =
                 matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
@@ -319,7 +310,7 @@ impl PrivateMessages {
     }
 
     /// A conversation is over before all of it was confirmed.
-    fn handle_unconfirmed(&mut self, core: &mut Core, now: Instant, to: UserName) {
+    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, now: Instant, to: UserName) {
         for PrivateMessage { re, id, text, .. } in self.queues.interrupt(now, to) {
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
@@ -373,11 +364,11 @@ impl Part for PrivateMessages {
     }
 
     /// Keeps the unsent messages for the next run, or refuses them, so that each line gets its answer.
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core, now: Instant) {
         for (to, _) in self.queues.waiting() {
             let is_known = core.known_users.key(to).is_some() && !core.config.is_guest;
             if is_known || (core.keeps_unsent() && !core.config.trackers.is_empty()) {
-                self.accept(core, to);
+                self.accept(core, now, to);
             }
         }
         for (message, stage) in self.queues.give_up() {
@@ -397,34 +388,6 @@ impl Part for PrivateMessages {
     fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         self.look_again(core, now, |_, again| again <= now);
     }
-}
-
-/// Handles a private message from another user. It is confirmed to the sender once it is durable here.
-///
-/// `id_here` is its id in this conversation. Its own id stays the same if it is sent again.
-fn receive(
-    core: &mut Core,
-    now: Instant,
-    from: UserName,
-    id_here: MessageId,
-    sent_at: Option<Instant>,
-    payload: Bytes,
-) {
-    if let Some((id, text)) = private_codec::decode(payload)
-        && core.journal.note_private(from, id, id_here.sender)
-    {
-        core.note_received(now, None, id_here, sent_at);
-        let is_welcome = core.host.is_none() || core.known_users.key(from).is_some();
-        if is_welcome {
-            core.note_seen(from);
-            core.note_key_of(id_here.sender.incarnation);
-        }
-        let is_key_for_visitor = core.host.is_some() && private_codec::is_follow_text(&text);
-        if is_welcome && !is_key_for_visitor && !core.is_blocked(from, None) {
-            core.record_private(from, id, text, false);
-        }
-    }
-    core.accept_when_stored(now, id_here);
 }
 
 /// Whether a node's card is missing, although its program may send one.

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Message, Spread};
+use decury::endpoint::Spread;
 use decury::machine::Wakeup;
 
 use crate::model::rows::Receipt;
-use crate::model::{Notice, SessionEvent, StoreTask};
+use crate::model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 
@@ -59,13 +59,16 @@ impl Progress {
 
     /// Notes that the front end gets this event. Messages are watched from then on.
     pub(crate) fn report(&mut self, now: Instant, event: &SessionEvent) {
-        let &SessionEvent::Message { message: Message { group, id, caught_up: false, .. }, .. } = event
-        else {
-            return;
-        };
-        if self.is_on {
+        if self.is_on
+            && let SessionEvent::Message(Arrival {
+                chat: Chat::Group(group),
+                message,
+                origin: Origin::Live(_),
+                ..
+            }) = event
+        {
             self.watched.truncate(WATCHED_MAX - 1);
-            self.watched.push_front(WatchedMessage { group, id, reported: Vec::new() });
+            self.watched.push_front(WatchedMessage { group: *group, id: message.id, reported: Vec::new() });
             self.look_at.get_or_insert(now + LOOK_EVERY);
         }
     }
@@ -82,7 +85,7 @@ impl Progress {
         let Some(group) = groups.find(|group| {
             core.endpoint.has_delivered(*group, id) || !spread(core, keeper, *group, id).is_empty()
         }) else {
-            return core.emit(SessionEvent::Info { re, id, members: Vec::new() });
+            return self.ask_store(core, AskedInfo { re, id, members: Vec::new() });
         };
         if lacks_news(core, group, id) {
             core.endpoint.ask_for_spread(now, group);
@@ -105,8 +108,7 @@ impl Progress {
         let mut members = spread(core, keeper, group, id);
         // Members beside another computer of the user confirm through that, and so only to the store.
         if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
-            self.asked.push_back(AskedInfo { re, id, members });
-            return core.journal.request(StoreTask::Receipts(group, id));
+            return self.ask_store(core, AskedInfo { re, id, members });
         }
         for away in core.away(now, group) {
             if members.iter().all(|(user, _)| *user != away.name) {
@@ -114,6 +116,11 @@ impl Progress {
             }
         }
         core.emit(SessionEvent::Info { re, id, members });
+    }
+
+    fn ask_store(&mut self, core: &mut Core, info: AskedInfo) {
+        core.journal.request(StoreTask::Receipts(info.id));
+        self.asked.push_back(info);
     }
 
     /// Completes the oldest such report with the store's receipts.

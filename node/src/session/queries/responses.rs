@@ -1,13 +1,13 @@
-//! Responses to stored messages: reactions, edits, withdrawals, and replies in private.
+//! Responses to stored messages: reactions, edits, withdrawals, replies and `!info`.
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
 use decury::base::time::Instant;
 
 use super::history_query::unreadable;
-use crate::model::journal_record::{Lookup, StoreTrouble};
+use crate::model::journal_record::{LookedUp, Lookup, StoreTrouble};
 use crate::model::payload::extra::Extra;
-use crate::model::{Amendment, Change, Chat, ErrorCode, Original, RESPONSE_MAX, Response, StoreTask};
+use crate::model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 
 /// The response whose message the store is looking for.
@@ -21,7 +21,7 @@ pub(crate) struct Responses {
 #[derive(Clone, Debug)]
 struct Pending {
     re: Option<u64>,
-    lookup: Lookup,
+    message: MessageRef,
     response: Response,
     /// The code for a message that is not there.
     missing: ErrorCode,
@@ -37,8 +37,9 @@ impl Responses {
         response: Response,
         missing: ErrorCode,
     ) {
-        core.journal.request(StoreTask::Lookup(lookup.clone()));
-        self.pending = Some(Pending { re, lookup, response, missing });
+        debug_assert!(self.pending.is_none());
+        self.pending = Some(Pending { re, message: lookup.message, response, missing });
+        core.journal.request(StoreTask::Lookup(lookup));
     }
 
     /// Handles the store's answer. [`Effect::Respond`] follows, unless the line is refused.
@@ -46,37 +47,55 @@ impl Responses {
         &mut self,
         core: &mut Core,
         now: Instant,
-        found: Result<Option<(Original, u64)>, StoreTrouble>,
+        found: Result<LookedUp, StoreTrouble>,
     ) {
-        let Some(Pending { re, lookup, response, missing }) = self.pending.take() else { return };
-        let is_reply = matches!(response, Response::Reply(_));
-        // A reply must reach no others than its message did, and the line has named no other group.
-        let found = found.map(|found| found.filter(|(it, _)| !is_reply || matches!(it.chat, Chat::User(_))));
-        let (original, version) = match (found, lookup) {
-            (Ok(Some(found)), _) => found,
-            (Err(trouble), _) => return unreadable(core, re, trouble),
-            (_, Lookup::Id(_, id)) => {
-                return core.error(re, missing, format!("there is no message {id} here"));
+        let Some(Pending { re, message, response, missing }) = self.pending.take() else { return };
+        let is_private_reply = matches!(response, Response::Reply(_));
+        let (original, version) = match found {
+            // A reply must reach no others than its message did, and the line has named no other group.
+            Ok(LookedUp::Found(original, version))
+                if !is_private_reply || original.chat.group().is_none() =>
+            {
+                (original, version)
             }
-            (_, Lookup::Last(..)) => {
-                return core.error(re, missing, "there is no message here yet".to_owned());
+            Ok(LookedUp::Found(..) | LookedUp::Missing) => {
+                return core.error(re, missing, not_found(core, message));
             }
-            (_, Lookup::Latest(_, user)) => {
-                let user = core.names().of(user);
-                return core.error(re, missing, format!("{user} has written nothing here"));
-            }
+            Ok(LookedUp::Private) => return core.error(re, ErrorCode::BadCommand, is_private(message)),
+            Err(trouble) => return unreadable(core, re, trouble),
         };
         if let Some((code, text)) = refusal(core, &original, &response) {
             return core.error(re, code, text);
         }
         self.version = core.time_of_day(now).max(version.max(self.version).saturating_add(1));
         let extra = match response {
-            Response::Reply(text) => Extra::Reply(original.id, text),
+            Response::Info => return core.push(Effect::Info(re, original.id)),
+            Response::Reply(text) | Response::GroupReply { text, .. } => Extra::Reply(original.id, text),
             Response::Amend(change) => {
                 Extra::Amendment(Amendment { target: original.id, version: self.version, change })
             }
         };
         core.push(Effect::Respond { re, chat: original.chat, extra });
+    }
+}
+
+fn not_found(core: &Core, message: MessageRef) -> String {
+    match message {
+        MessageRef::Id(id) => format!("there is no message {id} here"),
+        MessageRef::Last => "there is no message here yet".to_owned(),
+        MessageRef::LatestOf(user) => format!("{} has written nothing here", core.names().of(user)),
+    }
+}
+
+fn is_private(message: MessageRef) -> String {
+    match message {
+        MessageRef::LatestOf(user) => {
+            format!(
+                "the latest message of {user} is private; answer with !p {user}, or name the group, as in !re #lobby {user}"
+            )
+        }
+        _ => "the latest message is private; answer with !p USER, or name the group, as in !re #lobby last"
+            .to_owned(),
     }
 }
 

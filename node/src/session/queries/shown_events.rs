@@ -10,16 +10,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::{MessageId, ViewId};
+use decury::base::id::MessageId;
 use decury::base::time::Instant;
-use decury::endpoint::{Message, StoredMessage};
 use decury::machine::Wakeup;
-use decury::order::Order;
 
-use crate::model::journal_record::{HistoryEntry, UNSHOWN_MAX, UnshownMessages};
-use crate::model::payload::{self, group_codec, private_codec};
-use crate::model::times::Times;
-use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
+use crate::model::journal_record::{UNSHOWN_MAX, UnshownMessages};
+use crate::model::{Arrival, Chat, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// Time after which the store learns what is shown: one record for each conversation, however many messages came.
@@ -30,8 +26,6 @@ const RECORD_AFTER: Duration = Duration::from_millis(100);
 pub(crate) struct ShownEvents {
     /// Messages that the former run may not have shown.
     former: Vec<UnshownMessages>,
-    /// Their times.
-    times: BTreeMap<MessageId, Times>,
     /// The number of events reported so far.
     reported: u64,
     /// The records that follow when these events are shown, by the event's number.
@@ -44,19 +38,17 @@ pub(crate) struct ShownEvents {
 }
 
 impl ShownEvents {
-    pub(crate) fn new(former: Vec<UnshownMessages>, times: BTreeMap<MessageId, Times>) -> ShownEvents {
-        ShownEvents { former, times, ..ShownEvents::default() }
+    pub(crate) fn new(former: Vec<UnshownMessages>) -> ShownEvents {
+        ShownEvents { former, ..ShownEvents::default() }
     }
 
     /// Notes that the front end gets this event.
     pub(crate) fn report(&mut self, now: Instant, event: &SessionEvent) {
         self.reported += 1;
         let record = match *event {
-            SessionEvent::Message { message: Message { group, id, .. }, .. } => {
-                JournalRecord::Shown { chat: Chat::Group(group), id }
+            SessionEvent::Message(Arrival { chat, ref message, .. }) => {
+                JournalRecord::Shown { chat, id: message.id }
             }
-            SessionEvent::Private { from, id, .. } => JournalRecord::Shown { chat: Chat::User(from), id },
-            SessionEvent::Backfill { chat, ref message, .. } => JournalRecord::Shown { chat, id: message.id },
             SessionEvent::Receipt { id, .. } => JournalRecord::Settled { id },
             _ => return,
         };
@@ -88,29 +80,11 @@ impl ShownEvents {
     }
 }
 
-fn backfill_again(
-    core: &Core,
-    chat: Chat,
-    order: Order,
-    message: StoredMessage,
-    written: Option<u64>,
-) -> SessionEvent {
-    let StoredMessage { id, from, clock, payload, proven, .. } = message;
-    let (text, to, order) = match chat {
-        Chat::Group(_) => (group_codec::decode(&payload).written(written), None, Some(order)),
-        Chat::User(_) => (private_codec::text(id, payload), Some(core.config.name), None),
-    };
-    let message = Box::new(HistoryEntry { id, from, at: 0, caught_up: true, clock, proven, text });
-    SessionEvent::Backfill { chat, to, order, message, is_live: false, again: true }
-}
-
 impl Part for ShownEvents {
     /// Shows the messages that the former run may not have shown.
     fn announce(&mut self, core: &mut Core) {
-        let times = std::mem::take(&mut self.times);
-        for UnshownMessages { chat, order, mut messages, backfilled } in std::mem::take(&mut self.former) {
-            messages
-                .retain(|it| payload::hidden(chat, &it.payload).is_none() && !core.is_blocked(it.from, None));
+        for UnshownMessages { chat, mut messages } in std::mem::take(&mut self.former) {
+            messages.retain(|(message, _)| !core.is_blocked(message.from, None));
             let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
             messages.drain(..surplus);
             if let Chat::Group(group) = chat
@@ -118,32 +92,11 @@ impl Part for ShownEvents {
             {
                 core.notice(None, Notice::HistoryGap { group });
             }
-            for message in messages {
-                let (id, from) = (message.id, message.from);
-                if let Some(&written) = backfilled.get(&id) {
-                    core.emit(backfill_again(core, chat, order, message, written));
-                    continue;
-                }
-                core.emit(match chat {
-                    Chat::User(_) => {
-                        let text = private_codec::text(id, message.payload);
-                        SessionEvent::Private {
-                            from,
-                            to: core.config.name,
-                            id,
-                            text,
-                            stored: false,
-                            again: true,
-                        }
-                    }
-                    Chat::Group(group) => {
-                        // This run has no view yet.
-                        let message = message.caught_up(group, ViewId { number: 0, coordinator: id.sender });
-                        let text = group_codec::decode(&message.payload)
-                            .written(times.get(&id).and_then(|times| times.written));
-                        SessionEvent::Message { message, order, text, again: true }
-                    }
-                });
+            for (message, origin) in messages {
+                core.emit(SessionEvent::Message(Arrival {
+                    again: true,
+                    ..core.arrival(chat, origin, message)
+                }));
             }
         }
     }

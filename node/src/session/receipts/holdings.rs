@@ -1,19 +1,24 @@
 //! Tells the members of each new view which of their messages this node has stored, until they echo it.
+//!
+//! An author who has not echoed it, and is away, gets the report in a parcel.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use decury::base::address::Addresses;
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
+use decury::endpoint::{ReceivedDatagram, StoredMessage};
+use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury::wire::RECEIPTS;
 
 use crate::model::payload::holding::{Holding, RANGES_MAX};
+use crate::model::payload::parcel::ParcelContent;
 use crate::model::rows::{ByAuthor, MessageRange, Receipt};
 use crate::model::{Chat, StoreTask};
-use crate::session::context::{Core, Part};
+use crate::session::context::{Core, Effect, Part};
 
 /// The time in which views and earlier messages gather for one report, and the first pause before a repetition.
 const PAUSE: Duration = Duration::from_millis(300);
@@ -28,6 +33,8 @@ pub(crate) struct Holdings {
     /// When to ask the store about each group.
     due: BTreeMap<GroupName, Instant>,
     authors: BTreeMap<(GroupName, Incarnation), Author>,
+    /// The authors who do not know that their earlier messages have come.
+    untold: BTreeSet<(GroupName, UserKey)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -46,8 +53,29 @@ impl Holdings {
         self.due.entry(group).or_insert(now + PAUSE);
     }
 
-    /// Notes that a message of the user, which a crash has lost, is back. The store has ignored earlier reports of it.
-    pub(crate) fn handle_recovered(&self, core: &mut Core, group: GroupName, id: MessageId) {
+    /// Notes a message that has not come in its view.
+    pub(crate) fn handle_earlier(
+        &mut self,
+        core: &mut Core,
+        now: Instant,
+        group: GroupName,
+        message: &StoredMessage,
+    ) {
+        self.note_change(now, group);
+        if message.from == core.config.name {
+            return self.handle_recovered(core, group, message.id);
+        }
+        let author =
+            core.rosters.entries(group).find(|(key, entry)| core.name_of(entry.name, *key) == message.from);
+        let key = author.map(|(key, _)| key).or(message.proof.as_ref().map(|proof| proof.author));
+        // The computer that has the user's place in the view reports for this one.
+        if core.leader(group).is_none() && self.untold.len() < REPORTED_MAX {
+            self.untold.extend(key.map(|key| (group, key)));
+        }
+    }
+
+    /// The message may be one that a crash has lost. The store has ignored earlier reports of it.
+    fn handle_recovered(&self, core: &mut Core, group: GroupName, id: MessageId) {
         let members = self.authors.iter().filter(|((its, _), _)| *its == group);
         for &(user, range) in members.flat_map(|(_, member)| &member.reported) {
             if range.contains(id) {
@@ -72,23 +100,39 @@ impl Holdings {
             author.ranges = ranges.map(|range| (range, author.ranges.contains(&(range, true)))).collect();
             author.again = Some((now, PAUSE));
         }
+        for (_, key) in self
+            .untold
+            .extract_if(.., |&(its, key)| its == group && !core.rosters.is_here(group, key))
+            .collect::<Vec<_>>()
+        {
+            if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
+                && let Some(ranges) = stored.remove(&core.name_of(entry.name, key))
+            {
+                let holding = Holding {
+                    group,
+                    is_echo: false,
+                    ranges: ranges.into_iter().rev().take(RANGES_MAX).collect(),
+                };
+                core.push(Effect::Dispatch(entry.name, key, Box::new(ParcelContent::Holding(holding))));
+            }
+        }
         self.handle_timeout(core, now);
     }
 
-    pub(crate) fn handle_datagram(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        from: Incarnation,
-        holding: Holding,
-    ) {
-        let group = holding.group;
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+        let Some(holding) = Holding::decode(&datagram.payload) else { return };
+        let (from, group) = (datagram.from, holding.group);
         if holding.is_echo {
             let Some(author) = self.authors.get_mut(&(group, from)) else { return };
             for (_, is_known) in author.ranges.iter_mut().filter(|it| !it.1 && holding.ranges.contains(&it.0))
             {
                 *is_known = true;
                 author.again = Some((now, PAUSE));
+            }
+            let is_told =
+                author.ranges.iter().all(|(_, is_known)| *is_known) && !self.due.contains_key(&group);
+            if let Some(certificate) = core.endpoint.certificate(from).filter(|_| is_told) {
+                self.untold.remove(&(group, certificate.user));
             }
             self.handle_timeout(core, now);
         } else if let Some(member) = core.endpoint.members(group).iter().find(|it| it.id.incarnation == from)
@@ -109,6 +153,10 @@ impl Holdings {
 }
 
 impl Part for Holdings {
+    fn is_idle(&self, core: &Core) -> bool {
+        self.untold.iter().all(|&(group, key)| core.rosters.is_here(group, key))
+    }
+
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
         let repetitions = self.authors.values().filter_map(|author| author.again).map(|(at, _)| at);
         let at = self.due.values().copied().chain(repetitions).min()?;

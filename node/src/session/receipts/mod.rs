@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Message, ViewInfo};
+use decury::endpoint::ViewInfo;
 use decury::machine::Wakeup;
 
-use crate::model::payload::group_codec;
-use crate::model::rows::{MessageRange, Placement, Receipt};
+use crate::model::rows::{MessageRange, Receipt};
 use crate::model::{Chat, Notice};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
@@ -36,7 +35,6 @@ pub(crate) struct Receipts {
 #[derive(Clone, Debug, Default)]
 struct CurrentView {
     members: Vec<UserName>,
-    has_message: bool,
     /// The user's messages.
     written: Option<MessageRange>,
     /// The last one that is recorded as sent.
@@ -66,37 +64,30 @@ impl Receipts {
         }
     }
 
-    /// Notes a delivery, and returns what the store keeps of it beside the message.
-    pub(crate) fn handle_message(
+    /// Notes a live message that was written on this node.
+    pub(crate) fn handle_own(
         &mut self,
         core: &Core,
         keeper: &Keeper,
         now: Instant,
-        message: &Message,
-    ) -> Placement {
-        let &Message { group, id, from, ref payload, .. } = message;
-        let Some(view) = self.views.get_mut(&group).filter(|_| !message.caught_up) else {
-            return Placement::default();
-        };
-        if id.sender.incarnation == core.endpoint.incarnation() {
-            if view.written.is_none() {
-                let receivers = keeper
-                    .spread(group, id)
-                    .map(|(absent, _)| absent)
-                    .chain([&view.members, core.timeline.absent(group)].concat())
-                    .chain(core.outside_view(now, group));
-                view.confirmed = receivers.filter(|user| *user != from).map(|user| (user, 0)).collect();
-            }
-            if view.members.len() == 1 {
-                self.unshared.insert(group);
-            }
-            view.written.get_or_insert(MessageRange::of(id)).last = id.count;
-            self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
+        group: GroupName,
+        id: MessageId,
+    ) {
+        let Some(view) = self.views.get_mut(&group) else { return };
+        if view.written.is_none() {
+            let receivers = keeper
+                .spread(group, id)
+                .map(|(absent, _)| absent)
+                .chain([&view.members, core.timeline.absent(group)].concat())
+                .chain(core.outside_view(now, group));
+            view.confirmed =
+                receivers.filter(|user| *user != core.config.name).map(|user| (user, 0)).collect();
         }
-        // Reactions and the like are not drawn as messages, so they cannot carry the mark.
-        let is_drawn = group_codec::is_line(payload) && group_codec::subscription(payload).is_none();
-        let is_first_of_view = is_drawn && !std::mem::replace(&mut view.has_message, true);
-        Placement { is_first_of_view, is_doubtful: message.uniform == Some(false) }
+        if view.members.len() == 1 {
+            self.unshared.insert(group);
+        }
+        view.written.get_or_insert(MessageRange::of(id)).last = id.count;
+        self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
     }
 
     /// Says in which groups the user's last message is on this computer alone, although other members are expected.

@@ -13,10 +13,10 @@ use crate::model::{
     AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef,
     Notice, PeopleNotice, Response, SessionEvent,
 };
+use crate::session::Session;
 use crate::session::account::tracker_token;
-use crate::session::context::Part;
+use crate::session::context::{Effect, Part};
 use crate::session::queries::list_requests::UserSearch;
-use crate::session::{Session, groups};
 
 impl Command {
     /// Whether the lines after this one are meant for another group than those before it.
@@ -61,7 +61,6 @@ impl Session {
 
     fn execute(&mut self, now: Instant, request: InputLine) {
         self.core.timeline.handle_command();
-        self.core.choices.today = self.core.time_of_day(now);
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
             self.postpone(re, request.command);
@@ -97,10 +96,8 @@ impl Session {
             Command::Private { to, text } => self.write(now, re, to, text),
             Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
             Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
-            Command::Info { message } => match self.groups.resolve(None, message) {
-                Some(id) => self.progress.emit_info(core, &self.keeper, now, (re, id), self.groups.joined()),
-                None => core.error(re, ErrorCode::BadCommand, groups::unknown(core, message)),
-            },
+            Command::Info { message: MessageRef::Id(id) } => core.push(Effect::Info(re, id)),
+            Command::Info { message } => self.respond(re, None, Some(message), Response::Info),
             Command::Notify { of, chat } => self.choose_alerts(re, of, chat),
             Command::NotifyChoices => core.notice(re, Notice::AlertChoices(AlertRules::default())),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
@@ -226,16 +223,25 @@ impl Session {
         to: MessageRef,
         text: Bytes,
     ) {
-        let answered = self.groups.resolve_answered(&self.core, group, to);
-        let may_be_private = match (self.groups.current_chat(), to) {
-            (Some(Chat::User(_)), _) | (None, MessageRef::Id(_)) => true,
-            (_, MessageRef::Id(_)) => answered.is_err(),
-            (_, MessageRef::LatestOf(_) | MessageRef::Last) => false,
+        let place = group.or(self.groups.current());
+        let MessageRef::Id(id) = to else {
+            let response = match self.groups.current_chat() {
+                Some(Chat::User(_)) if group.is_none() => Response::Reply(text),
+                _ => Response::GroupReply { text, names_group: group.is_some() },
+            };
+            return self.respond(re, place.map(Chat::Group), Some(to), response);
         };
-        match answered {
-            _ if group.is_none() && may_be_private => self.respond(re, None, Some(to), Response::Reply(text)),
-            Ok(id) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
-            Err(text) => self.core.error(re, ErrorCode::BadCommand, text),
+        // The answer must not reach others than the message, so the message must be one of the group.
+        let lacking = place
+            .filter(|group| self.groups.is_member(*group) && !self.core.endpoint.has_delivered(*group, id));
+        match (group, lacking) {
+            (None, _) if place.is_none() || lacking.is_some() => {
+                self.respond(re, None, Some(to), Response::Reply(text))
+            }
+            (_, Some(group)) => {
+                self.core.error(re, ErrorCode::BadCommand, format!("there is no message {id} in #{group}"))
+            }
+            (_, None) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
         }
     }
 

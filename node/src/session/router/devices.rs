@@ -25,10 +25,13 @@ impl Session {
                     self.sync.pull_again(now, Chat::Group(group), 0);
                 }
                 self.devices.handle_status(core, node, status);
+                self.groups.handle_own_status(core, now);
             }
             DeviceNote::Choices(choices) => {
                 for dated in choices {
-                    core.merge_choice(dated);
+                    if let Some(choice) = self.devices.choices.merge(&mut self.core, dated) {
+                        self.adopt(now, choice);
+                    }
                 }
             }
             DeviceNote::Delivered(id, user, range) => {
@@ -58,8 +61,8 @@ impl Session {
             }
             Choice::Group(_, None) => {}
             Choice::Keep(group, is_on) => {
-                core.choose(choice);
-                if !is_on && self.keeper.is_subscribed(core, group) {
+                self.devices.choices.choose(core, now, choice);
+                if !is_on && core.is_subscribed(group) {
                     self.keeper.set_own(core, now, group, None);
                 }
             }
@@ -81,7 +84,7 @@ impl Session {
         if core.journal.returns_to(group) {
             // The charter decides among its keys.
             if key.is_some_and(|key| self.facts.is_of_charter(group, key)) {
-                core.choices.forget_expected(group);
+                self.devices.choices.forget_expected(group);
             } else {
                 self.act_on(now, None, Some(group), GroupAction::Leave);
             }

@@ -7,11 +7,12 @@ use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
-use crate::model::payload::holding::Holding;
-use crate::model::{Chat, Notice, StoreReply, StoreTask};
+use crate::model::payload::holding::HOLDING;
+use crate::model::{Notice, StoreReply, StoreTask};
 use crate::session::Session;
 use crate::session::context::Effect;
 use crate::session::files::{FileReply, FileTask};
+use crate::session::keeper::report::REPORT;
 
 impl Session {
     /// Detects a pause: a call that comes much later than the session requested. Must run before any other deadline.
@@ -19,6 +20,7 @@ impl Session {
         let Some(shortest) = self.sleep.note_call(&self.core, now) else { return };
         let due = Wakeup::earliest(self.poll_timeout(), self.poll_stream_timeout());
         if let Some(slept) = due.map(|due| now.since(due.at)).filter(|slept| *slept >= shortest) {
+            self.groups.handle_sleep(slept);
             self.sleep.wake_up(&mut self.core, now, slept, self.groups.joined());
         }
     }
@@ -37,10 +39,10 @@ impl Session {
         if !self.core.phase.has_ended() {
             self.core.endpoint.handle_datagram(now, from, bytes);
             while let Some(datagram) = self.core.endpoint.poll_datagram() {
-                if let Some(holding) = Holding::decode(&datagram.payload) {
-                    self.holdings.handle_datagram(&mut self.core, now, datagram.from, holding);
-                } else if !self.keeper.handle_datagram(&mut self.core, now, &datagram) {
-                    self.files.handle_datagram(&mut self.core, now, &datagram);
+                match datagram.payload.first() {
+                    Some(&HOLDING) => self.holdings.handle_datagram(&mut self.core, now, &datagram),
+                    Some(&REPORT) => self.keeper.handle_datagram(&mut self.core, now, &datagram),
+                    _ => self.files.handle_datagram(&mut self.core, now, &datagram),
                 }
             }
             self.foreign_traffic.check(&mut self.core, now);
@@ -73,7 +75,7 @@ impl Session {
         match reply {
             StoreReply::Stored(records) => {
                 core.journal.note_stored(records);
-                core.accept_stored(now);
+                core.confirm_stored(now);
                 self.inbox.handle_stored(core, now);
                 self.carrier.handle_stored(core, now);
             }
@@ -97,14 +99,23 @@ impl Session {
             StoreReply::Compared(number, difference) => {
                 self.sync.handle_compared(number, difference.map(|it| *it))
             }
-            StoreReply::Backfilled(chat, messages) => {
-                if let Chat::Group(group) = chat {
-                    self.groups.note_shared(group);
-                    self.holdings.note_change(now, group);
+            StoreReply::Added(chat, origin, messages) => {
+                let count = messages.len();
+                for message in messages {
+                    core.show(chat, origin, message);
                 }
-                self.sync.handle_backfilled(core, &self.groups, now, chat, messages);
+                if origin.is_late() {
+                    self.sync.handle_added(core, now, chat, count);
+                }
             }
-            StoreReply::Repeated(from, id) => core.drop_repeated(from, id),
+            StoreReply::Repeated(chat, id) => core.drop_repeated(chat, id),
+            StoreReply::Unread(_, _, None) => {}
+            StoreReply::Unread(chat, ids, Some(latest)) => {
+                self.notifications.handle_unread(core, now, chat, ids, &latest)
+            }
+            StoreReply::Backlog(group, to, backlog) => {
+                self.keeper.handle_backlog(core, &mut self.outbox, now, (group, to), backlog)
+            }
             StoreReply::Reviewed(review) => self.handle_review(now, *review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

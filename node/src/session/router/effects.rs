@@ -13,8 +13,8 @@ use crate::session::context::Effect;
 impl Session {
     /// Does everything that follows from an input. Each public method that takes input ends with this.
     pub(crate) fn settle(&mut self, now: Instant) {
-        self.core.choices.today = self.core.time_of_day(now);
         loop {
+            self.follow_records(now);
             self.core.endpoint.set_outside_relay_down(now, !self.core.tracker.can_relay());
             if let Some(effect) = self.core.poll_effect() {
                 self.handle_effect(now, effect);
@@ -29,7 +29,7 @@ impl Session {
             } else if !self.advance(now) {
                 self.waiting.save(&mut self.core, &self.groups, self.private.unlocated());
                 self.refresh_screens(now);
-                return;
+                return self.follow_records(now);
             }
         }
     }
@@ -39,7 +39,7 @@ impl Session {
         match effect {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(now, line)),
             Effect::JoinFailed(group) => {
-                core.choices.forget_expected(group);
+                self.devices.choices.forget_expected(group);
                 self.waiting.refuse(core, group);
             }
             Effect::GroupOver(group) => {
@@ -54,7 +54,7 @@ impl Session {
                     self.keeper.forget(group);
                     self.facts.forget(group);
                     self.files.plan_cache(core, now);
-                    if let Some(choice) = core.choices.expected_of(group) {
+                    if let Some(choice) = self.devices.choices.expected_of(group) {
                         self.adopt(now, choice);
                     }
                 }
@@ -64,18 +64,18 @@ impl Session {
             Effect::Posted(label, result) => match label.group {
                 Some(group) if label.is_note => self.facts.handle_posted(core, group, label.key, result),
                 None if label.is_note => {}
-                Some(group) => self.keeper.handle_posted(core, outbox, now, (group, label.to), result),
+                Some(group) => self.keeper.handle_posted(core, now, (group, label.to), result),
                 None => self.private.handle_posted(core, outbox, now, label, result),
             },
             Effect::Receipt(by, id) => self.private.handle_receipt(core, by, id),
-            Effect::Letter(from, time) => self.sync.handle_letter(now, from, time),
-            Effect::GroupLetters => {
-                self.group_mail.receive(core, &mut self.inbox, &self.keeper, &self.groups)
-            }
+            Effect::GroupLetters => self.group_mail.receive(core, &mut self.inbox, &self.groups),
             Effect::Offer { re, chat: Chat::Group(group), offer } => {
                 self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer)));
             }
             Effect::Offer { re, chat: Chat::User(to), offer } => self.write(now, re, to, offer.encode()),
+            Effect::Respond { re, chat: Chat::Group(group), extra: Extra::Reply(to, text) } => {
+                self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_reply(to, &text)));
+            }
             Effect::Respond { re, chat: Chat::Group(group), extra } => {
                 self.act_on(now, re, Some(group), GroupAction::Send(group_codec::encode_extra(&extra)));
             }
@@ -85,8 +85,13 @@ impl Session {
                 }
                 self.write(now, re, to, extra.encode());
             }
+            Effect::Info(re, id) => {
+                self.progress.emit_info(core, &self.keeper, now, (re, id), self.groups.joined())
+            }
+            Effect::NotificationsDue => self.notifications.look(core, now, |chat| self.sync.is_pulling(chat)),
             Effect::Note(from, key, note) => self.handle_note(now, from, key, *note),
             Effect::ShareFacts => {
+                core.recognise_members();
                 self.devices.look(core, &self.groups, now);
                 self.facts.show_changes(core, &self.groups);
                 self.facts.share(core, &self.groups, now);
@@ -97,13 +102,8 @@ impl Session {
             }
             Effect::Carry => self.carrier.look(core, now, &self.private.stranded()),
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
-            Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, now, user, key, &content),
-            Effect::Chosen(dated) => self.devices.share_choice(core, &self.groups, now, *dated),
-            Effect::Adopt(choice) => self.adopt(now, *choice),
-            Effect::DeliveredForDevice(group, user, range) => {
-                self.devices.share_receipt(core, &self.groups, now, (group, user, range));
-            }
-            Effect::ShareSubscribers => self.devices.share_subscribers(core, &self.groups, &self.keeper, now),
+            Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, user, key, &content),
+            Effect::ShareSubscribers => self.devices.share_subscribers(core, &self.groups, now),
             Effect::StepAside(group) => self.groups.step_aside(core, now, group),
             Effect::Follow(group, order) => self.groups.follow(core, now, group, order),
             Effect::Rekeyed(group) => {

@@ -1,17 +1,15 @@
 //! Passes the events of the endpoint to the parts of the session that handle them.
 
+use bytes::Bytes;
 use decury::base::address::Addresses;
-use decury::base::id::{GroupName, Incarnation, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, ViewInfo};
 
+use crate::model::payload::Payload;
 use crate::model::payload::device::DeviceNote;
-use crate::model::payload::extra::Extra;
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::CarrierNote;
-use crate::model::payload::sync::SyncNote;
-use crate::model::payload::{self, group_codec};
-use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
+use crate::model::times::Times;
+use crate::model::{Chat, JournalRecord, LiveDelivery, Notice, Origin, SessionEvent};
 use crate::session::Session;
 use crate::session::context::{Effect, SessionPhase};
 
@@ -31,13 +29,8 @@ impl Session {
             }
             if let Some(event) = self.core.endpoint.poll_event() {
                 self.handle_endpoint(now, event);
-            } else if !self.group_mail.deliver(
-                &mut self.core,
-                &mut self.inbox,
-                now,
-                &self.keeper,
-                &self.groups,
-            ) && !self.sync.advance(&mut self.core, &self.groups, now)
+            } else if !self.group_mail.deliver(&mut self.core, &mut self.inbox, now, &self.groups)
+                && !self.sync.advance(&mut self.core, &self.groups, now)
             {
                 return self.core.poll_event();
             }
@@ -89,8 +82,23 @@ impl Session {
                 self.sync.pull_again(now, Chat::Group(group), 0);
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
-            Event::Private { .. } | Event::Confirmed { .. } | Event::Unconfirmed { .. } => {
-                self.handle_private(now, event)
+            Event::Private { from, id, sent_at, payload } => {
+                self.handle_payload(now, from, (id, sent_at), payload);
+                self.core.journal.accept_when_stored(id);
+                self.core.confirm_stored(now);
+            }
+            Event::Confirmed { to, id } => {
+                self.carrier.handle_confirmed(core, id);
+                self.private.handle_confirmed(core, to, id);
+            }
+            Event::Unconfirmed { to, .. } => {
+                self.sync.handle_unconfirmed(now, to);
+                self.facts.handle_unconfirmed(core, to);
+                self.carrier.handle_unconfirmed(core, to);
+                if to == core.config.name {
+                    self.devices.handle_unconfirmed(core);
+                }
+                self.private.handle_unconfirmed(core, now, to);
             }
             Event::PrivateWritable { to } => {
                 self.private.look_again(core, now, |other, _| other == to);
@@ -100,84 +108,67 @@ impl Session {
         }
     }
 
-    /// Handles an event of a private conversation, which carries messages and notes.
-    fn handle_private(&mut self, now: Instant, event: Event) {
-        let core = &mut self.core;
-        match event {
-            Event::Private { from, id, ref payload, .. } => {
-                self.handle_notes(now, from, id.sender.incarnation, payload)
-            }
-            Event::Confirmed { id, .. } => self.carrier.handle_confirmed(core, id),
-            Event::Unconfirmed { to, .. } => {
-                self.sync.handle_unconfirmed(now, to);
-                self.facts.handle_unconfirmed(core, to);
-                self.carrier.handle_unconfirmed(core, to);
-                if to == core.config.name {
-                    self.devices.handle_unconfirmed(core);
-                }
-            }
-            _ => {}
-        }
-        self.private.handle_event(&mut self.core, now, event);
-    }
-
-    /// Handles a private message if it is meant for this node, and not for its user.
-    fn handle_notes(&mut self, now: Instant, from: UserName, incarnation: Incarnation, payload: &[u8]) {
-        let core = &mut self.core;
-        let Some(key) = core.endpoint.certificate(incarnation).map(|its| its.user) else { return };
+    /// Handles what a node has sent in private. `id_here` counts in this conversation; a message has an id of its own too.
+    fn handle_payload(
+        &mut self,
+        now: Instant,
+        from: UserName,
+        (id_here, sent_at): (MessageId, Option<Instant>),
+        payload: Bytes,
+    ) {
+        let (core, incarnation) = (&mut self.core, id_here.sender.incarnation);
+        let key = core.endpoint.certificate(incarnation).map(|its| its.user);
         // The node has just sent something, so its address is known.
         let node = Correspondent { name: from, incarnation, addresses: Addresses::new() };
-        if let Some(note) = Note::decode(payload) {
-            self.handle_note(now, from, key, note);
-        } else if let Some(note) = SyncNote::decode(payload) {
-            self.sync.handle_note(core, &self.groups, now, (from, incarnation), note);
-        } else if let Some(note) = CarrierNote::decode(payload) {
-            self.carrier.handle_note(core, now, node, key, note);
-        } else if let Some(note) = DeviceNote::decode(payload) {
-            match note {
-                DeviceNote::Pair(secret, number) => {
-                    self.pairing.handle_request(core, now, node, secret, number)
+        match (Payload::decode(payload), key) {
+            (Ok(Payload::Message(id, text)), _) => {
+                if core.accept_private(now, Origin::Direct(id_here.sender), from, id, text) {
+                    core.note_received(now, None, id_here, sent_at);
                 }
-                note if key == core.me && from == core.config.name && core.host.is_none() => {
-                    self.handle_device_note(now, incarnation, note);
-                }
-                _ => {}
             }
+            (Ok(Payload::Note(note)), Some(key)) => self.handle_note(now, from, key, note),
+            (Ok(Payload::Sync(note)), Some(_)) => {
+                self.sync.handle_note(core, &self.groups, now, (from, incarnation), note)
+            }
+            (Ok(Payload::Carrier(note)), Some(key)) => self.carrier.handle_note(core, now, node, key, note),
+            (Ok(Payload::Device(DeviceNote::Pair(secret, number))), Some(_)) => {
+                self.pairing.handle_request(core, now, node, secret, number);
+            }
+            (Ok(Payload::Device(note)), Some(key))
+                if key == core.me && from == core.config.name && core.host.is_none() =>
+            {
+                self.handle_device_note(now, incarnation, note);
+            }
+            (Ok(_), _) => log::debug!("dropped a private payload from {from}: it is not for this node"),
+            (Err(why), _) => log::debug!("dropped a private payload from {from}: {why}"),
         }
     }
 
     fn deliver(&mut self, now: Instant, message: Message) {
-        let (core, stored) = (&mut self.core, StoredMessage::of(&message));
-        let Message { group, from, id, caught_up, .. } = message;
-        core.note_received(now, Some(group), id, message.sent_at);
-        if caught_up {
-            core.note_seen(from);
-            self.groups.note_shared(group);
-            self.holdings.note_change(now, group);
-        }
-        let (label, times) = core.label(now, &message);
-        self.keeper.handle_message(core, now, group, (&stored, label.as_ref()), caught_up);
-        let placement = self.receipts.handle_message(core, &self.keeper, now, &message);
-        core.record_delivery(group, stored, caught_up, times, placement);
-        if caught_up && from == core.config.name {
-            self.holdings.handle_recovered(core, group, id);
-        }
-        match payload::hidden(Chat::Group(group), &message.payload) {
-            Some(Extra::Title(..)) => self.facts.handle_title(core, now, group, &StoredMessage::of(&message)),
-            // The store reports what an amendment changes.
-            Some(_) => {}
-            None if core.is_blocked(from, message.proof.as_ref().map(|proof| proof.author)) => {}
-            None => {
-                self.groups.note_latest(group, from, id);
-                let (order, text) = (self.groups.order(core, group), group_codec::decode(&message.payload));
-                core.emit(SessionEvent::Message {
-                    message,
-                    order,
-                    text: text.written(times.written),
-                    again: false,
-                });
-            }
-        }
+        let Message {
+            group,
+            from,
+            id,
+            clock,
+            position,
+            uniform,
+            placed,
+            caught_up,
+            sent_at,
+            proven,
+            proof,
+            payload,
+            ..
+        } = message;
+        self.core.note_received(now, Some(group), id, sent_at);
+        let origin = if caught_up {
+            self.core.note_seen(from);
+            Origin::CaughtUp
+        } else {
+            Origin::Live(LiveDelivery { position, uniform, placed, sent_at, opens_view: false })
+        };
+        let message = StoredMessage { id, from, clock, payload, proven, proof };
+        self.core.accept(now, Chat::Group(group), origin, vec![(message, Times::default())]);
     }
 
     /// Handles this node's first view of a group.
@@ -191,7 +182,7 @@ impl Session {
             core.enrol_view(now, group, Some(&view));
             self.facts.show_title(core, group);
             self.facts.handle_view(core, &self.groups, now, group, &view);
-            if has_letters || self.keeper.is_subscribed(core, group) {
+            if has_letters || core.is_subscribed(group) {
                 self.inbox.rewind(core, now);
             }
             core.push(Effect::RetryLines);
@@ -203,8 +194,7 @@ impl Session {
     fn note_view(&mut self, now: Instant, group: GroupName, view: &ViewInfo, left: &[UserName]) {
         self.receipts.handle_view(&mut self.core, &self.keeper, group, Some(view));
         self.holdings.note_change(now, group);
-        self.core.note_view(view);
-        self.core.sort_times.begin_view(group);
+        self.core.note_view(group, view);
         self.core.show_card(now);
         self.nearby.update(&self.core, now);
         self.groups.note_members(&mut self.core, group, view);
@@ -215,11 +205,11 @@ impl Session {
     /// Subscribes to the groups that this node is in, if the user wants that without `!keep`.
     pub(super) fn subscribe_by_default(&mut self, now: Instant) {
         let core = &mut self.core;
-        if !self.keep_checks.is_default || self.keep_checks.obstacle(core).is_some() {
+        if !core.config.subscribes || self.keep_checks.obstacle(core).is_some() {
             return;
         }
         for group in self.groups.joined() {
-            if !self.keeper.is_subscribed(core, group) && !core.choices.refuses_mail(group) {
+            if !core.is_subscribed(group) && !self.devices.choices.refuses_mail(group) {
                 self.keeper.set_own(core, now, group, self.groups.id(group));
             }
         }

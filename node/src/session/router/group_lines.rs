@@ -97,7 +97,7 @@ impl Session {
                     None => self.waiting.defer(core, waiting(action)),
                     Some(Err(obstacle)) => obstacle.report(core, re, group),
                     Some(Ok(())) => {
-                        core.choose(Choice::Keep(group, is_on));
+                        self.devices.choices.choose(core, now, Choice::Keep(group, is_on));
                         let wish = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
                         self.act_on(
                             now,

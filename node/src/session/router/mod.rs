@@ -1,7 +1,8 @@
 //! Passes input to the parts of a session, and the effects of each part to the others.
 //!
 //! Input comes from the user (`commands`, `group_lines`), the endpoint (`events`), the tracker (`tracker_events`) and the
-//! `driver`. No handler calls another one's follow-up work: `effects` does that, in one loop.
+//! `driver`. No handler calls another one's follow-up work: `effects` does that, in one loop, and `records` shows each
+//! part what the others have stored.
 
 mod commands;
 mod devices;
@@ -11,6 +12,7 @@ mod events;
 mod group_lines;
 mod people;
 mod phases;
+mod records;
 mod screens;
 mod tracker_events;
 mod waiting_lines;

@@ -81,15 +81,24 @@ impl Session {
         let chat = chat.or(self.groups.written_to.filter(|_| message.is_none()));
         let (message, current) =
             (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
-        let (chat, lookup) = match (message, chat.or(current)) {
-            (MessageRef::Id(id), _) => (chat, Lookup::Id(chat, id)),
-            (MessageRef::LatestOf(user), Some(chat)) => (Some(chat), Lookup::Latest(chat, user)),
-            (MessageRef::Last, Some(chat)) => (Some(chat), Lookup::Last(chat, self.core.people.blocked())),
-            (MessageRef::LatestOf(_) | MessageRef::Last, None) => {
-                let text = "no current conversation; use !w GROUP or !w @USER".to_owned();
-                return self.core.error(re, ErrorCode::NoCurrentGroup, text);
+        let chat = if let MessageRef::Id(_) = message { chat } else { chat.or(current) };
+        // `!re` and `!info` keep the codes that they have for groups.
+        let missing = match (&response, chat.or(current)) {
+            (Response::GroupReply { .. } | Response::Info, _) | (Response::Reply(_), Some(_)) => {
+                ErrorCode::BadCommand
             }
+            (Response::Amend(_), _) if chat.is_some() || matches!(message, MessageRef::Id(_)) => {
+                ErrorCode::NoSuchMessage
+            }
+            (Response::Amend(_) | Response::Reply(_), _) => ErrorCode::NoCurrentGroup,
         };
+        if chat.is_none() && !matches!(message, MessageRef::Id(_)) {
+            return self.core.error(
+                re,
+                missing,
+                "no current conversation; use !w GROUP or !w @USER".to_owned(),
+            );
+        }
         let is_behind = match chat {
             Some(chat) => self.is_history_behind(chat),
             None => self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group))),
@@ -98,16 +107,12 @@ impl Session {
             let command = Command::People(PeopleCommand::Respond { chat, message: Some(message), response });
             return self.postpone(re, command);
         }
-        // `!re` keeps the codes that it has for groups.
-        let missing = match (&response, current) {
-            (Response::Amend(_), _) => ErrorCode::NoSuchMessage,
-            (Response::Reply(_), None) if chat.is_none() => ErrorCode::NoCurrentGroup,
-            (Response::Reply(_), _) => ErrorCode::BadCommand,
-        };
+        let may_be_private = matches!(response, Response::GroupReply { names_group: false, .. });
+        let lookup = Lookup { chat, message, hidden: self.core.people.blocked(), may_be_private };
         self.responses.begin(&mut self.core, re, lookup, response, missing);
     }
 
-    /// Reports what the store has made of an amendment, and erases the other copies of what it has erased.
+    /// Reports what the store has made of an amendment, and erases the same text from what waits to be sent or shown.
     pub(super) fn handle_review(
         &mut self,
         now: Instant,
@@ -116,11 +121,8 @@ impl Session {
         let (core, chat, id) = (&mut self.core, original.chat, original.id);
         for (id, content) in &erased {
             match chat {
-                Chat::Group(group) => {
-                    core.endpoint.replace_stored(group, *id, content);
-                    self.keeper.replace(group, *id, content);
-                }
-                Chat::User(user) if user == original.from => core.replace_unshown(user, *id, content),
+                Chat::Group(group) => core.endpoint.replace_stored(group, *id, content),
+                Chat::User(user) if user == original.from => core.replace_unshown(chat, *id, content),
                 Chat::User(user) => {
                     if self.private.replace(user, *id, content) {
                         self.carrier.renew(core, user);

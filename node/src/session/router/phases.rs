@@ -70,6 +70,7 @@ impl Session {
             // The front end was too slow to take these before.
             if matches!(event, Event::Message(_) | Event::Confirmed { .. } | Event::Unconfirmed { .. }) {
                 self.handle_endpoint(now, event);
+                self.follow_records(now);
             }
         }
         self.receipts.look(&mut self.core, &self.keeper);

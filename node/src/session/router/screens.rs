@@ -7,11 +7,11 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
 use crate::model::mentions::Me;
-use crate::model::payload::{self, group_codec, private_codec};
+use crate::model::payload;
 use crate::model::rows::{Key, Receipt};
-use crate::model::{Chat, StoreTask};
-use crate::session::Session;
+use crate::model::{AlertRules, Chat, StoreTask};
 use crate::session::queries::list_requests::own_members;
+use crate::session::{Notification, Session};
 use crate::timeline::{Pending, Present, Request, ScreenId, Update};
 
 /// The number of pending messages to show. Only a program writes more.
@@ -29,9 +29,14 @@ impl Session {
         self.core.timeline.poll_update()
     }
 
-    /// Whether the user sees the end of a conversation on some screen.
-    pub fn is_watched(&self, chat: Chat) -> bool {
-        self.core.timeline.is_watched(chat)
+    /// Makes the session notify by these rules, which `!notify` changes.
+    pub fn notify(&mut self, rules: AlertRules) {
+        self.notifications.rules = Some(rules);
+    }
+
+    /// Returns the next notification for the desktop.
+    pub fn poll_notification(&mut self) -> Option<Notification> {
+        self.notifications.poll()
     }
 
     /// Makes the event of each reply wait until the store has found the message that it answers.
@@ -69,10 +74,7 @@ impl Session {
         let unsent = unsent
             .map(|(index, (chat, re, payload))| (chat, re.map_or(Key::Unsent(index), Key::Typed), payload));
         let shown = |(chat, key, payload): (Chat, Key, &Bytes)| {
-            let text = match chat {
-                Chat::Group(_) => group_codec::decode(payload),
-                Chat::User(_) => private_codec::content(payload.clone()),
-            };
+            let text = payload::text(chat, payload);
             let is_line = payload::hidden(chat, payload).is_none() && text.announcement.is_none();
             is_line.then_some(Pending { chat, key, text })
         };

@@ -91,7 +91,7 @@ impl Session {
                 _ => self.lists.handle_answer(core, answer),
             },
             Asker::Reachability => self.reachability.handle_answer(core, now, answer),
-            Asker::Keeper => self.keeper.handle_answer(core, &mut self.outbox, now, answer),
+            Asker::Keeper => self.keeper.handle_answer(core, now, answer),
             Asker::KeepChecks => self.keep_checks.handle_answer(core, now, answer),
             Asker::Outbox => self.outbox.handle_answer(core, now, answer),
             Asker::Inbox => self.inbox.handle_answer(core, now, answer),

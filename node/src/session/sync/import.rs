@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 
@@ -11,14 +12,17 @@ use crate::model::payload::extra::Extra;
 use crate::model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
 use crate::model::payload::{self, group_codec, private_codec};
 use crate::model::rows::Receipt;
-use crate::model::sync::Backfill;
 use crate::model::times::{self, Times};
-use crate::model::{Amendment, Change, Chat, JournalRecord};
+use crate::model::{Amendment, Change, Chat, JournalRecord, Origin};
 use crate::session::context::Core;
 
 /// What one answer adds to a conversation.
 #[derive(Clone, Debug)]
-pub(super) struct Page(Backfill);
+pub(super) struct Page {
+    chat: Chat,
+    messages: Vec<(StoredMessage, Times)>,
+    moved: Vec<Listed>,
+}
 
 /// Returns who has written a run, and whether that is proven. The source's word counts for its own messages, and that of the
 /// user's other computer for all.
@@ -61,7 +65,7 @@ fn withdrawn_by(chat: Chat, row: &RunRow) -> Option<MessageId> {
 
 impl Page {
     pub(super) fn of_moved(chat: Chat, moved: Vec<Listed>) -> Page {
-        Page(Backfill { chat, messages: Vec::new(), moved, hidden: Vec::new() })
+        Page { chat, messages: Vec::new(), moved }
     }
 
     /// Takes the wanted messages out of these runs, and their ids out of `wanted`. The others only complete signatures.
@@ -103,33 +107,41 @@ impl Page {
                 let written =
                     if let Chat::Group(_) = chat { row.written } else { private_codec::written_at(id) };
                 let sort_time = Some(times::believed(row.sort_time, written));
-                page.0.messages.push((message, Times { written, sort_time }));
+                page.messages.push((message, Times { written, sort_time }));
             }
         }
-        page.0.messages.sort_by_key(|(message, times)| (times.sort_time, message.id));
+        page.messages.sort_by_key(|(message, times)| (times.sort_time, message.id));
         page
     }
 
     /// Drops the messages that the group does not know. Returns whether there were any.
     pub(super) fn drop_unknown(&mut self, core: &Core) -> bool {
-        let (Some(group), before) = (self.0.chat.group(), self.0.messages.len()) else { return false };
-        self.0.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
-        self.0.messages.len() < before
+        let (Some(group), before) = (self.chat.group(), self.messages.len()) else { return false };
+        self.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
+        self.messages.len() < before
     }
 
     /// Passes the page to the store, and returns the lowest sort time in it. A group must have no unread event.
-    pub(super) fn store(mut self, core: &mut Core, scope: Scope) -> Option<u64> {
-        let chat = self.0.chat;
+    pub(super) fn store(
+        mut self,
+        core: &mut Core,
+        now: Instant,
+        scope: Scope,
+        is_fresh: bool,
+    ) -> Option<u64> {
+        let chat = self.chat;
+        let moved = self.moved.iter().map(|moved| moved.sort_time);
+        if let Some((lowest, highest)) = moved.clone().min().zip(moved.max()) {
+            core.sort_times.note_past(chat, highest);
+            core.append(JournalRecord::Moved(chat, self.moved));
+            return Some(lowest);
+        }
         let known = chat.group().map(|group| (group, self.claim(core, group, scope)));
-        let added = self.0.messages.iter().filter_map(|(_, times)| times.sort_time);
-        let times = added.chain(self.0.moved.iter().map(|moved| moved.sort_time));
-        let (lowest, highest) = times.clone().min().zip(times.max())?;
-        core.sort_times.note_past(chat, highest);
-        self.0.hidden = core.people.blocked();
+        let lowest = self.messages.first()?.1.sort_time;
         let own =
-            self.0.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
+            self.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
         let returned: Vec<MessageId> = own.map(|(message, _)| message.id).collect();
-        core.append(JournalRecord::Backfill(Box::new(self.0)));
+        core.accept(now, chat, Origin::Synced { is_fresh }, self.messages);
         if let Chat::User(user) = chat {
             for id in returned {
                 core.record_fate(user, id, Receipt::Delivered);
@@ -139,7 +151,7 @@ impl Page {
             core.endpoint.learn_history(group, &last);
             core.append(JournalRecord::Known { group, last });
         }
-        Some(lowest)
+        lowest
     }
 
     /// Returns each sender's last message that the group does not know. It must not deliver these later.
@@ -149,12 +161,10 @@ impl Page {
         let is_known = |id| core.endpoint.has_delivered(group, id);
         // Otherwise the source could take the place of a present member's next message.
         // Another computer of the user is in another view, and cannot leave out those of this one.
-        self.0
-            .messages
-            .retain(|(it, _)| (it.proven && !scope.is_own()) || core.endpoint.is_past(group, it.id));
+        self.messages.retain(|(it, _)| (it.proven && !scope.is_own()) || core.endpoint.is_past(group, it.id));
         let mut last = BTreeMap::new();
         let is_line = |message: &StoredMessage| group_codec::is_line(&message.payload);
-        for (message, _) in self.0.messages.iter().filter(|(it, _)| is_line(it) && !is_known(it.id)) {
+        for (message, _) in self.messages.iter().filter(|(it, _)| is_line(it) && !is_known(it.id)) {
             let count = last.entry(message.id.sender).or_insert(0);
             *count = message.id.count.max(*count);
         }

@@ -1,7 +1,7 @@
 //! Fetches what other nodes have stored and this one lacks, in any conversation (`docs/internals/sync.md`).
 //!
-//! Each node only asks. It has one [`pull`] under way at a time, and [`source`] answers the others. Nothing about a pull is
-//! stored: after an interruption, the next one finds what is still missing.
+//! Each node only asks. It has one [`pull`] under way, besides stalled ones, and [`source`] answers the others. Nothing about a
+//! pull is stored: after an interruption, the next one finds what is still missing.
 
 mod import;
 mod peers;
@@ -16,14 +16,14 @@ use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
-use crate::model::journal_record::{HistoryEntry, KNOWN_USERS_MAX};
-use crate::model::payload::sync::{Answer, News, Scope, SyncNote};
+use crate::model::journal_record::KNOWN_USERS_MAX;
+use crate::model::payload::sync::{Answer, News, Query, Scope, SyncNote};
 use crate::model::sync::Difference;
-use crate::model::{Chat, JournalRecord, Notice, SessionEvent};
+use crate::model::{Accepted, Chat, JournalRecord, Notice, Origin};
 use crate::session::context::{Core, Effect, Part, SessionPhase};
 use crate::session::groups::Groups;
 use peers::{Due, PAUSE, Peer, PeerId, chat_of, schedule, scope_of};
-use pull::{Pull, Turn};
+use pull::{Pull, PullError, Turn};
 use source::Source;
 
 /// The longest pause after which a pull still leaves unknown messages to catching up.
@@ -33,6 +33,8 @@ const QUIET_FOR: Duration = Duration::from_secs(3);
 /// The time after which a pull gives way to others that are due.
 const TURN: Duration = Duration::from_secs(30);
 
+/// The number of pulls at one time. All but one of them were stalled when the last began.
+const PULLS_MAX: usize = 3;
 /// The time in which the user's latest messages gather for another computer.
 const GATHER_FOR: Duration = Duration::from_millis(20);
 
@@ -42,7 +44,10 @@ pub(crate) struct StoreSync {
     peers: BTreeMap<PeerId, Peer>,
     /// The private conversations that only another computer of the user has so far.
     announced: BTreeSet<UserName>,
-    pull: Option<Pull>,
+    /// A source answers one query at a time.
+    pulls: BTreeMap<Incarnation, Pull>,
+    /// The queries of nodes that cannot be answered yet, because another node of their user is still in reach.
+    postponed: BTreeMap<Incarnation, (UserName, (u32, Scope, Query))>,
     /// The number of the last query.
     asked: u32,
     /// The conversations whose sort times are compared once they are quiet.
@@ -57,20 +62,18 @@ impl StoreSync {
         for (id, mut peer) in peers::in_reach(core, groups, now, &self.announced) {
             match former.remove(&id) {
                 Some(known) if known.member == peer.member => peer = Peer { node: peer.node, ..known },
-                known => {
-                    peer.tally = known.map(|known| known.tally).unwrap_or_default();
-                    if let (Chat::Group(group), _) = id {
-                        core.expect_back(group, peer.key, true);
-                    }
-                }
+                known => peer.tally = known.map(|known| known.tally).unwrap_or_default(),
             }
             self.peers.insert(id, peer);
         }
         for (id, mut peer) in former {
             peer.tally.end(core, id.0, peer.node.name);
-            self.pull.take_if(|pull| pull.peer() == id);
+            self.pulls.retain(|_, pull| pull.peer() != id);
         }
         self.source.forget_absent(core);
+        for (node, (user, query)) in std::mem::take(&mut self.postponed) {
+            self.handle_query(core, groups, now, (user, node), query);
+        }
     }
 
     /// Compares a conversation with all its peers again, from a sort time on.
@@ -80,11 +83,47 @@ impl StoreSync {
         }
     }
 
-    /// Offers a letter's message to its sender, who lacks it after restoring a backup, and may have compared already.
-    pub(crate) fn handle_letter(&mut self, now: Instant, from: UserName, time: u64) {
-        for (_, peer) in self.peers.iter_mut().filter(|(id, _)| id.0 == Chat::User(from)) {
-            schedule(&mut peer.news, now + PAUSE, News::since(time));
+    /// Schedules the news that follows from messages, and from reading them. A pull passes on its own.
+    pub(crate) fn handle_record(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        record: &JournalRecord,
+    ) {
+        let (chat, news) = match *record {
+            JournalRecord::Accepted(Accepted { chat, origin, ref messages, .. }) if !origin.is_synced() => {
+                let time = messages.first().and_then(|(_, times)| times.sort_time.or(times.written));
+                let news =
+                    News { from: time.unwrap_or(0), is_live: time.is_some() && origin != Origin::CaughtUp };
+                // The sender of a letter lacks it after restoring a backup, and may have compared already.
+                if origin == Origin::Stored {
+                    for (_, peer) in
+                        self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key != core.me)
+                    {
+                        schedule(&mut peer.news, now + PAUSE, News::since(news.from));
+                    }
+                }
+                (chat, news)
+            }
+            JournalRecord::Read { chat, .. } => (chat, News { from: u64::MAX, is_live: true }),
+            _ => return,
+        };
+        if core.devices.is_empty() {
+            return;
         }
+        if chat.group().is_none() && !self.peers.iter().any(|(id, peer)| id.0 == chat && peer.key == core.me)
+        {
+            self.look(core, groups, now);
+        }
+        for (_, peer) in self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key == core.me) {
+            schedule(&mut peer.news, now + GATHER_FOR, news);
+        }
+    }
+
+    /// Whether more messages of a conversation may be on their way.
+    pub(crate) fn is_pulling(&self, chat: Chat) -> bool {
+        self.pulls.values().any(|pull| pull.peer().0 == chat && !pull.is_stalled())
     }
 
     /// Tells the members of a group that the user leaves it for good.
@@ -117,45 +156,55 @@ impl StoreSync {
         }
         match note {
             SyncNote::Ask(number, scope, query) => {
-                let peer = self.peer_in(core, groups, now, (user, node), scope);
-                let known = peer.map(|peer| {
-                    if peer.pulled_at.is_none() {
-                        schedule(&mut peer.pull, now + PAUSE, News::since(0));
-                    }
-                    peer.node.clone()
-                });
-                let own = || core.devices.nodes.get(&node).map(|own| own.node.clone());
-                let found = || core.endpoint.find(user).filter(|found| found.incarnation == node);
-                if let Some(asker) = known.or_else(own).or_else(found) {
-                    self.source.handle_query(core, groups, now, asker, (number, scope, query));
-                }
+                self.handle_query(core, groups, now, (user, node), (number, scope, query))
             }
             SyncNote::Piece(number, bytes, is_last) => {
-                if let Some(pull) = self.pull.as_mut().filter(|pull| pull.peer().1 == node) {
+                if let Some(pull) = self.pulls.get_mut(&node) {
                     pull.handle_piece(core, now, number, &bytes, is_last);
                 }
             }
-            SyncNote::Changed(scope, news) => {
-                let is_first = matches!(scope, Scope::OwnPrivate(..))
-                    && chat_of(core, groups, user, scope)
-                        .is_some_and(|chat| !core.sort_times.has_messages(chat));
-                if let Some(peer) = self.peer_in(core, groups, now, (user, node), scope) {
-                    // The first message of a conversation is as live as the later ones.
-                    if is_first && news.is_live {
-                        peer.pull = Some(Due { at: Some(now), news: News { from: 0, ..news } });
-                    }
-                    schedule(&mut peer.pull, if news.is_live { now } else { now + PAUSE }, news);
+            SyncNote::Changed(scope, news) => match self.peer_in(core, groups, now, (user, node), scope) {
+                Some(peer) if news.is_live => {
+                    peer.fresh = Some(peer.fresh.map_or(news, |known| known.and(news)))
                 }
-            }
+                Some(peer) => schedule(&mut peer.pull, now + PAUSE, news),
+                None => {}
+            },
             SyncNote::Leaving(id) => {
                 if let Some(group) = groups.with_id(id)
                     && let Some(key) = core.endpoint.certificate(node).map(|its| its.user)
-                    && core.is_expected(group, user)
                 {
+                    let was_expected = core.is_expected(group, user);
                     core.expect_back(group, key, false);
-                    core.notice(None, Notice::MemberLeft { group, user });
+                    if was_expected {
+                        core.notice(None, Notice::MemberLeft { group, user });
+                    }
                 }
             }
+        }
+    }
+
+    fn handle_query(
+        &mut self,
+        core: &mut Core,
+        groups: &Groups,
+        now: Instant,
+        (user, node): (UserName, Incarnation),
+        query: (u32, Scope, Query),
+    ) {
+        let known = self.peer_in(core, groups, now, (user, node), query.1).map(|peer| {
+            if peer.pulled_at.is_none() {
+                schedule(&mut peer.pull, now + PAUSE, News::since(0));
+            }
+            peer.node.clone()
+        });
+        let own = || core.devices.nodes.get(&node).map(|own| own.node.clone());
+        let found = || core.endpoint.find(user).filter(|found| found.incarnation == node);
+        self.postponed.remove(&node);
+        if let Some(asker) = known.or_else(own).or_else(found) {
+            self.source.handle_query(core, groups, now, asker, query);
+        } else if core.endpoint.certificate(node).is_some() {
+            self.postponed.insert(node, (user, query));
         }
     }
 
@@ -188,8 +237,8 @@ impl StoreSync {
         for (&id, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.node.name == user) {
             let at = peer.back_off(now);
             schedule(&mut peer.news, at, News::since(0));
-            if let Some(pull) = self.pull.as_mut().filter(|pull| pull.peer() == id) {
-                pull.fail();
+            if let Some(pull) = self.pulls.get_mut(&id.1).filter(|pull| pull.peer() == id) {
+                pull.fail(PullError::Unconfirmed);
             }
         }
     }
@@ -210,35 +259,15 @@ impl StoreSync {
     }
 
     pub(crate) fn handle_compared(&mut self, number: u32, difference: Option<Difference>) {
-        if let Some(pull) = &mut self.pull {
-            pull.handle_difference(number, difference);
+        if let Some(pull) = self.pulls.values_mut().find(|pull| pull.compares(number)) {
+            pull.handle_difference(difference);
         }
     }
 
-    /// Reports the messages that the store has added.
-    pub(crate) fn handle_backfilled(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        chat: Chat,
-        messages: Vec<HistoryEntry>,
-    ) {
-        let (order, count) = (chat.group().map(|group| groups.order(core, group)), messages.len());
-        let pull = self.pull.as_ref().filter(|pull| pull.peer().0 == chat);
-        let is_live = pull.is_some_and(|pull| pull.news().is_live);
-        for message in messages {
-            let to = (chat == Chat::User(message.from)).then_some(core.config.name);
-            core.emit(SessionEvent::Backfill {
-                chat,
-                to,
-                order,
-                message: Box::new(message),
-                is_live,
-                again: false,
-            });
-        }
-        if let Some(pull) = pull.filter(|_| !is_live)
+    /// Counts the earlier messages that the store has added.
+    pub(crate) fn handle_added(&mut self, core: &mut Core, now: Instant, chat: Chat, count: usize) {
+        let pulls = self.pulls.values().filter(|pull| pull.peer().0 == chat);
+        if let Some(pull) = pulls.max_by_key(|pull| pull.recorded())
             && let Some(peer) = self.peers.get_mut(&pull.peer())
         {
             peer.tally.add(core, now, (chat, peer.node.name), count, pull.expected());
@@ -255,11 +284,22 @@ impl StoreSync {
             let from = self.unsure.get(&chat).map_or(from, |(_, known)| from.min(*known));
             self.unsure.insert(chat, (now + QUIET_FOR, from));
         }
-        self.gather_for_devices(core, groups, now);
         self.send_news(core, groups, now);
-        let Some(pull) = &mut self.pull else { return self.begin_pull(core, groups, now) };
+        for node in Vec::from_iter(self.pulls.keys().copied()) {
+            if self.continue_pull(core, groups, now, node) {
+                return true;
+            }
+        }
+        self.pulls.len() < PULLS_MAX
+            && self.pulls.values().all(Pull::is_stalled)
+            && self.begin_pull(core, groups, now)
+    }
+
+    /// Returns whether the pull from this node has done anything.
+    fn continue_pull(&mut self, core: &mut Core, groups: &Groups, now: Instant, node: Incarnation) -> bool {
+        let Some(pull) = self.pulls.get_mut(&node) else { return false };
         let (id, news) = (pull.peer(), pull.news());
-        let is_awaited = || self.peers.values().any(|peer| peer.pull.is_some_and(|due| due.at.is_none()));
+        let is_awaited = || self.peers.values().any(Peer::is_due);
         let must_yield =
             self.peers.get(&id).and_then(|peer| peer.pulled_at).is_some_and(|at| now.since(at) > TURN)
                 && is_awaited();
@@ -282,7 +322,7 @@ impl StoreSync {
         if !turn.is_last() {
             return turn == Turn::Worked;
         }
-        self.pull = None;
+        self.pulls.remove(&node);
         let Some(peer) = self.peers.get_mut(&id) else { return true };
         match turn {
             Turn::Finished => {
@@ -292,7 +332,8 @@ impl StoreSync {
                     core.append(JournalRecord::Synced { group });
                 }
             }
-            Turn::Failed => {
+            Turn::Failed(why) => {
+                log::info!("sync with {} has failed, and will be tried again: {why}", peer.node.name);
                 let at = peer.back_off(now);
                 schedule(&mut peer.pull, at, news);
             }
@@ -303,33 +344,21 @@ impl StoreSync {
 
     /// Begins the pull that has waited longest.
     fn begin_pull(&mut self, core: &Core, groups: &Groups, now: Instant) -> bool {
-        let due = self.peers.iter_mut().filter(|(_, peer)| peer.pull.is_some_and(|due| due.at.is_none()));
+        let due =
+            self.peers.iter_mut().filter(|((_, node), peer)| peer.is_due() && !self.pulls.contains_key(node));
         let possible =
             due.filter_map(|(&(chat, _), peer)| Some((chat, scope_of(core, groups, chat, peer.key)?, peer)));
         let Some((chat, scope, peer)) = possible.min_by_key(|(.., peer)| peer.pulled_at) else {
             return false;
         };
-        let news = peer.pull.take().map_or(News::since(0), |due| due.news);
+        let news = peer.fresh.take().or_else(|| Some(peer.pull.take()?.news)).unwrap_or(News::since(0));
         peer.pulled_at = Some(now);
         peer.tally.begin(now);
         // Catching up brings nothing that comes through another computer.
         let defers_unknown = peer.pause <= DEFERRED_UP_TO && !scope.is_own() && !news.is_live;
-        self.pull = Some(Pull::new(chat, scope, peer.node.clone(), peer.key, news, defers_unknown));
+        let pull = Pull::new(chat, scope, peer.node.clone(), peer.key, news, defers_unknown);
+        self.pulls.insert(peer.node.incarnation, pull);
         true
-    }
-
-    /// Schedules the news for the user's other computers.
-    fn gather_for_devices(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
-        while let Some((chat, news)) = core.devices.news.pop_first() {
-            if chat.group().is_none()
-                && !self.peers.iter().any(|(id, peer)| id.0 == chat && peer.key == core.me)
-            {
-                self.look(core, groups, now);
-            }
-            for (_, peer) in self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key == core.me) {
-                schedule(&mut peer.news, now + GATHER_FOR, news);
-            }
-        }
     }
 
     fn send_news(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
@@ -352,18 +381,18 @@ impl StoreSync {
 }
 
 impl Part for StoreSync {
-    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
         let due = self.peers.values().flat_map(|peer| [&peer.pull, &peer.news]).flatten();
         let quiet = self.unsure.values().map(|(at, _)| *at);
         let at = due
             .filter_map(|due| due.at)
             .chain(quiet)
-            .chain(self.pull.as_ref().and_then(Pull::deadline))
+            .chain(self.pulls.values().filter_map(|pull| pull.deadline(core)))
             .min()?;
         Some(Wakeup { at, reason: "session: sync" })
     }
 
-    fn handle_timeout(&mut self, _: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
         for (chat, (at, from)) in std::mem::take(&mut self.unsure) {
             if now < at {
                 self.unsure.insert(chat, (at, from));
@@ -374,8 +403,8 @@ impl Part for StoreSync {
         for due in self.peers.values_mut().flat_map(|peer| [&mut peer.pull, &mut peer.news]).flatten() {
             due.at.take_if(|at| *at <= now);
         }
-        if let Some(pull) = self.pull.as_mut().filter(|pull| pull.deadline().is_some_and(|at| at <= now)) {
-            pull.fail();
+        for pull in self.pulls.values_mut() {
+            pull.handle_timeout(core, now);
         }
     }
 

@@ -28,6 +28,8 @@ pub(super) struct Peer {
     /// Its stay, if it is in this node's view of a group.
     pub(super) member: Option<MemberId>,
     pub(super) pull: Option<Due>,
+    /// What has just been written. It is fetched first, so that it does not come as a part of the past.
+    pub(super) fresh: Option<News>,
     /// The news that this node has more to give.
     pub(super) news: Option<Due>,
     pub(super) pause: Duration,
@@ -53,7 +55,21 @@ pub(super) fn schedule(due: &mut Option<Due>, at: Instant, news: News) {
 impl Peer {
     fn new(now: Instant, node: Correspondent, key: UserKey, member: Option<MemberId>) -> Peer {
         let pull = Some(Due { at: Some(now + PAUSE), news: News::since(0) });
-        Peer { node, key, member, pull, news: None, pause: PAUSE, pulled_at: None, tally: Tally::default() }
+        Peer {
+            node,
+            key,
+            member,
+            pull,
+            fresh: None,
+            news: None,
+            pause: PAUSE,
+            pulled_at: None,
+            tally: Tally::default(),
+        }
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.fresh.is_some() || self.pull.is_some_and(|due| due.at.is_none())
     }
 
     /// Returns when to try again after a failure.

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use decury::base::id::MessageId;
 use decury::base::time::Instant;
-use decury::endpoint::Correspondent;
+use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
+use thiserror::Error;
 
 use super::import::Page;
 use super::peers::{PeerId, scope_of};
@@ -20,6 +21,8 @@ use crate::session::groups::Groups;
 
 /// The time in which the next piece of an answer must come.
 const PIECE_WITHIN: Duration = Duration::from_secs(30);
+/// The shortest time without a piece after which other pulls need not wait for this one.
+const STALLED_AFTER: Duration = Duration::from_millis(500);
 /// The bytes of the first answer, and the fewest.
 const FIRST_BYTES: u32 = 8 << 10;
 const FEWEST_BYTES: u32 = 2 << 10;
@@ -41,7 +44,28 @@ pub(super) enum Turn {
     Finished,
     /// It has stopped for a new view, or for other pulls.
     Interrupted,
-    Failed,
+    Failed(PullError),
+}
+
+/// The reason why a pull has failed. Another one follows after a pause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub(super) enum PullError {
+    #[error("the query cannot be sent: {0}")]
+    Unsent(SendError),
+    #[error("the query is not confirmed")]
+    Unconfirmed,
+    #[error("no answer has come")]
+    Unanswered,
+    #[error("the other node cannot answer now")]
+    Later,
+    #[error("the answer is malformed or too long")]
+    Malformed,
+    #[error("the answer does not fit the query")]
+    Misfit,
+    #[error("this node's store cannot be read")]
+    Unreadable,
+    #[error("the next view may bring the same messages")]
+    Deferred,
 }
 
 impl Turn {
@@ -72,7 +96,7 @@ enum Stage {
         step: Step,
         rest: Option<Span>,
     },
-    Failed,
+    Failed(PullError),
 }
 
 #[derive(Clone, Debug)]
@@ -80,9 +104,10 @@ struct Asked {
     number: u32,
     query: Query,
     at: Instant,
-    /// The pieces so far, and when the next one is overdue.
+    /// The pieces so far, and when the last one has come.
     bytes: Vec<u8>,
-    until: Instant,
+    heard_at: Instant,
+    is_stalled: bool,
 }
 
 /// The exchange with one node about one conversation.
@@ -112,7 +137,7 @@ pub(super) struct Pull {
     lowered: Vec<(UserKey, u64)>,
     /// Whether it leaves messages that the group does not know to the next view change, and whether it has met any.
     ///
-    /// Only those that come by catching up are passed on to newcomers and to older releases.
+    /// Catching up brings them in their order, so that all front ends show them.
     defers_unknown: bool,
     has_deferred: bool,
 }
@@ -179,12 +204,35 @@ impl Pull {
         std::mem::take(&mut self.lowered)
     }
 
-    pub(super) fn deadline(&self) -> Option<Instant> {
-        if let Stage::Asked(asked) = &self.stage { Some(asked.until) } else { None }
+    /// Returns the number of records up to its last page.
+    pub(super) fn recorded(&self) -> u64 {
+        self.recorded
     }
 
-    pub(super) fn fail(&mut self) {
-        self.stage = Stage::Failed;
+    /// Whether the source has been silent for so long that it may be gone.
+    pub(super) fn is_stalled(&self) -> bool {
+        matches!(self.stage, Stage::Asked(Asked { is_stalled: true, .. }))
+    }
+
+    pub(super) fn deadline(&self, core: &Core) -> Option<Instant> {
+        let Stage::Asked(asked) = &self.stage else { return None };
+        let patience = STALLED_AFTER.max(core.config.suspect_after / 2).min(PIECE_WITHIN);
+        Some(asked.heard_at + if asked.is_stalled { PIECE_WITHIN } else { patience })
+    }
+
+    pub(super) fn handle_timeout(&mut self, core: &Core, now: Instant) {
+        let is_due = self.deadline(core).is_some_and(|at| at <= now);
+        match &mut self.stage {
+            Stage::Asked(asked) if now.since(asked.heard_at) >= PIECE_WITHIN => {
+                self.fail(PullError::Unanswered)
+            }
+            Stage::Asked(asked) if is_due => asked.is_stalled = true,
+            _ => {}
+        }
+    }
+
+    pub(super) fn fail(&mut self, why: PullError) {
+        self.stage = Stage::Failed(why);
     }
 
     /// Stores a page or asks the next question, whose number follows `number`.
@@ -201,7 +249,7 @@ impl Pull {
         let is_stored = core.journal.is_stored(self.recorded);
         let is_current = scope_of(core, groups, self.chat, self.key) == Some(self.scope);
         match self.stage {
-            Stage::Failed if is_stored => return Turn::Failed,
+            Stage::Failed(why) if is_stored => return Turn::Failed(why),
             _ if is_stored && !is_current => return Turn::Interrupted,
             Stage::Ready if is_current => {}
             _ => return Turn::Waited,
@@ -210,12 +258,13 @@ impl Pull {
             let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
             let Some(mut page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
             self.has_deferred |= self.defers_unknown && page.drop_unknown(core);
-            self.changed_from = self.changed_from.into_iter().chain(page.store(core, self.scope)).min();
+            let lowest = page.store(core, now, self.scope, self.news.is_live);
+            self.changed_from = self.changed_from.into_iter().chain(lowest).min();
             self.recorded = core.journal.records();
             return Turn::Worked;
         }
         if self.has_deferred {
-            return if is_stored { Turn::Failed } else { Turn::Waited };
+            return if is_stored { Turn::Failed(PullError::Deferred) } else { Turn::Waited };
         }
         if self.wanted.is_empty() && (self.steps.is_empty() || must_yield) {
             return match (is_stored, self.steps.is_empty()) {
@@ -247,10 +296,15 @@ impl Pull {
         };
         let note = SyncNote::Ask(number, self.scope, query.clone());
         self.stage = match core.endpoint.send_private(now, &self.source, note.encode()) {
-            Ok(_) => {
-                Stage::Asked(Asked { number, query, at: now, bytes: Vec::new(), until: now + PIECE_WITHIN })
-            }
-            Err(_) => Stage::Failed,
+            Ok(_) => Stage::Asked(Asked {
+                number,
+                query,
+                at: now,
+                bytes: Vec::new(),
+                heard_at: now,
+                is_stalled: false,
+            }),
+            Err(error) => Stage::Failed(PullError::Unsent(error)),
         };
     }
 
@@ -272,10 +326,11 @@ impl Pull {
             return;
         }
         if piece.is_empty() || asked.bytes.len() + piece.len() > ANSWER_BYTES {
-            return self.fail();
+            return self.fail(PullError::Malformed);
         }
         asked.bytes.extend_from_slice(piece);
-        asked.until = now + PIECE_WITHIN;
+        asked.heard_at = now;
+        asked.is_stalled = false;
         if !is_last {
             return;
         }
@@ -286,13 +341,14 @@ impl Pull {
         } else if taken < ANSWER_WITHIN / 2 && asked.bytes.len() as u32 > self.bytes / 4 {
             self.bytes = PAGE_BYTES.min(2 * self.bytes);
         }
-        let answer = Answer::decode(&asked.bytes);
-        if answer.and_then(|answer| self.handle_answer(core, now, number, asked.query, answer)).is_none() {
-            self.fail();
+        let answer = Answer::decode(&asked.bytes).ok_or(PullError::Malformed);
+        if let Err(why) = answer.and_then(|answer| self.handle_answer(core, now, number, asked.query, answer))
+        {
+            self.fail(why);
         }
     }
 
-    /// Returns `None` unless the answer fits the query, and brings the pull nearer to its end.
+    /// An answer must fit its query, and bring the pull nearer to its end.
     fn handle_answer(
         &mut self,
         core: &mut Core,
@@ -300,15 +356,16 @@ impl Pull {
         number: u32,
         query: Query,
         answer: Answer,
-    ) -> Option<()> {
+    ) -> Result<(), PullError> {
         match (query, answer) {
+            (_, Answer::Later) => return Err(PullError::Later),
             (_, Answer::Nothing) => self.wanted.clear(),
             (Query::Read, Answer::Read(0)) => {}
             (Query::Read, Answer::Read(sort_time)) => {
                 core.append(JournalRecord::ReadElsewhere { chat: self.chat, sort_time });
             }
             (Query::Roster, Answer::Roster { entries, is_guest }) => {
-                let group = self.chat.group()?;
+                let group = self.chat.group().ok_or(PullError::Misfit)?;
                 core.expect_back(group, self.key, !is_guest);
                 let own = entries.iter().find(|(key, _)| *key == core.me);
                 self.steps.extend(own.and_then(|(_, entry)| entry.floor).map(Step::Withdrawals));
@@ -317,7 +374,9 @@ impl Pull {
             (Query::Parts { span, size }, Answer::Parts { parts, has_more }) => {
                 let rest = rest(span, parts.iter().map(|part| part.from), has_more)?;
                 let theirs = Theirs::Parts { to: span.to, parts: parts.to_vec() };
-                parts.is_sorted_by(|later, earlier| later.from > earlier.from).then_some(())?;
+                if !parts.is_sorted_by(|later, earlier| later.from > earlier.from) {
+                    return Err(PullError::Misfit);
+                }
                 self.compare(core, number, Step::Parts(span, size), rest, theirs);
             }
             (Query::List { span, .. }, Answer::List { listed, has_more }) => {
@@ -333,7 +392,8 @@ impl Pull {
                 );
             }
             (Query::Messages { ids, .. }, Answer::Messages { done, runs }) => {
-                let done = ids.get(..done as usize).filter(|done| !done.is_empty())?;
+                let done =
+                    ids.get(..done as usize).filter(|done| !done.is_empty()).ok_or(PullError::Misfit)?;
                 let mut wanted: BTreeSet<MessageId> = self.wanted.iter().copied().collect();
                 let source = (self.source.name, self.key);
                 let page =
@@ -341,17 +401,21 @@ impl Pull {
                 self.wanted.retain(|id| wanted.contains(id) && done.binary_search(id).is_err());
                 self.page = Some(page);
             }
-            _ => return None,
+            _ => return Err(PullError::Misfit),
         }
-        Some(())
+        Ok(())
     }
 
-    pub(super) fn handle_difference(&mut self, number: u32, difference: Option<Difference>) {
-        let Stage::Comparing { number: awaited, step, rest } = self.stage else { return };
-        if awaited != number {
-            return;
-        }
-        let Some(Difference { horizon, parts, wanted, moved }) = difference else { return self.fail() };
+    /// Whether the pull waits for the comparison with this number.
+    pub(super) fn compares(&self, number: u32) -> bool {
+        matches!(self.stage, Stage::Comparing { number: awaited, .. } if awaited == number)
+    }
+
+    pub(super) fn handle_difference(&mut self, difference: Option<Difference>) {
+        let Stage::Comparing { step, rest, .. } = self.stage else { return };
+        let Some(Difference { horizon, parts, wanted, moved }) = difference else {
+            return self.fail(PullError::Unreadable);
+        };
         self.stage = Stage::Ready;
         self.wanted = wanted;
         self.wish = match step {
@@ -379,9 +443,17 @@ impl Pull {
     }
 }
 
-/// Returns what an answer with these sort times leaves of a span. Returns `None` if they do not fit it.
-fn rest(span: Span, mut times: impl Iterator<Item = u64> + Clone, has_more: bool) -> Option<Option<Span>> {
-    let lowest = times.clone().min();
-    times.all(|time| span.contains(time)).then_some(())?;
-    if has_more { Some(Some(Span { to: lowest?, ..span })) } else { Some(None) }
+/// Returns what an answer with these sort times leaves of a span.
+fn rest(
+    span: Span,
+    times: impl Iterator<Item = u64> + Clone,
+    has_more: bool,
+) -> Result<Option<Span>, PullError> {
+    if !times.clone().all(|time| span.contains(time)) {
+        return Err(PullError::Misfit);
+    }
+    if !has_more {
+        return Ok(None);
+    }
+    Ok(Some(Span { to: times.min().ok_or(PullError::Misfit)?, ..span }))
 }

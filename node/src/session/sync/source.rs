@@ -59,7 +59,11 @@ impl Asker {
         let answer = match (self.access(core, groups), &self.query) {
             (Err(answer), _) => answer,
             (Ok((Chat::Group(group), _)), Query::Roster) => Answer::Roster {
-                entries: core.rosters.entries(group).collect(),
+                entries: core
+                    .rosters
+                    .entries(group)
+                    .filter(|(_, it)| it.floor.is_some() || !it.has_left)
+                    .collect(),
                 is_guest: core.config.is_guest,
             },
             (Ok((chat, floor)), query) => {

@@ -9,14 +9,13 @@ use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remo
 use super::stories::{away, download, has_notice, numbers, offer, stored, write};
 use super::world::{SessionWorld, address};
 use super::*;
+use crate::model::Origin;
 use crate::model::mentions::Me;
 use crate::model::row_query::RowQuery;
 use crate::model::rows::Receipt;
-use crate::model::sync::Backfill;
+use crate::model::sample::{accepted, in_private};
 use crate::model::times::Times;
-use crate::model::{
-    Chat, DeviceCommand, DeviceNotice, JournalRecord, Management, PeopleCommand, StoreReply, StoreTask,
-};
+use crate::model::{Chat, DeviceCommand, DeviceNotice, Management, PeopleCommand, StoreReply, StoreTask};
 use crate::user_files::ScratchDir;
 
 /// Starts an empty computer with the key of a running node's user.
@@ -138,7 +137,7 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     let SessionEvent::Members { members: here, .. } = world.answer(laptop, "!lm") else { panic!() };
     assert_eq!(Vec::from_iter(here.iter().map(|member| member.name.as_str())), ["ann", "bob", "cid"]);
     write(&mut world, BOB, ["from bob", "!p ann psst"]);
-    let is_summary = |event: &SessionEvent| matches!(event, SessionEvent::Backfill { is_live: false, .. });
+    let is_summary = |event: &SessionEvent| matches!(event, SessionEvent::Message(it) if it.origin == Origin::Synced { is_fresh: false });
     assert!(!world.nodes[laptop].events.iter().any(is_summary));
     let SessionEvent::Sent { id, .. } = world.answer(laptop, "from the laptop") else { panic!() };
     write(&mut world, laptop, ["!p bob yes?"]);
@@ -149,8 +148,7 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     }
     assert_eq!(stored(&mut world, ANN, "@bob"), ["psst", "yes?"]);
     assert_eq!(stored(&mut world, laptop, "@bob"), ["psst", "yes?"]);
-    let receipts =
-        world.nodes[laptop].store.preview(&[(0, StoreTask::Receipts(world::group("camp"), id))]).unwrap();
+    let receipts = world.nodes[laptop].store.preview(&[(0, StoreTask::Receipts(id))]).unwrap();
     assert!(
         matches!(&receipts[..], [StoreReply::Receipts(by)] if by[&"cid".parse().unwrap()] == Receipt::Delivered)
     );
@@ -176,13 +174,12 @@ fn a_private_message_that_the_other_computer_has_brought_is_not_shown_again() {
     let SessionEvent::PrivateSent { id, .. } = world.answer(BOB, "!p ann psst") else { panic!() };
     let bob = "bob".parse().unwrap();
     let times = Times { written: Some(id.count), sort_time: Some(id.count) };
-    let messages = vec![(StoredMessage::direct(id, bob, "psst".into()), times)];
-    let backfill = Backfill { chat: Chat::User(bob), messages, moved: Vec::new(), hidden: Vec::new() };
-    world.nodes[ANN].plant(JournalRecord::Backfill(Box::new(backfill)));
+    let message = StoredMessage::direct(id, bob, "psst".into());
+    world.nodes[ANN].plant(accepted(Chat::User(bob), Origin::Synced { is_fresh: false }, message, times));
 
     let ann = come_back(&mut world, ANN, None);
     world.wait(BOB, |event| matches!(event, SessionEvent::Receipt { id: confirmed, .. } if *confirmed == id));
-    assert!(!world.nodes[ann].events.iter().any(|event| matches!(event, SessionEvent::Private { .. })));
+    assert!(!world.nodes[ann].events.iter().any(|event| matches!(event, in_private!())));
     assert_eq!(stored(&mut world, ann, "@bob"), ["psst"]);
 }
 

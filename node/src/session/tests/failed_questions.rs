@@ -7,6 +7,7 @@ use decury_tracker::protocol::mail::LetterPart;
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
 use super::{SECOND, code, is_stored, quit};
+use crate::model::sample::in_private;
 use crate::model::{Command, ErrorCode, InputLine, SessionEvent};
 use crate::session::Session;
 use crate::session::context::Answer;
@@ -28,7 +29,7 @@ fn the_mailbox_is_read_again() {
     quit(&mut world, 0);
     let bob = world.restart(1);
     fill_queue(&mut world.nodes[bob].session, world.now);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(bob, |event| matches!(event, in_private!()));
 }
 
 #[test]

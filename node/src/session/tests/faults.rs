@@ -6,6 +6,7 @@ use decury::endpoint::Cause;
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code, is_notice};
+use crate::model::sample::in_group;
 use crate::model::{ErrorCode, MemberSummary, SessionEvent};
 use crate::session::network::faults::RULES_MAX;
 
@@ -112,16 +113,13 @@ fn an_answer_that_arrives_before_its_question_is_held_with_the_reason() {
     let SessionEvent::Held { waiting, .. } = world.answer(cid, "!why") else { panic!() };
     assert_eq!(waiting, []);
     world.type_line(ann, "anybody there?");
-    world.wait(bob, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(bob, |event| matches!(event, in_group!()));
     let SessionEvent::Sent { id, .. } = world.answer(bob, "yes, me") else { panic!() };
     world.pass(Duration::from_millis(50));
     let SessionEvent::Held { waiting, .. } = world.answer(cid, "!why lobby") else { panic!() };
     let words: Vec<_> = waiting.iter().map(|held| (held.id, held.waits_for.to_string())).collect();
     assert_eq!(words, [(id, "ann-1".to_owned())]);
-    world.wait(
-        cid,
-        |event| matches!(event, SessionEvent::Message { message, .. } if message.from.as_str() == "bob"),
-    );
+    world.wait(cid, |event| matches!(event, in_group!(message) if message.from.as_str() == "bob"));
     assert_eq!(world.nodes[cid].texts(), ["anybody there?", "yes, me"]);
     assert!(
         !world.nodes.iter().flat_map(|node| &node.events).any(|event| is_notice(event, "peer_suspected"))

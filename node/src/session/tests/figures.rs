@@ -5,6 +5,7 @@ use std::time::Duration;
 use decury_tracker::protocol::figures::{Figures, Tally};
 
 use super::world::{SessionWorld, group};
+use crate::model::sample::{in_group, in_private};
 use crate::model::{Command, SessionEvent};
 
 fn asked(world: &mut SessionWorld, node: usize) -> Figures {
@@ -30,7 +31,7 @@ fn messages_count_in_the_group_that_they_belong_to() {
         world.pass(Duration::from_millis(500));
     }
     world.type_line(0, "!p bob psst");
-    world.wait(1, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(1, |event| matches!(event, in_private!()));
     let (ann, bob) = (asked(&mut world, 0), asked(&mut world, 1));
     let counts = |tally: &Tally| (tally.sent, tally.received);
     assert_eq!((counts(&ann.all), counts(&of_lobby(&ann)), counts(&ann.private)), ((4, 3), (3, 3), (1, 0)));
@@ -49,7 +50,7 @@ fn a_run_ends_with_its_figures_and_the_tracker_has_them() {
     world.join(0, "!j lobby");
     world.join(1, "!j lobby");
     world.type_line(0, "hello");
-    world.wait(1, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(1, |event| matches!(event, in_group!()));
     world.type_line(1, "!e");
     world.wait(1, |event| matches!(event, SessionEvent::Left { .. }));
     assert_eq!(of_lobby(&asked(&mut world, 1)).received, 1, "a group that was left still counts");

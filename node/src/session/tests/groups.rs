@@ -5,6 +5,7 @@ use decury::order::Order;
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, answered, code, is_notice};
+use crate::model::sample::{in_group, in_private};
 use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use crate::session::Session;
 use crate::session::groups::GroupState;
@@ -16,13 +17,10 @@ fn members_of_a_group_exchange_messages() {
     world.join(1, "!j lobby");
     world.wait(0, |event| matches!(event, SessionEvent::View { cause: Cause::Join, .. }));
     let sent = world.type_line(0, "hello");
-    world.wait(
-        1,
-        |event| matches!(event, SessionEvent::Message { message, .. } if message.from.as_str() == "ann"),
-    );
+    world.wait(1, |event| matches!(event, in_group!(message) if message.from.as_str() == "ann"));
     let place = |is_it: &dyn Fn(&SessionEvent) -> bool| world.nodes[0].events.iter().position(is_it).unwrap();
     let reported = place(&|event| matches!(event, SessionEvent::Sent { re, .. } if *re == Some(sent)));
-    assert!(reported < place(&|event| matches!(event, SessionEvent::Message { .. })));
+    assert!(reported < place(&|event| matches!(event, in_group!())));
     let SessionEvent::Members { members, .. } = world.answer(1, "!lm") else { panic!() };
     assert_eq!(members.len(), 2);
 }
@@ -95,10 +93,10 @@ fn a_reply_names_its_message_and_a_name_stands_for_the_latest_one() {
     let line = world.submit(1, reply());
     world.wait(1, |event| answered(event) == Some(line) && code(event) == Some(ErrorCode::BadCommand));
     let SessionEvent::Sent { id, .. } = world.answer(0, "I like it") else { panic!() };
-    world.wait(1, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(1, |event| matches!(event, in_group!()));
     world.submit(1, reply());
     world.wait(0, |event| match event {
-        SessionEvent::Message { text, .. } => text.safe() == "me too" && text.reply_to() == Some(id),
+        in_group!({ text, .. }) => text.safe() == "me too" && text.reply_to() == Some(id),
         _ => false,
     });
 }
@@ -274,7 +272,7 @@ fn a_group_that_is_created_anew_while_some_are_away_is_the_same_one() {
     world.wait(0, |event| matches!(event, SessionEvent::View { view, .. } if view.members.len() == 3));
     assert!(!world.nodes[0].events.iter().any(|event| matches!(event, SessionEvent::Left { .. })));
     world.type_line(0, "together");
-    world.wait(2, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(2, |event| matches!(event, in_group!()));
 }
 
 #[test]
@@ -285,7 +283,7 @@ fn another_order_makes_another_group_and_the_loser_of_the_name_gets_a_notice() {
     let reported = world.nodes[0].events.iter().filter(|event| is_notice(event, "order_conflict"));
     assert_eq!(reported.count(), 1);
     world.type_line(0, "on my own");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(0, |event| matches!(event, in_group!()));
 }
 
 #[test]
@@ -321,7 +319,7 @@ fn an_answer_reaches_no_more_people_than_the_message() {
     let SessionEvent::Sent { id, .. } = answer(&mut world, 1, psst) else { panic!() };
     let bob = || MessageRef::LatestOf("bob".parse().unwrap());
     world.type_line(1, "hello");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { text, .. } if &*text.safe() == "hello"));
+    world.wait(0, |event| matches!(event, in_group!({ text, .. }) if &*text.safe() == "hello"));
     assert!(matches!(answer(&mut world, 0, reply(None, bob())), SessionEvent::Sent { .. }));
     assert!(matches!(answer(&mut world, 0, reply(None, MessageRef::Id(id))), SessionEvent::Error { .. }));
     assert!(matches!(
@@ -329,7 +327,7 @@ fn an_answer_reaches_no_more_people_than_the_message() {
         SessionEvent::Sent { .. }
     ));
     world.type_line(1, "!p ann are you really ill?");
-    world.wait(0, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(0, |event| matches!(event, in_private!()));
     assert!(matches!(answer(&mut world, 0, reply(None, bob())), SessionEvent::Error { .. }));
     assert!(matches!(answer(&mut world, 0, reply(Some("lobby"), bob())), SessionEvent::Sent { .. }));
 }
@@ -342,8 +340,8 @@ fn text_after_a_join_that_has_to_wait_goes_to_that_group() {
     for line in ["!j lobby", "!j kitchen", "!j lobby", "hello"] {
         world.type_line(ann, line);
     }
-    let shown = world.wait(ann, |event| matches!(event, SessionEvent::Message { .. }));
-    assert!(matches!(shown, SessionEvent::Message { message, .. } if message.group == group("lobby")));
+    let shown = world.wait(ann, |event| matches!(event, in_group!()));
+    assert!(matches!(shown, SessionEvent::Message(arrival) if arrival.chat.group() == Some(group("lobby"))));
 }
 
 #[test]

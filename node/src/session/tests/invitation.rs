@@ -6,6 +6,7 @@ use decury::order::Order;
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::*;
 use crate::model::Invitation;
+use crate::model::sample::in_group;
 
 /// Creates nodes that know neither a tracker nor each other.
 pub(super) fn strangers(names: &[&str]) -> SessionWorld {
@@ -48,7 +49,7 @@ fn an_invitation_is_enough_to_join_without_a_tracker() {
     let joined = world.wait(1, |event| answered(event) == Some(line));
     assert_eq!(first_view(&joined), (Order::Total, 2));
     world.type_line(1, "thank you");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(0, |event| matches!(event, in_group!()));
     assert!(matches!(accept(&mut world, 1, &invitation), SessionEvent::Current { .. }));
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::world::{SessionWorld, TestDisk, group};
 use super::{SECOND, answered, code, is_notice};
+use crate::model::sample::{in_group, in_private};
 use crate::model::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
 
 fn is_joined(event: &SessionEvent, name: &str) -> bool {
@@ -13,7 +14,7 @@ fn is_joined(event: &SessionEvent, name: &str) -> bool {
 /// Returns the private messages that a node has shown, and no earlier run.
 fn received(world: &SessionWorld, node: usize) -> Vec<String> {
     let text = |event: &SessionEvent| match event {
-        SessionEvent::Private { text, again: false, .. } => Some(text.safe().into_owned()),
+        in_private!({ text, .. }, again: false) => Some(text.safe().into_owned()),
         _ => None,
     };
     world.nodes[node].events.iter().filter_map(text).collect()
@@ -126,7 +127,7 @@ fn a_returning_member_gets_only_the_messages_that_it_missed() {
     let ann = start_again(&mut world, 0);
     world.wait(ann, |event| is_joined(event, "lobby"));
     world.type_line(1, "live");
-    world.wait(ann, |event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up));
+    world.wait(ann, |event| matches!(event, in_group!(message) if !message.caught_up));
     assert_eq!(world.nodes[ann].texts(), ["missed", "live"]);
     let all = history(&world.answer(ann, "!h"));
     assert_eq!(all, [&known[..], &["missed".to_owned(), "live".to_owned()]].concat());
@@ -152,13 +153,10 @@ fn a_returning_member_gets_missed_messages_although_their_sender_has_restarted()
             world.wait(again[node], |event| is_joined(event, "lobby"));
         }
         let [ann, bob] = again;
-        world.wait(ann, |event| matches!(event, SessionEvent::Message { message, .. } if message.caught_up));
+        world.wait(ann, |event| matches!(event, in_group!(message) if message.caught_up));
         world.type_line(bob, "live");
         for (node, texts) in [(ann, &["missed", "live"][..]), (bob, &["live"])] {
-            world.wait(
-                node,
-                |event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up),
-            );
+            world.wait(node, |event| matches!(event, in_group!(message) if !message.caught_up));
             assert_eq!(world.nodes[node].texts(), texts);
         }
     }
@@ -253,7 +251,7 @@ fn promises_wait_for_the_disk_and_deliveries_do_not() {
     world.join(0, "!j lobby");
     world.nodes[0].disk = TestDisk::Stalled;
     world.type_line(0, "hello");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(0, |event| matches!(event, in_group!()));
     let line = world.type_line(0, "!p bob psst");
     world.pass(SECOND);
     assert_eq!(received(&world, 1), ["psst"]);
@@ -288,7 +286,7 @@ fn a_full_disk_delays_the_receipt_and_not_the_message() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     world.nodes[1].disk = TestDisk::Full;
     world.type_line(0, "!p bob psst");
-    world.wait(1, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(1, |event| matches!(event, in_private!()));
     world.pass(3 * SECOND);
     assert_eq!(receipts(&world, 0), 0);
     world.nodes[1].disk = TestDisk::Working;
@@ -327,7 +325,7 @@ fn messages_that_a_full_disk_did_not_save_are_sent_again() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     world.nodes[1].disk = TestDisk::Full;
     world.type_line(0, "!p bob psst");
-    world.wait(1, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(1, |event| matches!(event, in_private!()));
     let bob = start_again(&mut world, 1);
     world.wait(0, is_receipt);
     assert_eq!(received(&world, bob), ["psst"]);
@@ -347,17 +345,14 @@ fn messages_of_a_killed_node_arrive_once_after_its_restart() {
         }
         world.nodes[0].disk = TestDisk::Stalled;
         if bob_has_it {
-            world.wait(
-                1,
-                |event| matches!(event, SessionEvent::Private { text, .. } if text.safe() == "three"),
-            );
+            world.wait(1, |event| matches!(event, in_private!({ text, .. }) if text.safe() == "three"));
         }
         world.kill(0);
         world.nodes[1].asleep = false;
         let ann = start_again(&mut world, 0);
         assert!(world.nodes[ann].events.iter().any(|event| is_notice(event, "outbox")));
         world.type_line(ann, "!p bob four");
-        world.wait(1, |event| matches!(event, SessionEvent::Private { text, .. } if text.safe() == "four"));
+        world.wait(1, |event| matches!(event, in_private!({ text, .. }) if text.safe() == "four"));
         world.pass(SECOND);
         assert_eq!(received(&world, 1), ["one", "two", "three", "four"], "{bob_has_it}");
         let receipts =
@@ -383,7 +378,7 @@ fn messages_of_a_former_run_wait_for_their_receiver_and_a_new_line_does_not() {
     let errors = world.nodes[ann].events.iter().filter(|event| code(event).is_some());
     assert_eq!(errors.count(), 1);
     let bob = start_again(&mut world, 1);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(bob, |event| matches!(event, in_private!()));
     world.wait(ann, |event| matches!(event, SessionEvent::Receipt { .. }));
     assert_eq!(
         (received(&world, 1), received(&world, bob)),
@@ -398,7 +393,7 @@ fn a_receiver_that_was_killed_knows_what_it_had_received() {
     world.wait(0, |event| matches!(event, SessionEvent::PrivateSent { re, .. } if *re == Some(line)));
     // Records from now on do not survive the sender's crash.
     world.nodes[0].disk = TestDisk::Stalled;
-    world.wait(1, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(1, |event| matches!(event, in_private!()));
     world.kill(0);
     let bob = start_again(&mut world, 1);
     let ann = start_again(&mut world, 0);

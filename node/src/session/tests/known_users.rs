@@ -1,11 +1,11 @@
 //! Tests of users who are recognised by their keys.
 
-use decury::endpoint::Message;
 use decury::identity::UserKey;
 
 use super::world::{SessionWorld, address};
 use super::{SECOND, code, is_notice};
 use crate::model::journal_record::{KNOWN_USERS_MAX, KnownUser};
+use crate::model::sample::{in_group, in_private};
 use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent};
 
 /// Creates a node of a new user with this name, who knows the first node's address.
@@ -18,7 +18,7 @@ fn start(world: &mut SessionWorld, name: &str) -> usize {
 
 fn texts(world: &SessionWorld, node: usize) -> Vec<String> {
     let private = world.nodes[node].events.iter().filter_map(|event| match event {
-        SessionEvent::Private { text, .. } => Some(text.safe().into_owned()),
+        in_private!({ text, .. }) => Some(text.safe().into_owned()),
         _ => None,
     });
     private.collect()
@@ -95,12 +95,12 @@ fn another_user_with_a_known_name_has_a_marked_name_in_all_output_and_commands()
     assert_eq!(last_view(&world, other), ["ann", "bob"], "a mark is local");
 
     world.type_line(other, "hello");
-    let hello = world.wait(ann, |event| matches!(event, SessionEvent::Message { .. }));
-    let SessionEvent::Message { message: Message { from, clock, .. }, .. } = hello else { unreachable!() };
+    let hello = world.wait(ann, |event| matches!(event, in_group!()));
+    let in_group!({ from, clock, .. }) = hello else { unreachable!() };
     assert_eq!((from.to_string(), clock.to_string()), (other_bob.clone(), format!("ann:0 {other_bob}:1")));
     world.type_line(other, "!p ann psst");
-    let private = world.wait(ann, |event| matches!(event, SessionEvent::Private { .. }));
-    assert!(matches!(private, SessionEvent::Private { from, .. } if from.to_string() == other_bob));
+    let private = world.wait(ann, |event| matches!(event, in_private!()));
+    assert!(matches!(private, in_private!({ from, .. }) if from.to_string() == other_bob));
     world.type_line(ann, &format!("!p {other_bob} who are you?"));
     world.pass(SECOND);
     assert_eq!(texts(&world, other), ["who are you?"]);

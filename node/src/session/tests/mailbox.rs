@@ -7,6 +7,7 @@ use decury_tracker::store::memory::SimulatedDisk;
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
 use super::{SECOND, answered, code, is_notice, is_stored, post_parts, quit};
+use crate::model::sample::{by_mail, in_private};
 use crate::model::{Change, Chat, Command, ErrorCode, PeopleCommand, Response, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
@@ -14,7 +15,9 @@ use crate::model::{Change, Chat, Command, ErrorCode, PeopleCommand, Response, Se
 /// Those that a killed node may have shown before do not count.
 fn received(world: &SessionWorld, node: usize) -> Vec<(String, bool)> {
     let text = |event: &SessionEvent| match event {
-        SessionEvent::Private { text, stored, again: false, .. } => Some((text.safe().into_owned(), *stored)),
+        SessionEvent::Message(it) if it.is_private() && !it.again => {
+            Some((it.message.text.safe().into_owned(), it.origin.is_late()))
+        }
         _ => None,
     };
     world.nodes[node].events.iter().filter_map(text).collect()
@@ -54,7 +57,7 @@ fn messages_to_an_absent_user_come_once_and_in_order_although_both_never_meet() 
     let notice = events.iter().position(|event| is_notice(event, "mailbox")).unwrap();
     let SessionEvent::Notice { notice: text, .. } = &events[notice] else { panic!() };
     assert_eq!(text.count(), Some(3));
-    assert!(events[..notice].iter().all(|event| !matches!(event, SessionEvent::Private { .. })));
+    assert!(events[..notice].iter().all(|event| !matches!(event, in_private!())));
     quit(&mut world, bob);
     let ann = returns(&mut world, 0);
     world.pass(SECOND);
@@ -86,7 +89,7 @@ fn a_crash_of_the_receiver_before_it_has_taken_its_mail_repeats_nothing() {
     world.wait(0, is_stored);
     quit(&mut world, 0);
     let bob = world.restart(1);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(bob, |event| matches!(event, in_private!()));
     world.kill(bob);
     let again = returns(&mut world, bob);
     world.pass(SECOND);
@@ -190,11 +193,11 @@ fn letters_stay_at_the_tracker_until_the_disk_has_room_for_them() {
     quit(&mut world, 0);
     let bob = world.restart(1);
     world.nodes[bob].disk = TestDisk::Full;
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(bob, |event| matches!(event, in_private!()));
     world.pass(3 * SECOND);
     world.kill(bob);
     let bob = returns(&mut world, bob);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { stored: true, .. }));
+    world.wait(bob, |event| matches!(event, by_mail!()));
 }
 
 #[test]
@@ -205,7 +208,7 @@ fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
     world.wait(0, is_stored);
     quit(&mut world, 0);
     let bob = returns(&mut world, 1);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(bob, |event| matches!(event, in_private!()));
     // The new tracker has no accounts yet.
     world.stop_tracker();
     world.start_tracker();
@@ -308,7 +311,7 @@ fn a_letter_stays_at_the_tracker_while_only_its_own_record_is_missing() {
     world.pass(10 * SECOND);
     world.kill(bob);
     let bob = returns(&mut world, bob);
-    world.wait(bob, |event| matches!(event, SessionEvent::Private { stored: true, .. }));
+    world.wait(bob, |event| matches!(event, by_mail!()));
 }
 
 #[test]

@@ -33,6 +33,7 @@ use std::time::Duration;
 
 use super::context::Label;
 use super::mail::outbox::seal;
+use crate::model::sample::in_group;
 use crate::model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
 use decury::base::id::MessageId;
 use decury_tracker::client::TrackerQuestion;
@@ -259,7 +260,7 @@ fn talk_goes_on_while_the_tracker_is_away_and_it_learns_the_groups_again() {
     world.join(1, "!j lobby");
     world.stop_tracker();
     world.type_line(0, "still here");
-    world.wait(1, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(1, |event| matches!(event, in_group!()));
     world.start_tracker();
     for node in [0, 1] {
         world.wait(node, |event| is_notice(event, "tracker_back"));

@@ -7,6 +7,7 @@ use decury::endpoint::{Cause, Reached};
 use super::world::{SessionWorld, address, group};
 use super::*;
 use crate::model::UserSummary;
+use crate::model::sample::{in_group, in_private};
 
 /// Creates nodes without a tracker, each of which knows the one before it.
 fn chain(names: &[&str]) -> SessionWorld {
@@ -76,7 +77,7 @@ fn one_known_peer_of_a_chain_is_enough_to_join_through_any_member() {
         together(&mut world, node, 4);
     }
     world.type_line(3, "hello");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(0, |event| matches!(event, in_group!()));
 }
 
 #[test]
@@ -119,7 +120,7 @@ fn groups_with_one_name_and_two_orders_stay_apart_and_one_side_gets_a_notice() {
     world.join(2, "!j lobby");
     together(&mut world, 1, 2);
     world.type_line(0, "still here");
-    world.wait(0, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(0, |event| matches!(event, in_group!()));
 }
 
 #[test]
@@ -187,7 +188,7 @@ fn users_are_found_among_peers_and_absent_ones_are_reported_after_a_moment() {
     let mut world = chain(&["ann", "bob", "cid"]);
     let hello = world.type_line(2, "!p ann hello");
     world.wait(2, |event| matches!(event, SessionEvent::PrivateSent { re, .. } if *re == Some(hello)));
-    world.wait(0, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(0, |event| matches!(event, in_private!()));
     let nobody = world.answer(2, "!p eve hello");
     assert_eq!(code(&nobody), Some(ErrorCode::NoSuchUser));
     world.kill(0);

@@ -7,6 +7,7 @@ use super::secret::create;
 use super::world::{SessionWorld, group};
 use super::*;
 use crate::model::charter::{CHARTER_MAX, ROSTER_MAX};
+use crate::model::sample::{in_group, in_private};
 use crate::model::{Management, PeopleCommand, PeopleNotice};
 
 pub(super) const EPOCH: u64 = 1_800_000_000_000_000;
@@ -103,7 +104,7 @@ fn assert_shut_out(world: &mut SessionWorld, writer: usize, former: usize, host:
     world.pass(20 * SECOND);
     assert!(key(world, node) != key(world, writer));
     assert_eq!(world.nodes[node].texts(), [""; 0]);
-    assert!(!world.nodes[node].events.iter().any(|event| matches!(event, SessionEvent::Private { .. })));
+    assert!(!world.nodes[node].events.iter().any(|event| matches!(event, in_private!())));
     assert_eq!(sent_in_private(world), before);
 }
 
@@ -201,8 +202,7 @@ fn the_founder_renews_a_full_charter_and_removes_again() {
     }
     let bob = come_back(&mut world, BOB, None);
     assert_eq!(world.nodes[bob].texts(), written, "he has missed all keys in between");
-    let is_unproven =
-        |event: &SessionEvent| matches!(event, SessionEvent::Message { message, .. } if !message.proven);
+    let is_unproven = |event: &SessionEvent| matches!(event, in_group!(message) if !message.proven);
     assert!(!world.nodes[bob].events.iter().any(is_unproven));
     stop(&mut world, bob);
 
@@ -213,8 +213,8 @@ fn the_founder_renews_a_full_charter_and_removes_again() {
     let answer = manage(&mut world, ANN, Management::Secure(vec![cid]));
     assert!(matches!(answer, SessionEvent::Notice { notice, .. } if notice == secured));
     let bob = come_back(&mut world, bob, None);
-    let told = world.wait(bob, |event| matches!(event, SessionEvent::Private { .. }));
-    let SessionEvent::Private { text, .. } = told else { panic!() };
+    let told = world.wait(bob, |event| matches!(event, in_private!()));
+    let in_private!({ text, .. }) = told else { panic!() };
     world.answer(bob, "!e camp");
     assert_eq!(first_view(&accept(&mut world, bob, &text.safe().parse().unwrap())).1, 2);
     let dan = enter(&mut world, "dan", ANN, None);
@@ -301,7 +301,7 @@ fn private_messages_have_the_right_time_after_the_clock_is_set_back() {
     }
     let bob = come_back(&mut world, BOB, None);
     let times = world.nodes[bob].events.iter().filter_map(|event| match event {
-        SessionEvent::Private { text, .. } => text.written_at,
+        in_private!({ text, .. }) => text.written_at,
         _ => None,
     });
     assert_eq!(times.collect::<Vec<_>>(), expected);

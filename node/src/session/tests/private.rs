@@ -5,12 +5,13 @@ use decury::base::limits::{QUEUE_MESSAGES, WINDOW_SLOTS};
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code};
+use crate::model::sample::in_private;
 use crate::model::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, in order.
 fn received(world: &SessionWorld, node: usize) -> Vec<String> {
     let text = |event: &SessionEvent| match event {
-        SessionEvent::Private { from, text, .. } => Some(format!("{from}: {}", text.safe())),
+        in_private!({ from, text, .. }) => Some(format!("{from}: {}", text.safe())),
         _ => None,
     };
     world.nodes[node].events.iter().filter_map(text).collect()
@@ -53,8 +54,8 @@ fn users_without_a_common_group_exchange_private_messages_in_order_and_once() {
 fn a_message_is_sent_then_received_then_confirmed_under_one_identity() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     let SessionEvent::PrivateSent { re: Some(1), to, id } = world.answer(0, "!p bob hello") else { panic!() };
-    let SessionEvent::Private { from, to: me, id: there, .. } =
-        world.wait(1, |event| matches!(event, SessionEvent::Private { .. }))
+    let in_private!({ from, id: there, .. }, to: Some(me)) =
+        world.wait(1, |event| matches!(event, in_private!()))
     else {
         panic!()
     };
@@ -81,11 +82,11 @@ fn members_of_a_group_talk_in_private_without_a_tracker() {
 fn a_conversation_goes_on_without_a_tracker() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     world.type_line(0, "!p bob one");
-    world.wait(1, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(1, |event| matches!(event, in_private!()));
     world.stop_tracker();
     world.type_line(0, "!p bob two");
     world.type_line(1, "!p ann three");
-    world.wait(0, |event| matches!(event, SessionEvent::Private { .. }));
+    world.wait(0, |event| matches!(event, in_private!()));
     assert_eq!(received(&world, 1), ["ann: one", "ann: two"]);
 }
 

@@ -9,6 +9,7 @@ use decury::machine::Machine as _;
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
+use crate::model::sample::in_private;
 use crate::model::{MemberSummary, Notice, Obstacle, SessionEvent};
 
 /// Time within which the user must be informed.
@@ -67,7 +68,7 @@ fn all_talk(world: &mut SessionWorld) {
         world.wait(from, |event| matches!(event, SessionEvent::Receipt { .. }));
         world.pass(SECOND);
         assert!(world.nodes[to].texts().contains(&format!("to {name}")));
-        assert!(world.nodes[to].events.iter().any(|event| matches!(event, SessionEvent::Private { .. })));
+        assert!(world.nodes[to].events.iter().any(|event| matches!(event, in_private!())));
     }
 }
 

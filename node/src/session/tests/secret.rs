@@ -5,6 +5,7 @@ use decury::order::Order;
 use super::invitation::{accept, first_view, invite, strangers};
 use super::world::{SessionWorld, group};
 use super::*;
+use crate::model::sample::in_group;
 
 /// Makes a node create a secret group, and returns the answer.
 pub(super) fn create(world: &mut SessionWorld, node: usize, name: &str) -> SessionEvent {
@@ -19,7 +20,7 @@ fn invited_users_get_in_and_others_found_another_group_of_that_name() {
     let invitation = invite(&mut world, 0);
     assert_eq!(first_view(&accept(&mut world, 1, &invitation)).1, 2);
     world.type_line(0, "psst");
-    world.wait(1, |event| matches!(event, SessionEvent::Message { .. }));
+    world.wait(1, |event| matches!(event, in_group!()));
     let listed = |world: &mut SessionWorld, node| match world.answer(node, "!g") {
         SessionEvent::Groups { groups, .. } => groups.iter().map(|group| group.members).collect(),
         _ => vec![0],

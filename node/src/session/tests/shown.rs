@@ -1,17 +1,19 @@
 //! Tests of messages and receipts that are on the disk when the program ends, and not on the screen.
 
 use decury::base::id::MessageId;
-use decury::endpoint::{Message, StoredMessage};
+use decury::endpoint::StoredMessage;
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
+use crate::model::SessionEvent;
 use crate::model::journal_record::UNSHOWN_MAX;
-use crate::model::{JournalRecord, SessionEvent};
+use crate::model::sample::{accepted, in_group, in_private};
+use crate::model::{Arrival, Chat, Origin};
 
 /// Returns the messages that a node has reported, with whether an earlier run may have shown them.
 fn messages(world: &SessionWorld, node: usize) -> Vec<(String, bool)> {
     let message = |event: &SessionEvent| match event {
-        SessionEvent::Private { text, again, .. } | SessionEvent::Message { text, again, .. } => {
+        in_private!({ text, .. }, again) | in_group!({ text, .. }, again) => {
             Some((text.safe().into_owned(), *again))
         }
         _ => None,
@@ -55,7 +57,7 @@ fn messages_that_a_killed_node_did_not_show_come_first_in_its_next_run() {
     let events = &world.nodes[bob].events;
     let [
         SessionEvent::Ready { .. },
-        SessionEvent::Message { message: Message { caught_up: true, group: lobby, .. }, .. },
+        SessionEvent::Message(Arrival { chat: Chat::Group(lobby), origin: Origin::CaughtUp, .. }),
         ..,
     ] = events[..]
     else {
@@ -91,7 +93,7 @@ fn a_clean_end_leaves_nothing_unshown_however_short_before_it_came() {
         world.type_line(0, &format!("{number}"));
         world.type_line(0, &format!("!p bob {number}"));
     }
-    world.wait(1, |event| matches!(event, SessionEvent::Private { text, .. } if text.safe() == "9"));
+    world.wait(1, |event| matches!(event, in_private!({ text, .. }) if text.safe() == "9"));
     world.nodes[1].session.quit(world.now);
     world.wait(1, |event| matches!(event, SessionEvent::Bye { .. }));
     world.pass(SECOND / 1000);
@@ -115,20 +117,15 @@ fn messages_without_room_in_the_output_are_shown_by_the_next_run() {
 #[test]
 fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
     let mut world = with_a_stalled_reader();
-    let SessionEvent::Message { message: Message { group, from, id, .. }, .. } =
-        world.wait(1, |event| matches!(event, SessionEvent::Message { .. }))
-    else {
-        panic!()
-    };
+    let in_group!({ from, id, .. }) = world.wait(1, |event| matches!(event, in_group!())) else { panic!() };
     for count in 2..=2 + UNSHOWN_MAX as u64 {
-        let message = Box::new(StoredMessage::direct(MessageId { count, ..id }, from, Default::default()));
-        world.nodes[1].plant(JournalRecord::Delivered {
-            placement: Default::default(),
-            times: Default::default(),
-            group,
+        let message = StoredMessage::direct(MessageId { count, ..id }, from, Default::default());
+        world.nodes[1].plant(accepted(
+            Chat::Group(group("lobby")),
+            Origin::CaughtUp,
             message,
-            caught_up: false,
-        });
+            Default::default(),
+        ));
     }
     let bob = start_again(&mut world, 1);
     world.wait(bob, |event| is_notice(event, "history_gap"));

@@ -8,6 +8,7 @@ use super::people::{
 };
 use super::world::{SessionWorld, group};
 use super::*;
+use crate::model::sample::in_private;
 use crate::model::{Change, Chat, DoorRequest, FileState, Management, MessageRef, PeopleCommand, Response};
 use crate::session::CacheContents;
 use crate::user_files::{ScratchDir, is_same, open_cache};
@@ -51,7 +52,7 @@ pub(super) fn has_notice(world: &SessionWorld, node: usize, kind: &str) -> bool 
 
 fn private_texts(world: &SessionWorld, node: usize) -> Vec<String> {
     let text = |event: &SessionEvent| match event {
-        SessionEvent::Private { text, .. } => Some(text.safe().into_owned()),
+        in_private!({ text, .. }) => Some(text.safe().into_owned()),
         _ => None,
     };
     world.nodes[node].events.iter().filter_map(text).collect()
@@ -235,7 +236,7 @@ fn a_sender_with_a_restored_backup_gets_back_what_a_carrier_brings_late() {
 }
 
 #[test]
-fn a_carrier_keeps_only_its_quota_and_for_90_days() {
+fn a_carrier_keeps_only_its_quota_whatever_its_clock_says() {
     let mut world = camp();
     stop(&mut world, BOB);
     write(&mut world, ANN, numbers(40).map(|number| format!("!p bob {number}{}", ".".repeat(30_000))));
@@ -244,7 +245,8 @@ fn a_carrier_keeps_only_its_quota_and_for_90_days() {
     let now = world.now;
     world.nodes[CID].session.set_epoch(now, EPOCH + 91 * 24 * 3_600 * 1_000_000);
     let bob = come_back(&mut world, BOB, None);
-    assert!(world.nodes[CID].restored().parcels.is_empty() && private_texts(&world, bob).is_empty());
+    assert!(world.nodes[CID].restored().parcels.is_empty());
+    assert_eq!(private_texts(&world, bob).len(), 34);
     come_back(&mut world, ANN, None);
     assert_eq!(private_texts(&world, bob).len(), 40);
 }
@@ -280,7 +282,7 @@ fn a_private_text_that_is_withdrawn_on_its_way_is_shown_to_no_one() {
         write(&mut world, ANN, ["!p bob last"]);
         stop(&mut world, ANN);
         assert!(world.nodes[ANN].restored().outbox.iter().all(|message| message.text.len() < 5_000));
-        assert!(world.nodes[CID].restored().parcels.iter().all(|(_, parcel)| parcel.sealed.len() < 5_000));
+        assert!(world.nodes[CID].restored().parcels.iter().all(|parcel| parcel.sealed.len() < 5_000));
         if !is_carried {
             stop(&mut world, CID);
             come_back(&mut world, ANN, None);

@@ -14,6 +14,7 @@ use crate::model::payload::group_codec;
 use crate::model::payload::sync::{
     ANSWER_BYTES, Answer, Listed, News, PIECE_BYTES, Query, Run, RunRow, Scope, Span, SyncNote,
 };
+use crate::model::sample::synced;
 
 const ALL: Span = Span { from: 0, to: u64::MAX };
 
@@ -150,11 +151,7 @@ fn answers_that_are_malformed_endless_or_not_asked_for_add_nothing() {
             world.pass(SECOND / 100);
         }
     }
-    let SessionEvent::Backfill { message, .. } =
-        world.wait(ANN, |event| matches!(event, SessionEvent::Backfill { .. }))
-    else {
-        panic!()
-    };
+    let synced!(message) = world.wait(ANN, |event| matches!(event, synced!())) else { panic!() };
     assert!(!message.proven, "only the user's own computer is believed");
     assert_eq!(stored(&mut world, ANN, "#camp"), ["asked"]);
 }

@@ -3,6 +3,7 @@
 use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, stop};
 use super::*;
 use crate::model::rows::{Key, Position, Receipt};
+use crate::model::sample::in_group;
 use crate::model::{Change, PeopleCommand, Response};
 use crate::timeline::{Content, Delivery, Flag, Item, Request, Scene};
 
@@ -242,8 +243,6 @@ fn a_reply_quotes_a_message_outside_of_its_window_and_of_its_run() {
     let scene = show(&mut world, ann, &[Request::Open(Some(end_of("#camp", 1)))]);
     let quote = scene.items.iter().find_map(|item| item.message()?.quote.clone()).unwrap();
     assert_eq!((quote.key, quote.said.as_ref().unwrap().1.as_str()), (Key::Message(id), "soup at six"));
-    world.wait(
-        ann,
-        |event| matches!(event, SessionEvent::Message { text, .. } if text.quote.as_deref() == Some(&quote)),
-    );
+    world
+        .wait(ann, |event| matches!(event, in_group!({ text, .. }) if text.quote.as_deref() == Some(&quote)));
 }

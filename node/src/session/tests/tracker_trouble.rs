@@ -7,6 +7,7 @@ use super::account::with_accounts;
 use super::invitation::{accept, first_view, invite};
 use super::world::{SessionWorld, group};
 use super::*;
+use crate::model::sample::in_private;
 use crate::session::TrackerChoice;
 
 fn is_joined(event: &SessionEvent) -> bool {
@@ -75,7 +76,7 @@ fn what_a_person_types_while_no_tracker_answers_survives_the_end_and_is_sent_onc
             world.pass(20 * SECOND);
         }
         assert_eq!(world.nodes[0].texts(), ["one", "two"]);
-        let private = world.nodes[0].events.iter().filter(|it| matches!(it, SessionEvent::Private { .. }));
+        let private = world.nodes[0].events.iter().filter(|it| matches!(it, in_private!()));
         assert_eq!(private.count(), 1);
         assert_eq!(world.nodes[bob].restored().unsent, []);
     }
@@ -99,7 +100,7 @@ fn a_private_message_survives_the_end_while_its_receiver_is_looked_for() {
             world.restart_in_place(bob);
             world.pass(20 * SECOND);
         }
-        let private = world.nodes[0].events.iter().filter(|it| matches!(it, SessionEvent::Private { .. }));
+        let private = world.nodes[0].events.iter().filter(|it| matches!(it, in_private!()));
         assert_eq!(private.count(), 1);
         assert_eq!(world.nodes[bob].restored().unsent, []);
     }

@@ -17,6 +17,8 @@ use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
 use super::answered;
+use crate::model::Origin;
+use crate::model::sample::in_group;
 use crate::model::{
     Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, Restored,
     SessionEvent, StoreReply, StoreTask,
@@ -236,11 +238,7 @@ impl SessionWorld {
 
     fn config(&self, node: usize, name: &str, input_can_wait: bool, faults: &[&str]) -> SessionConfig {
         SessionConfig {
-            name: name.parse().unwrap(),
-            protection: Protection::Plain(Incarnation(node as u64 + 1)),
             is_guest: !self.has_accounts,
-            tracker_key: None,
-            tracker_token: None,
             tracker_choice: self.tracker_choice,
             addresses: [address(node)].into_iter().collect(),
             trackers: self.trackers.clone(),
@@ -250,11 +248,10 @@ impl SessionWorld {
             lists_nearby: self.lists_nearby,
             suspect_after: Duration::from_secs(2),
             rests: self.rests,
-            multicast: false,
-            limits: decury::PeerLimits::default(),
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
             input_can_wait,
+            ..SessionConfig::new(name.parse().unwrap(), Protection::Plain(Incarnation(node as u64 + 1)))
         }
     }
 
@@ -559,15 +556,15 @@ impl SessionNode {
     /// Writes the waiting records.
     fn write(&mut self, now: Instant) {
         for task in std::mem::take(&mut self.waiting) {
-            if let StoreTask::Append(record) = &task.1
-                && !matches!(record, JournalRecord::Backfill(_))
-                && let [(chat, id)] = record.messages()[..]
+            if let StoreTask::Append(JournalRecord::Accepted(record)) = &task.1
+                && !record.origin.is_synced()
+                && let (chat, id) = (record.chat, record.messages[0].0.id)
                 && self.store.has(chat, id).unwrap()
             {
                 // Only the store knows which private messages sync has brought.
                 let is_heard =
                     |(_, last): &(_, decury::MessageId)| last.sender == id.sender && last.count >= id.count;
-                let is_synced = matches!(record, JournalRecord::PrivateReceived { .. })
+                let is_synced = matches!(record.origin, Origin::Direct(_) | Origin::Stored)
                     && !self.restored().last_private.iter().any(is_heard);
                 assert!(is_synced, "kept twice: {record:?}");
             }
@@ -599,7 +596,7 @@ impl SessionNode {
     /// Returns the texts delivered at this node, in order.
     pub(super) fn texts(&self) -> Vec<String> {
         let texts = self.events.iter().filter_map(|event| match event {
-            SessionEvent::Message { text, .. } => Some(text.safe().into_owned()),
+            in_group!({ text, .. }) => Some(text.safe().into_owned()),
             _ => None,
         });
         texts.collect()

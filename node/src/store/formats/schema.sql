@@ -119,15 +119,6 @@ CREATE TABLE files (
     modified INTEGER
 );
 
--- The members who want a group's messages while they are away.
--- `subscription` has the user's key and a ticket, 32 bytes each.
-CREATE TABLE subscriptions (
-    talk TEXT NOT NULL,
-    user TEXT NOT NULL,
-    subscription BLOB NOT NULL,
-    PRIMARY KEY (talk, user)
-) WITHOUT ROWID;
-
 -- For each member who is away, the first message of the group that the member's mailbox may lack.
 CREATE TABLE backlogs (
     talk TEXT NOT NULL,
@@ -194,7 +185,7 @@ CREATE INDEX line_order ON lines (message >> 40, sort_time);
 
 CREATE INDEX unproven ON messages (number) WHERE proven = 0;
 
--- The other people of each group (`RosterEntry`).
+-- The members of each group (`RosterEntry`). One with a `ticket` wants the group's messages while away.
 CREATE TABLE roster (
     talk TEXT NOT NULL,
     key BLOB NOT NULL,
@@ -202,6 +193,7 @@ CREATE TABLE roster (
     floor INTEGER,
     seen INTEGER NOT NULL,
     has_left INTEGER NOT NULL,
+    ticket BLOB,
     PRIMARY KEY (talk, key)
 ) WITHOUT ROWID;
 

@@ -91,15 +91,15 @@ fn a_private_message_is_sent_received_and_confirmed_or_lost_under_one_identity()
             r#""sent","at":7,"re":7,"to":"bob","id":"000000000000000a.0-5""#,
         ),
         (
-            SessionEvent::Private {
-                from: name("bob"),
-                to: name("ann"),
-                id,
-                text: message,
-                stored: false,
+            SessionEvent::Message(Arrival {
                 again: true,
-            },
+                ..sample::private(name("bob"), name("ann"), id, message)
+            }),
             r#""private","at":7,"again":true,"from":"bob","to":"ann","id":"000000000000000a.0-5","text":"a \"b\"","stored":false"#,
+        ),
+        (
+            SessionEvent::Stored { id, to: name("bob"), text: Text::withdrawn(), carrier: Some(name("cid")) },
+            r#""receipt","at":7,"id":"000000000000000a.0-5","state":"stored","by":"bob","carrier":"cid""#,
         ),
         (
             SessionEvent::Receipt { id, by: name("bob"), late: None },
@@ -120,7 +120,7 @@ fn the_offer_of_a_file_and_its_state_name_the_same_hash() {
     let (id, text) = (MessageId { sender: ANN, count: 5 }, Text::new(offer.encode()));
     let (from, to) = (name("ann"), name("bob"));
     let hash = "ab".repeat(32);
-    let offered = line(&SessionEvent::Private { from, to, id, text, stored: false, again: false });
+    let offered = line(&SessionEvent::Message(sample::private(from, to, id, text)));
     assert!(offered.contains(&format!(r#""text":"file: a.zip (10 bytes)","file":"{hash}""#)));
     let file = Box::new(FileReport::new(3, from, Chat::User(to), offer));
     assert_eq!(

@@ -131,8 +131,8 @@ fn own_messages_are_shown_unless_their_author_has_just_typed_them() {
 fn earlier_messages_are_marked_and_shown_for_all_senders() {
     let earlier = |from| {
         let mut event = message(from, "hello");
-        if let SessionEvent::Message { message: Message { caught_up, .. }, .. } = &mut event {
-            *caught_up = true;
+        if let SessionEvent::Message(arrival) = &mut event {
+            arrival.origin = Origin::CaughtUp;
         }
         event
     };
@@ -146,12 +146,12 @@ fn earlier_messages_are_marked_and_shown_for_all_senders() {
 #[test]
 fn messages_without_a_uniform_position_or_a_proof_are_marked() {
     let mut marked = message("bob", "last words");
-    if let SessionEvent::Message { message: Message { uniform, .. }, .. } = &mut marked {
-        *uniform = Some(false);
+    if let SessionEvent::Message(Arrival { origin: Origin::Live(delivery), .. }) = &mut marked {
+        delivery.uniform = Some(false);
     }
     let mut forged = marked.clone();
-    if let SessionEvent::Message { message: Message { proven, .. }, .. } = &mut forged {
-        *proven = false;
+    if let SessionEvent::Message(arrival) = &mut forged {
+        arrival.message.proven = false;
     }
     let events = [ready(None), message("bob", "hello"), marked, forged];
     assert_eq!(
@@ -200,22 +200,8 @@ fn private_messages_are_marked_and_only_late_receipts_are_shown() {
     let text = Text::new(Bytes::from_static(b"psst\x1b"));
     let late = "bob has not confirmed \"psst\"; it will be sent again when bob is back".to_owned();
     let events = [
-        SessionEvent::Private {
-            from: bob,
-            to: name("ann"),
-            id,
-            text: text.clone(),
-            stored: false,
-            again: false,
-        },
-        SessionEvent::Private {
-            from: bob,
-            to: name("ann"),
-            id,
-            text: text.clone(),
-            stored: false,
-            again: true,
-        },
+        SessionEvent::Message(sample::private(bob, name("ann"), id, text.clone())),
+        SessionEvent::Message(Arrival { again: true, ..sample::private(bob, name("ann"), id, text.clone()) }),
         SessionEvent::PrivateSent { re: Some(3), to: bob, id },
         SessionEvent::Receipt { id, by: bob, late: None },
         SessionEvent::Error { re: Some(4), code: ErrorCode::NotHere, id: Some(id), text: late.clone() },
@@ -424,10 +410,11 @@ fn lists_and_notices_are_shown_one_item_a_line() {
 #[test]
 fn a_reply_shows_what_it_answers_and_further_lines_are_indented() {
     let answer = |event: SessionEvent, said| match event {
-        SessionEvent::Message { message, order, text, again } => {
-            let mut text = text.answering(message.id);
-            text.quote = Some(Box::new(Quote { said, ..Quote::missing(message.id) }));
-            SessionEvent::Message { message, order, text, again }
+        SessionEvent::Message(mut arrival) => {
+            let message = &mut arrival.message;
+            message.text = message.text.clone().answering(message.id);
+            message.text.quote = Some(Box::new(Quote { said, ..Quote::missing(message.id) }));
+            SessionEvent::Message(arrival)
         }
         _ => unreachable!(),
     };
@@ -458,12 +445,10 @@ fn the_name_of_a_file_has_no_markup_and_mentions_no_one() {
         bytes: 1,
         hash: crate::model::FileHash([0; 32]),
     };
-    let event = SessionEvent::Message {
-        message: sample::message("bob", ""),
-        order: Order::Causal,
-        text: Text::new(offer.encode()),
-        again: false,
-    };
+    let event = sample::delivery(
+        decury::Message { payload: offer.encode(), ..sample::message("bob", "") },
+        Order::Causal,
+    );
     let (messages, _) = shown_with(true, true, &[ready(None), event]);
     assert!(messages.contains(&offer.name) && !messages.contains('\x07'), "{messages:?}");
 }
@@ -473,7 +458,7 @@ fn notices_and_answers_use_the_name_that_people_see() {
     let (user, id) = (name("uaa2271"), MessageId { sender: ANN, count: 1 });
     for event in [
         SessionEvent::Notice { re: None, notice: Notice::PeerSuspected { group: name("lobby"), user } },
-        SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()) },
+        SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()), carrier: None },
         SessionEvent::Info { re: None, id, members: vec![(user, Spread::Delivered)] },
         SessionEvent::Nearby { users: vec![user], groups: Vec::new() },
     ] {

@@ -137,7 +137,7 @@ impl App {
                 if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
             // The marks say the rest. These words would quote a text that the user may withdraw.
             (SessionEvent::Receipt { .. }, _) => {}
-            (SessionEvent::Stored { to, .. }, _) => self.note(self.absence(Some(*to))),
+            (SessionEvent::Stored { to, carrier: None, .. }, _) => self.note(self.absence(Some(*to))),
             (SessionEvent::Error { code: ErrorCode::NotHere, id: Some(id), .. }, _) => {
                 self.note(self.absence(self.receivers.get(id).copied()))
             }

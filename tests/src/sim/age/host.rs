@@ -78,8 +78,11 @@ impl AgeingHost {
     fn read(&self, event: SessionEvent) {
         let reader = &mut *self.reader.borrow_mut();
         let (shown, text) = match event {
-            SessionEvent::Message { text, again: false, .. } => (&mut reader.texts, text),
-            SessionEvent::Private { text, again: false, .. } => (&mut reader.private, text),
+            SessionEvent::Message(arrival) if arrival.again || arrival.origin.is_synced() => return,
+            SessionEvent::Message(arrival) if arrival.is_private() => {
+                (&mut reader.private, arrival.message.text)
+            }
+            SessionEvent::Message(arrival) => (&mut reader.texts, arrival.message.text),
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
                 reader.view = Some((view.id, view.members.len()));
                 return;

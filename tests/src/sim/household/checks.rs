@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
 use decury_node::model::journal_record::HistoryEntry;
+use decury_node::model::rows::Receipt;
 use decury_node::model::{Chat, Restored};
 
+use super::Verdict;
 use super::diary::{Diary, marker, serial};
-use super::{Setup, Verdict};
+use super::setup::{FOUNDER, Setup};
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
 
@@ -24,32 +26,75 @@ pub(super) fn one_view(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verd
     require(is_one, "one view", || format!("{members:?} do not meet"))
 }
 
+/// Checks that these hosts are in the group, and that one view has all their users.
+pub(super) fn together(setup: &Setup, diary: &Diary, hosts: &[HostId]) -> Verdict {
+    let people: BTreeSet<HostId> = hosts.iter().map(|host| setup.owner(*host)).collect();
+    let views: Vec<_> = hosts.iter().filter_map(|host| diary.users[host.0].view.as_ref()).collect();
+    let is_shared = |view| views.iter().filter(|other| *other == view).count() == people.len();
+    let is_one = views.iter().any(|view| view.1.is_superset(&people) && is_shared(view));
+    require(is_one && views.len() == hosts.len(), "one view", || format!("{hosts:?} do not meet"))
+}
+
+pub(super) fn has_removed(diary: &Diary, user: HostId) -> Verdict {
+    require(diary.users[FOUNDER.0].removed.contains(&user), "removal", || {
+        format!("the founder cannot remove {user}")
+    })
+}
+
+/// Checks that a newcomer has the last messages of the computer that has invited it, however that one has got them.
+pub(super) fn has_history(setup: &Setup, diary: &Diary, newcomer: HostId) -> Verdict {
+    let user = &diary.users[newcomer.0];
+    let has =
+        |id: &&MessageId| user.disk.as_ref().is_some_and(|disk| disk.has(Chat::Group(setup.group), **id));
+    let (got, due) = (user.past.iter().filter(has).count(), user.past.len().min(setup.history()));
+    require(got >= due, "a newcomer's history", || format!("{newcomer} has {got} of {due} earlier messages"))
+}
+
+/// Checks that each message for the user has had a notification, unless the user has read it on some computer.
+pub(super) fn is_notified(setup: &Setup, diary: &Diary, host: HostId) -> Verdict {
+    let user = &diary.users[host.0];
+    let Some(disk) = &user.disk else { return Ok(()) };
+    let is_read = |chat, id| diary.is_read(setup, host, chat, id);
+    let missing = user.desktop.missing(disk, is_read);
+    require(missing.is_none(), "notifications", || format!("{host} shows none for {missing:?}"))
+}
+
+pub(super) fn is_silent(diary: &Diary, host: HostId) -> Verdict {
+    require(diary.users[host.0].desktop.shown == 0, "notifications", || {
+        format!("{host} shows one for its first sync")
+    })
+}
+
+/// Checks that a writer shows a message as delivered to a reader.
+pub(super) fn has_tick(
+    setup: &Setup,
+    diary: &Diary,
+    writer: HostId,
+    id: Option<MessageId>,
+    reader: HostId,
+) -> Verdict {
+    let receipts = diary.users[writer.0].disk.as_ref().zip(id).map(|(disk, id)| disk.receipts(id));
+    let receipt = receipts.and_then(|receipts| receipts.get(&setup.name(reader)).copied());
+    require(receipt == Some(Receipt::Delivered), "carried receipts", || {
+        format!("{writer} shows {id:?} as {receipt:?} at {reader}")
+    })
+}
+
 /// Checks that a second computer has found its user's group.
 pub(super) fn is_in_group(diary: &Diary, host: HostId) -> Verdict {
     let is_in = diary.users[host.0].disk.as_ref().is_some_and(|disk| !disk.restored().groups.is_empty());
     require(is_in, "second computer", || format!("{host} is not in the group"))
 }
 
-/// Whether the disk with which one host starts next has another's user as a member.
-pub(super) fn lists(setup: &Setup, diary: &Diary, one: HostId, other: HostId) -> bool {
-    let user = &diary.users[one.0];
-    let roster = user
-        .restored
-        .as_ref()
-        .or(user.disk.as_ref())
-        .and_then(|disk| disk.restored().rosters.remove(&setup.group));
-    roster
-        .is_some_and(|roster| roster.values().any(|entry| entry.name == setup.name(other) && !entry.has_left))
-}
-
-pub(super) fn is_carried(diary: &Diary, writer: HostId) -> Verdict {
-    require(diary.users[writer.0].is_carried, "carrying", || {
-        format!("no member takes the message of {writer}")
+/// Checks that a writer knows of someone else who has the last private message.
+pub(super) fn is_on_its_way(diary: &Diary, writer: HostId) -> Verdict {
+    require(diary.users[writer.0].is_handed_over, "carrying", || {
+        format!("no one takes the message of {writer}")
     })
 }
 
-pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64) -> Verdict {
-    require(diary.users[reader.0].texts.contains(&serial), "carrying", || {
+pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64, promise: &'static str) -> Verdict {
+    require(diary.users[reader.0].texts.contains(&serial), promise, || {
         format!("{reader} lacks {}", marker(serial))
     })
 }

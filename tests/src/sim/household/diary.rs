@@ -4,10 +4,14 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use decury::base::id::{MessageId, UserName, ViewId};
-use decury_node::model::{Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
+use decury::base::id::{MessageId, ViewId};
+use decury_node::model::{
+    Arrival, Change, Chat, Notice, Origin, PeopleNotice, SessionEvent, Text, journal_record::HistoryEntry,
+};
 
-use super::{Setup, Verdict};
+use super::Verdict;
+use super::notifications::Desktop;
+use super::setup::Setup;
 use crate::sim::HostId;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::people::Reached;
@@ -50,15 +54,36 @@ pub(super) struct User {
     withdrawn: BTreeSet<(Chat, MessageId)>,
     pub(super) removed: BTreeSet<HostId>,
     placed: Option<MessageId>,
-    /// The receiver of this run's last private message, and whether a member has taken that.
-    written_to: Option<UserName>,
-    pub(super) is_carried: bool,
+    /// This run's last private message, and whether a carrier, the tracker or the receiver has taken it.
+    last_private: Option<MessageId>,
+    pub(super) is_handed_over: bool,
+    pub(super) desktop: Desktop,
+    /// The messages of this run in the order of arrival, and the ones among them that the user has read here.
+    arrived: Vec<(Chat, MessageId)>,
+    read_here: BTreeSet<MessageId>,
+    /// The highest sort time that the user has read in each conversation on this computer.
+    read_up_to: BTreeMap<Chat, u64>,
+    /// The messages that the inviter had when the user joined, in the order of reading.
+    pub(super) past: Vec<MessageId>,
     /// The latest messages that this run has delivered in a view.
     read: Vec<MessageId>,
     /// The messages that have ever come by catching up, which floors do not limit.
     caught_up: BTreeSet<MessageId>,
     /// The messages that have come since the last restored backup.
     got: BTreeSet<MessageId>,
+}
+
+impl User {
+    /// Notes that the user has read a conversation up to the message that has arrived with this id.
+    fn note_read(&mut self, chat: Chat, id: MessageId) {
+        let listed = self.disk.iter().flat_map(|disk| disk.listed(chat));
+        let highest = listed.map(|listed| listed.sort_time).max().unwrap_or(0);
+        let read_up_to = self.read_up_to.entry(chat).or_default();
+        *read_up_to = highest.max(*read_up_to);
+        // The user's own private messages have no event.
+        let end = self.arrived.iter().position(|it| it.1 == id).map_or(self.arrived.len(), |place| place + 1);
+        self.read_here.extend(self.arrived[..end].iter().filter(|it| it.0 == chat).map(|it| it.1));
+    }
 }
 
 #[derive(Debug, Default)]
@@ -91,13 +116,37 @@ impl Diary {
         }
     }
 
-    pub(super) fn begin_run(&mut self, host: HostId, disk: NodeDisk) {
+    pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
+        let past = self.users[inviter.0].disk.iter().flat_map(|disk| disk.listed(Chat::Group(setup.group)));
+        self.users[newcomer.0].past = past.map(|listed| listed.id).collect();
+        self.users[newcomer.0].joined = Some(self.evening);
+    }
+
+    pub(super) fn note_second_computer(&mut self, owner: HostId, twin: HostId) {
+        self.users[twin.0].joined = self.users[owner.0].joined;
+    }
+
+    /// Whether the user has read a message on this computer, or a later one on another.
+    pub(super) fn is_read(&self, setup: &Setup, host: HostId, chat: Chat, id: MessageId) -> bool {
+        let user = &self.users[host.0];
+        let own: Vec<HostId> =
+            setup.hosts().filter(|other| setup.owner(*other) == setup.owner(host)).collect();
+        let read_up_to = own.iter().filter_map(|host| self.users[host.0].read_up_to.get(&chat)).max();
+        let mut listed = user.disk.iter().flat_map(|disk| disk.listed(chat));
+        let is_read_elsewhere =
+            own.len() > 1 && listed.any(|it| it.id == id && Some(&it.sort_time) <= read_up_to);
+        user.read_here.contains(&id) || is_read_elsewhere
+    }
+
+    pub(super) fn begin_run(&mut self, host: HostId, disk: NodeDisk, is_new: bool) {
         let user = &mut self.users[host.0];
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
-        user.written_to = None;
-        user.is_carried = false;
+        user.last_private = None;
+        user.desktop = Desktop::default();
+        user.desktop.is_new = is_new;
+        user.arrived.clear();
         user.shown.clear();
         user.withdrawn.clear();
         user.removed.clear();
@@ -115,10 +164,14 @@ impl Diary {
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
                 user.removed.extend(host_of(*removed));
             }
-            SessionEvent::PrivateSent { to, .. } => user.written_to = Some(*to),
-            SessionEvent::Notice { notice: Notice::Carried { user: to, .. }, .. } => {
-                user.is_carried |= user.written_to == Some(*to);
+            SessionEvent::PrivateSent { id, .. } => {
+                user.last_private = Some(*id);
+                user.is_handed_over = false;
             }
+            SessionEvent::Stored { id, .. } | SessionEvent::Receipt { id, .. } => {
+                user.is_handed_over |= user.last_private == Some(*id);
+            }
+            &SessionEvent::Read { chat, id, .. } => user.note_read(chat, id),
             SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => self.count("reported gaps"),
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
@@ -127,25 +180,32 @@ impl Diary {
                 self.written.insert(id, Written { evening: self.evening, hidden_from: user.removed.clone() });
                 self.causes.extend(user.read.iter().rev().take(4).map(|cause| (*cause, id)));
             }
-            SessionEvent::Message { message, text, again: false, .. } => {
-                user.caught_up.extend(message.caught_up.then_some(message.id));
-                if !message.caught_up {
-                    user.read.push(message.id);
-                    let all_had = self.all_had.entry(message.id).or_insert_with(|| user.got.clone());
-                    all_had.retain(|id| user.got.contains(id));
-                }
-                if message.position.is_some() && message.uniform != Some(false) {
-                    self.causes.extend(user.placed.replace(message.id).map(|before| (before, message.id)));
-                }
-                return self.note_shown(setup, host, (Chat::Group(message.group), message.id), text);
+            SessionEvent::Message(arrival) if !arrival.again => {
+                return self.note_arrival(setup, host, arrival);
             }
-            SessionEvent::Private { from, id, text, again: false, .. } => {
-                user.texts.extend(serial(text));
-                user.shown.insert((Chat::User(*from), *id));
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn note_arrival(&mut self, setup: &Setup, host: HostId, arrival: &Arrival) -> Verdict {
+        let &Arrival { chat, origin, message: HistoryEntry { id, from, ref text, .. }, .. } = arrival;
+        let user = &mut self.users[host.0];
+        user.arrived.push((chat, id));
+        user.desktop.note_message(setup.name(host), chat, id, from, text);
+        match origin {
+            Origin::Live(delivery) => {
+                user.read.push(id);
+                let all_had = self.all_had.entry(id).or_insert_with(|| user.got.clone());
+                all_had.retain(|id| user.got.contains(id));
+                if delivery.position.is_some() && delivery.uniform != Some(false) {
+                    self.causes.extend(user.placed.replace(id).map(|before| (before, id)));
+                }
             }
-            SessionEvent::Backfill { chat, message, again: false, is_live, .. } => {
-                self.check_floor(setup, host, message.id)?;
-                if *is_live {
+            Origin::CaughtUp => _ = user.caught_up.insert(id),
+            Origin::Synced { is_fresh } => {
+                self.check_floor(setup, host, id)?;
+                if is_fresh {
                     self.count("messages through a second computer");
                 }
                 self.count(if chat.group().is_some() {
@@ -153,11 +213,14 @@ impl Diary {
                 } else {
                     "private messages by sync"
                 });
-                return self.note_shown(setup, host, (*chat, message.id), &message.text);
             }
-            _ => {}
+            Origin::Written | Origin::Direct(_) | Origin::Stored => {
+                user.texts.extend(serial(text));
+                user.shown.insert((chat, id));
+                return Ok(());
+            }
         }
-        Ok(())
+        self.note_shown(setup, host, (chat, id), text)
     }
 
     fn note_shown(
@@ -182,20 +245,14 @@ impl Diary {
         Ok(())
     }
 
-    /// Checks that sync brings nothing from before the evening on which a user has joined. Floors rest on clocks.
+    /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
-        let joined = self.users[host.0].joined.unwrap_or(self.evening);
+        let past = &self.users[setup.owner(host).0].past;
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);
-        match self.written.get(&id) {
-            _ if setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains(&id)) => Ok(()),
-            Some(written) if written.evening < joined && !setup.has_wrong_clock() => Err((
-                "floors",
-                format!(
-                    "{host} has joined on evening {joined}, and gets {id} of evening {}",
-                    written.evening
-                ),
-            )),
-            _ => Ok(()),
+        let is_caught_up = setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains(&id));
+        if past[..past.len().saturating_sub(setup.history())].contains(&id) && !is_caught_up {
+            return Err(("floors", format!("{host} gets {id}, which was written before it joined")));
         }
+        Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! A host that runs a session with a slow disk and a short memory for catching up.
+//! A host that runs a session as `decury` does, with screens, notifications and a slow disk.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -6,26 +6,33 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use clap::Parser as _;
 use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::group::HistoryBounds;
 use decury::machine::{Machine, Wakeup};
+use decury_node::cli::DecuryArgs;
 use decury_node::model::journal_record::SENDERS_MAX;
-use decury_node::model::{InputLine, StoreTask};
-use decury_node::session::Session;
+use decury_node::model::{AlertRules, InputLine, StoreTask};
+use decury_node::runtime::config_of_options;
+use decury_node::session::{Session, SessionConfig, TrackerChoice};
 use decury_node::ui::input::parse;
 use decury_node::ui::line_reader::InputText;
+use decury_tracker::stream_machine::StreamMachine;
 
+use super::Verdict;
+use super::WITHOUT_SYNC;
 use super::diary::Diary;
-use super::{SUSPECT_AFTER, Setup, WITHOUT_SYNC};
+use super::setup::Setup;
+use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::limits::COMMIT_WITHIN;
 use crate::sim::node_disk::NodeDisk;
 use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
 use crate::sim::screens::Screens;
-use crate::sim::{HostId, session};
 
 /// The time of day at which the year begins, in seconds since 1970.
 const EPOCH: i64 = 1_800_000_000;
@@ -38,9 +45,7 @@ pub(super) struct MemberHost {
     rng: Rng,
     epoch: Duration,
     session: Session,
-    /// A restored backup takes back what marks of delivery have shown, so such runs have no screens. Nor have those with
-    /// a second computer, because the ledger knows one disk for each user.
-    screens: Option<Screens>,
+    screens: Screens,
     disk: NodeDisk,
     /// The tasks that are not committed yet, and when they will be.
     writing: Vec<StoreTask>,
@@ -50,6 +55,21 @@ pub(super) struct MemberHost {
     reported: u64,
 }
 
+/// Returns the configuration that `decury` has without options. A list of peers stands for the local network.
+fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
+    let options = DecuryArgs::parse_from(["decury"]).into();
+    let peers = setup.hosts().filter(|&peer| peer != boot.host);
+    SessionConfig {
+        addresses: [boot.host.address()].into_iter().collect(),
+        port: boot.host.address().port(),
+        trackers: setup.tracker.iter().map(|tracker| tracker.address().into()).collect(),
+        tracker_choice: if setup.tracker.is_some() { TrackerChoice::Remembered } else { TrackerChoice::Open },
+        peers: peers.map(|peer| peer.address().into()).collect(),
+        seed: boot.seed,
+        ..config_of_options(&options, boot.name, boot.protection.clone())
+    }
+}
+
 impl MemberHost {
     pub(super) fn new(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>) -> MemberHost {
         let host = boot.host;
@@ -57,18 +77,19 @@ impl MemberHost {
             boot = boot.for_user_of(setup.owner(host), setup.name(host));
         }
         let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
-        let peers: Vec<_> = setup.hosts().filter(|&peer| peer != host).map(HostId::address).collect();
-        let config = session::config(&boot, &[], &peers, SUSPECT_AFTER);
-        let screens = (!setup.has_backups && setup.twin_of.is_none())
-            .then(|| Screens::new(&config, diary.borrow().ledger.clone()));
-        let mut session = Session::new(config, disk.restart(), boot.now);
+        let config = config(&boot, &setup);
+        let screens = Screens::new(&config, diary.borrow().ledger.clone());
+        let restored = disk.restart();
+        let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
+        let mut session = Session::new(config, restored, boot.now);
         if setup.outdated == Some(host) {
             session.limit_capabilities(WITHOUT_SYNC);
         }
         let epoch = Duration::from_secs((EPOCH + setup.clocks[host.0]).unsigned_abs());
         session.set_epoch(boot.now, epoch.as_micros() as u64);
         session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
-        diary.borrow_mut().begin_run(host, disk.clone());
+        session.notify(AlertRules::default());
+        diary.borrow_mut().begin_run(host, disk.clone(), is_new);
         MemberHost {
             setup,
             diary,
@@ -92,19 +113,32 @@ impl MemberHost {
                 trace.line(context.world_now, format_args!("{} REPORTS {event:?}", self.host));
             }
             self.reported += 1;
-            let mut diary = self.diary.borrow_mut();
-            if let Err((promise, what)) = diary.note_event(&self.setup, self.host, &event) {
-                context.history.violate(Violation {
-                    at: context.world_now,
-                    promise,
-                    what: format!("{what}; {:?}", self.setup),
-                });
-            }
+            let verdict = self.diary.borrow_mut().note_event(&self.setup, self.host, &event);
+            self.judge(context, verdict);
             if let Some(invitation) = self.session.invitation(self.setup.group) {
-                diary.users[self.host.0].invitation = invitation.to_string();
+                self.diary.borrow_mut().users[self.host.0].invitation = invitation.to_string();
             }
         }
         self.session.handle_shown(self.reported);
+        while let Some(notification) = self.session.poll_notification() {
+            if let Some(trace) = &mut context.history.trace {
+                trace.line(context.world_now, format_args!("{} NOTIFIES {notification:?}", self.host));
+            }
+            let verdict = self.diary.borrow_mut().users[self.host.0].desktop.note_notification(&notification);
+            self.diary.borrow_mut().count(if notification.messages.len() > 1 {
+                "summaries"
+            } else {
+                "notifications"
+            });
+            self.judge(context, verdict);
+        }
+    }
+
+    fn judge(&self, context: &mut HostContext<'_>, verdict: Verdict) {
+        if let Err((promise, what)) = verdict {
+            let what = format!("{what}; {:?}", self.setup);
+            context.history.violate(Violation { at: context.world_now, promise, what });
+        }
     }
 
     /// Returns whether the disk has answered.
@@ -113,9 +147,7 @@ impl MemberHost {
             if let Some(trace) = &mut context.history.trace {
                 trace.line(context.world_now, format_args!("{} STORES {task:?}", self.host));
             }
-            if let Some(screens) = &self.screens {
-                screens.note_task(&task);
-            }
+            self.screens.note_task(&task);
             self.writing.push(task);
             self.commit_at
                 .get_or_insert_with(|| context.now + self.rng.between(Duration::ZERO, COMMIT_WITHIN));
@@ -123,9 +155,7 @@ impl MemberHost {
         if self.commit_at.take_if(|at| *at <= context.now).is_none() {
             return false;
         }
-        if let Some(screens) = &self.screens {
-            screens.note_commit(&self.writing);
-        }
+        self.screens.note_commit(&self.writing);
         // A disk that is shared would be copied.
         self.diary.borrow_mut().users[self.host.0].disk = None;
         for reply in self.disk.run(context.now + self.epoch, self.writing.drain(..)) {
@@ -141,15 +171,23 @@ impl HostProgram for MemberHost {
         Some(&mut self.session)
     }
 
+    fn streams(&mut self) -> Option<&mut dyn StreamMachine> {
+        Some(&mut self.session)
+    }
+
+    fn tracker_capabilities(&self) -> Option<Capabilities> {
+        self.session.tracker_capabilities()
+    }
+
     fn endpoint(&self) -> Option<&Endpoint> {
         Some(self.session.endpoint())
     }
 
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
-        match (command, &mut self.screens) {
-            (UserCommand::Send { payloads, .. }, _) => self.typed.extend(payloads),
-            (UserCommand::List, Some(screens)) => screens.compare_soon(),
-            (UserCommand::Quit, _) => self.session.quit(context.now),
+        match command {
+            UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
+            UserCommand::List => self.screens.compare_soon(),
+            UserCommand::Quit => self.session.quit(context.now),
             _ => {}
         }
     }
@@ -161,12 +199,13 @@ impl HostProgram for MemberHost {
             && let Some(line) = self.typed.pop_front()
             && let Some(command) = parse(InputText::Whole(&line))
         {
+            if let Some(trace) = &mut context.history.trace {
+                trace.line(context.world_now, format_args!("{} TYPES {line:?}", self.host));
+            }
             self.lines += 1;
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
         }
-        if let Some(screens) = &mut self.screens {
-            screens.attend(&mut self.session, &self.disk, &self.writing, context);
-        }
+        self.screens.attend(&mut self.session, &self.disk, &self.writing, context);
         self.store(context) || before != (self.reported, self.lines)
     }
 

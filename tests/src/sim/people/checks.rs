@@ -164,7 +164,11 @@ impl<'a> End<'a> {
             require(is_right, "one title", || {
                 format!("{host} has {title:?}, shows {shown:?}; {:?}", first.title)
             })?;
-            let kept = restored.subscriptions.keys().find(|(_, user)| gone.contains(&host_of(*user)));
+            let kept = restored
+                .rosters
+                .values()
+                .flat_map(|roster| roster.values())
+                .find(|it| it.ticket.is_some() && gone.contains(&host_of(it.name)));
             require(kept.is_none(), "removal", || format!("{host} still stores messages for {kept:?}"))?;
             for &other in &self.members {
                 let nick =
@@ -197,17 +201,9 @@ impl<'a> End<'a> {
             Chat::User(_) => {
                 (has_crashed && message.from == name(host)).then_some("excused: lost in a crash")
             }
-            Chat::Group(_) if self.journal.users[&host].has_gap => Some("excused: a reported gap"),
-            // A newcomer gets the history of one member.
             Chat::Group(_) => {
-                let mut members = self.members.iter().map(|member| &self.journal.users[member]);
-                let is_passed_on = host == self.setup.newcomer()
-                    && members.any(|it| {
-                        it.has_gap
-                            && (it.backfilled.contains(&message.id)
-                                || !it.copies.contains_key(&(chat, message.id)))
-                    });
-                is_passed_on.then_some("excused: a gap in a newcomer's source")
+                let is_long = self.union(host, chat).len() > decury::base::limits::HISTORY_MAX;
+                (is_long && host == self.setup.newcomer()).then_some("excused: before a newcomer's history")
             }
         }
     }
@@ -218,18 +214,14 @@ impl<'a> End<'a> {
         let former = self.restored(host)?.former.remove(&self.setup.group);
         let kept: BTreeSet<MessageId> = former.iter().flat_map(|it| &it.messages).map(|it| it.id).collect();
         let all = self.union(host, chat);
-        let is_limited = host == self.setup.newcomer() && all.len() > decury::base::limits::HISTORY_MAX;
         for (id, message) in all {
             let Some(copy) = user.copies.get(&(chat, id)) else {
-                let excuse = is_limited.then_some("excused: before a newcomer's history");
-                let excuse = excuse.or_else(|| self.excuse_absence(host, chat, message));
+                let excuse = self.excuse_absence(host, chat, message);
                 self.reached
                     .push(excuse.ok_or_else(|| ("history stays", format!("{host} lacks {message:?}")))?);
                 continue;
             };
-            require(kept.contains(&id) || user.backfilled.contains(&id), "history stays", || {
-                format!("{host} no longer passes on {id}")
-            })?;
+            require(kept.contains(&id), "history stays", || format!("{host} no longer passes on {id}"))?;
             if copy.written_at.is_none() && self.journal.before_card.contains(&id) {
                 self.reached.push("excused: no time, because the sender's card was lost");
                 continue;
@@ -264,9 +256,6 @@ impl<'a> End<'a> {
                         .is_none_or(|it| it.message.proof.is_none())
                 });
             let excuse = match copies.get(&(chat, message.id)) {
-                None if host == self.setup.newcomer() && matches!(chat, Chat::Group(_)) => {
-                    Some("excused: before a newcomer's history")
-                }
                 None => self.excuse_absence(host, chat, message),
                 Some(copy) => (is_unsigned && !is_reaction && !copy.message.proven)
                     .then_some("excused: unsigned in a crash"),

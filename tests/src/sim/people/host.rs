@@ -10,11 +10,11 @@ use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
-use decury::endpoint::{Endpoint, StoredMessage};
+use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
-use decury_node::model::times::Times;
 use decury_node::model::{
-    Chat, HostName, InputLine, JournalRecord, Notice, PeopleNotice, SessionEvent, StoreReply, StoreTask,
+    Accepted, Arrival, Chat, HostName, InputLine, JournalRecord, Notice, Origin, PeopleNotice, SessionEvent,
+    StoreReply, StoreTask, journal_record::LookedUp,
 };
 use decury_node::session::{Session, SessionConfig};
 use decury_node::ui::input::parse;
@@ -59,25 +59,15 @@ pub(super) struct PersonHost {
 fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
     let peers = setup.users().filter(|peer| *peer != boot.host && setup.tracker.is_none());
     SessionConfig {
-        name: boot.name,
-        protection: boot.protection.clone(),
-        is_guest: false,
-        tracker_key: None,
-        tracker_token: None,
-        tracker_choice: Default::default(),
         addresses: std::iter::once(boot.host.address()).collect(),
         trackers: setup.tracker.map(HostId::address).map(HostName::from).into_iter().collect(),
         port: boot.host.address().port(),
         peers: peers.map(HostId::address).map(HostName::from).collect(),
-        lists_nearby: false,
-        discover: false,
         suspect_after: setup.suspect_after,
         rests: boot.rests,
         multicast: boot.multicast,
-        limits: decury::PeerLimits::default(),
         seed: boot.seed,
-        faults: Vec::new(),
-        input_can_wait: true,
+        ..SessionConfig::new(boot.name, boot.protection.clone())
     }
 }
 
@@ -151,7 +141,8 @@ impl PersonHost {
                 (self.is_stopped, journal.user(self.host).has_resisted) = (true, true);
                 journal.count("removals resisted");
             }
-            if let StoreTask::Append(JournalRecord::Delivered { message, caught_up: false, .. }) = &task
+            if let StoreTask::Append(JournalRecord::Accepted(accepted)) = &task
+                && let (Origin::Live(_), [(message, _)]) = (accepted.origin, &accepted.messages[..])
                 && self.session.endpoint().card(message.id.sender.incarnation).is_none()
             {
                 self.journal.borrow_mut().before_card.insert(message.id);
@@ -190,20 +181,29 @@ impl PersonHost {
         let tasks = std::mem::take(&mut self.writing);
         self.screens.note_commit(&tasks);
         for task in &tasks {
-            let StoreTask::Append(record) = task else { continue };
-            for (chat, copy) in self.copies_in(record.clone()) {
-                if !self.journal.borrow().users[&self.host].copies.contains_key(&(chat, copy.message.id)) {
-                    if let JournalRecord::Backfill(_) = record {
-                        self.journal.borrow_mut().user(self.host).backfilled.insert(copy.message.id);
-                    }
-                    self.note_copy(chat, copy, context);
+            let StoreTask::Append(JournalRecord::Accepted(Accepted { chat, origin, messages, .. })) = task
+            else {
+                continue;
+            };
+            for (message, times) in messages {
+                if !self.journal.borrow().users[&self.host].copies.contains_key(&(*chat, message.id)) {
+                    let written_at = times.written.filter(|_| chat.group().is_some());
+                    self.note_copy(
+                        *chat,
+                        StoredCopy {
+                            message: message.clone(),
+                            written_at,
+                            is_caught_up: origin.is_caught_up(),
+                        },
+                        context,
+                    );
                 }
             }
         }
         // A disk that is shared would be copied.
         self.journal.borrow_mut().user(self.host).disk = None;
         for mut reply in self.disk.run(context.now, tasks) {
-            if let StoreReply::LookedUp(Ok(Some((original, _)))) = &mut reply
+            if let StoreReply::LookedUp(Ok(LookedUp::Found(original, _))) = &mut reply
                 && self.host == self.setup.forger
             {
                 original.from = name(self.host);
@@ -212,31 +212,6 @@ impl PersonHost {
         }
         self.journal.borrow_mut().user(self.host).disk = Some(self.disk.clone());
         true
-    }
-
-    fn copies_in(&self, record: JournalRecord) -> Vec<(Chat, StoredCopy)> {
-        let private = |user, id, from, text| {
-            let message = StoredMessage::direct(id, from, text);
-            vec![(Chat::User(user), StoredCopy { message, written_at: None, is_caught_up: false })]
-        };
-        match record {
-            JournalRecord::Delivered { group, message, times, caught_up, .. } => {
-                let copy =
-                    StoredCopy { message: *message, written_at: times.written, is_caught_up: caught_up };
-                vec![(Chat::Group(group), copy)]
-            }
-            JournalRecord::Backfill(backfill) => {
-                let chat = backfill.chat;
-                let copy = |(message, times): (_, Times)| {
-                    let written_at = times.written.filter(|_| chat.group().is_some());
-                    (chat, StoredCopy { message, written_at, is_caught_up: true })
-                };
-                backfill.messages.into_iter().map(copy).collect()
-            }
-            JournalRecord::PrivateSent { to, id, text } => private(to, id, name(self.host), text),
-            JournalRecord::PrivateReceived { from, id, text } => private(from, id, from, text),
-            _ => Vec::new(),
-        }
     }
 
     fn note_copy(&mut self, chat: Chat, copy: StoredCopy, context: &mut HostContext<'_>) {
@@ -277,11 +252,9 @@ impl PersonHost {
                 user.view = Some((view.id, view.names().map(host_of).collect()));
                 user.offers = self.session.invitation(self.setup.group);
             }
-            SessionEvent::Message { message, text, .. } => {
-                user.texts.extend(serial(&message.payload));
-                user.shown.entry((Chat::Group(message.group), message.id)).or_insert(Revision::of(&text));
-            }
-            SessionEvent::Backfill { chat, message, .. } => {
+            SessionEvent::Message(Arrival { chat, message, origin, .. })
+                if chat.group().is_some() || origin.is_synced() =>
+            {
                 user.texts.extend(serial(message.text.safe().as_bytes()));
                 user.shown.entry((chat, message.id)).or_insert(Revision::of(&message.text));
             }
@@ -292,7 +265,6 @@ impl PersonHost {
                 user.title = title.map(|title| title.as_str().to_owned());
                 user.texts.extend(user.title.as_ref().and_then(|title| serial(title.as_bytes())));
             }
-            SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => user.has_gap = true,
             SessionEvent::Notice { re, notice: Notice::People(PeopleNotice::Removed(_, removed)) } => {
                 let removed = [Some(host_of(removed)), self.setup.visitor_of(host_of(removed))];
                 user.removed.extend(removed.iter().flatten());

@@ -107,9 +107,6 @@ pub(super) struct User {
     pub(super) texts: BTreeSet<u64>,
     /// The users whose removal the node has reported.
     pub(super) removed: BTreeSet<HostId>,
-    pub(super) has_gap: bool,
-    /// The messages that sync has brought. Only sync passes them on.
-    pub(super) backfilled: BTreeSet<MessageId>,
     /// Whether the last node was stopped because it wanted to obey its removal.
     pub(super) has_resisted: bool,
     /// Whether the user has deleted the charter in order to resist. Such a node cannot follow a later key.

@@ -27,8 +27,8 @@ pub(crate) struct Ledger {
 }
 
 fn copies_in(user: UserName, task: &StoreTask) -> Vec<MessageCopy> {
-    let StoreTask::Append(record) = task else { return Vec::new() };
-    record.messages().into_iter().map(|(chat, id)| (user, chat, id)).collect()
+    let StoreTask::Append(JournalRecord::Accepted(accepted)) = task else { return Vec::new() };
+    accepted.messages.iter().map(|(message, _)| (user, accepted.chat, message.id)).collect()
 }
 
 /// Returns the copy that a receiver would have of an author's.

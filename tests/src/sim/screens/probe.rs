@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury_node::model::rows::{Key, Position, Receipt, Unread};
-use decury_node::model::{Chat, StoreTask};
+use decury_node::model::{Chat, Restored, StoreTask};
 use decury_node::session::{Session, SessionConfig};
 use decury_node::timeline::{Content, Item, Request, Scene, ScreenId};
 
@@ -45,7 +45,9 @@ impl Probe {
             same("screens follow", &[followed], &[fresh])?;
             ledger.note_compared(fresh);
         }
-        self.session = Session::new(config.clone(), self.disk.restart(), self.now);
+        // The next run would send the lines that wait, and so store more than this one has.
+        let restored = Restored { unsent: Vec::new(), ..self.disk.restart() };
+        self.session = Session::new(config.clone(), restored, self.now);
         let restarted = self.open(&positions)?;
         for (before, after) in fresh.iter().zip(&restarted) {
             ledger.check(config.name, before)?;

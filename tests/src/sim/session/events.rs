@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId};
-use decury::endpoint::{Message, ViewInfo};
-use decury_node::model::{Notice, SessionEvent, Text};
+use decury::endpoint::ViewInfo;
+use decury_node::model::{Arrival, Chat, LiveDelivery, Notice, SessionEvent, journal_record::HistoryEntry};
 
 use super::{SessionHost, TRY_AGAIN, TypedLine};
 use crate::sim::host_event::{Delivery, HostEvent, Noticed, ViewDifference};
@@ -34,7 +34,7 @@ impl SessionHost {
                     context.record(HostEvent::Sent { group, id, payload });
                 }
             }
-            SessionEvent::Message { message, text, .. } => self.on_message(message, &text, context),
+            SessionEvent::Message(arrival) => self.on_message(arrival, context),
             SessionEvent::Notice { re, notice } => self.on_notice(re, notice, context),
             SessionEvent::Error { re, id, .. } => self.on_error(re, id, context),
             SessionEvent::Groups { re, groups } => {
@@ -61,18 +61,13 @@ impl SessionHost {
                 self.answered(re);
                 context.record(HostEvent::PrivatePromised { id });
             }
-            SessionEvent::Private { from, id, text, again, .. } => {
-                let payload = text.safe().into_owned().into();
-                self.unshown.push(HostEvent::PrivateShown { from, id, payload, again });
-            }
             SessionEvent::Receipt { id, .. } => context.record(HostEvent::Receipt { id }),
-            SessionEvent::Stored { id, .. } if self.known.keeps_tracker => {
+            SessionEvent::Stored { id, carrier: None, .. } if self.known.keeps_tracker => {
                 context.record(HostEvent::Posted { id });
             }
             SessionEvent::Refused { .. } => context.record(HostEvent::Ending),
             SessionEvent::Ready { .. }
             | SessionEvent::Talking { .. }
-            | SessionEvent::Backfill { .. }
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
@@ -106,12 +101,22 @@ impl SessionHost {
         }
     }
 
-    fn on_message(&mut self, message: Message, text: &Text, context: &mut HostContext<'_>) {
-        let Message { group, from, id, clock, position, uniform, placed, caught_up, proven, .. } = message;
+    fn on_message(
+        &mut self,
+        Arrival { chat, message, origin, again, .. }: Arrival,
+        context: &mut HostContext<'_>,
+    ) {
+        let HistoryEntry { from, id, clock, caught_up, proven, text, .. } = message;
+        let LiveDelivery { position, uniform, placed, .. } = origin.delivery();
+        let payload = Bytes::from(text.safe().into_owned());
+        let group = match chat {
+            _ if origin.is_synced() => return,
+            Chat::User(_) => return self.unshown.push(HostEvent::PrivateShown { from, id, payload, again }),
+            Chat::Group(group) => group,
+        };
         let Some((member, view)) = self.intents.get(&group).and_then(|intent| intent.member) else {
             return;
         };
-        let payload = Bytes::from(text.safe().into_owned());
         let is_doubted = !proven && self.boot.is_sealed();
         let delivery = Delivery { view, from, id, position, uniform, placed, clock, payload, is_doubted };
         context.record(match caught_up {

@@ -19,7 +19,7 @@ use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
 use decury_node::model;
 use decury_node::model::journal_record::{SENDERS_MAX, StoredGroup};
-use decury_node::model::{HostName, InputLine, JournalRecord, StoreTask};
+use decury_node::model::{Chat, HostName, InputLine, JournalRecord, Origin, StoreTask};
 use decury_node::session::{Ending, Session, SessionConfig};
 use decury_tracker::stream_machine::StreamMachine;
 
@@ -152,8 +152,15 @@ impl SessionHost {
     /// Records that come meanwhile are in the next batch. Returns whether anything was committed.
     fn write_records(&mut self, context: &mut HostContext<'_>) -> bool {
         while let Some(task) = self.session.poll_task() {
-            if let StoreTask::Append(JournalRecord::PrivateSent { to, id, text }) = &task {
-                context.record(HostEvent::PrivateSent { to: *to, id: *id, payload: text.clone() });
+            if let StoreTask::Append(JournalRecord::Accepted(accepted)) = &task
+                && let (Chat::User(to), Origin::Written, [(message, _)]) =
+                    (accepted.chat, accepted.origin, &accepted.messages[..])
+            {
+                context.record(HostEvent::PrivateSent {
+                    to,
+                    id: message.id,
+                    payload: message.payload.clone(),
+                });
             }
             self.writing.push_back(task);
         }
@@ -174,12 +181,14 @@ impl SessionHost {
         let mut in_batch = BTreeSet::new();
         for task in self.writing.range(..self.batch) {
             let StoreTask::Append(record) = task else { continue };
-            match *record {
-                JournalRecord::PrivateReceived { id, .. } => context.record(HostEvent::Stored { id }),
-                JournalRecord::Settled { id } => context.record(HostEvent::Settled { id }),
-                _ => {}
+            if let JournalRecord::Settled { id } = *record {
+                context.record(HostEvent::Settled { id });
             }
-            let [(chat, id)] = record.messages()[..] else { continue };
+            let JournalRecord::Accepted(accepted) = record else { continue };
+            let (chat, id) = (accepted.chat, accepted.messages[0].0.id);
+            if matches!(accepted.origin, Origin::Direct(_) | Origin::Stored) {
+                context.record(HostEvent::Stored { id });
+            }
             // A forger can give two messages one number.
             let is_excused = context.history.is_excused();
             if (!in_batch.insert((chat, id)) || self.disk.has(chat, id)) && !is_excused {
@@ -323,25 +332,15 @@ pub(super) fn config(
     suspect_after: Duration,
 ) -> SessionConfig {
     SessionConfig {
-        name: boot.name,
-        protection: boot.protection.clone(),
-        is_guest: false,
-        tracker_key: None,
-        tracker_token: None,
-        tracker_choice: Default::default(),
         addresses: std::iter::once(boot.host.address()).collect(),
         trackers: trackers.iter().copied().map(HostName::from).collect(),
         port: boot.host.address().port(),
         peers: peers.iter().copied().map(HostName::from).collect(),
-        lists_nearby: false,
-        discover: false,
         suspect_after,
         rests: boot.rests,
         multicast: boot.multicast,
-        limits: decury::PeerLimits::default(),
         seed: boot.seed,
-        faults: Vec::new(),
-        input_can_wait: true,
+        ..SessionConfig::new(boot.name, boot.protection.clone())
     }
 }
 

@@ -10,6 +10,7 @@
 //! for all sides.
 
 mod batch;
+mod inserting;
 mod labels;
 mod serving;
 

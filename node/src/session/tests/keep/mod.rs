@@ -15,7 +15,8 @@ use super::account::with_accounts;
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
-use crate::model::subscription::SUBSCRIPTIONS_MAX;
+use crate::model::roster::ROSTER_ENTRIES;
+use crate::model::sample::in_group;
 use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::report::KeeperReport;
 use crate::store::Database;
@@ -63,11 +64,7 @@ fn check(world: &SessionWorld, node: usize, expected: &[&str]) {
     assert_eq!(world.nodes[node].texts(), expected);
     let events = &world.nodes[node].events;
     assert!(!events.iter().any(|event| is_notice(event, "history_gap")));
-    assert!(
-        !events
-            .iter()
-            .any(|event| matches!(event, SessionEvent::Message { message, .. } if !message.caught_up))
-    );
+    assert!(!events.iter().any(|event| matches!(event, in_group!(message) if !message.caught_up)));
 }
 
 #[test]
@@ -299,8 +296,7 @@ fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
         write_letter(&mut world, eve, ticket, &[forged]);
         let bob = returns(&mut world, 1);
         assert_eq!(world.nodes[bob].texts(), if knows_ticket { &["forged"][..] } else { &[] });
-        let is_unproven =
-            |event: &SessionEvent| matches!(event, SessionEvent::Message { message, .. } if !message.proven);
+        let is_unproven = |event: &SessionEvent| matches!(event, in_group!(message) if !message.proven);
         assert_eq!(world.nodes[bob].events.iter().any(is_unproven), knows_ticket);
     }
 }
@@ -389,7 +385,7 @@ fn wander(seed: u64) {
     let shown = runs.each_ref().map(|runs| {
         let events = runs.iter().flat_map(|node| &world.nodes[*node].events);
         let texts = events.filter_map(|event| match event {
-            SessionEvent::Message { text, again: false, .. } => Some(text.safe().into_owned()),
+            in_group!({ text, .. }, again: false) => Some(text.safe().into_owned()),
             _ => None,
         });
         // The subscriptions have the same text.
@@ -468,7 +464,7 @@ fn only_a_member_can_report_a_subscription() {
             &ReceivedDatagram { from, payload: payload.clone() },
         );
         world.pass(SECOND);
-        assert_eq!(world.nodes[0].restored().subscriptions.len(), subscriptions);
+        assert_eq!(subscribers(&world).len(), subscriptions);
     }
 }
 
@@ -509,12 +505,9 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
 #[test]
 #[ignore = "long: scripts/release-check"]
 fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_until_that_one_is_back() {
-    let subscribers = |world: &SessionWorld| -> Vec<String> {
-        world.nodes[0].restored().subscriptions.keys().map(|(_, user)| user.to_string()).collect()
-    };
     let mut world = with_subscription(&["ann", "zoe"], "fifo");
     let mut last = 1;
-    for number in 0..SUBSCRIPTIONS_MAX {
+    for number in 0..ROSTER_ENTRIES {
         quit(&mut world, last);
         world.kill(last);
         last = world.add(&format!("user{number}"), true);
@@ -523,8 +516,14 @@ fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_unti
         keep(&mut world, last, true);
     }
     world.wait(0, |event| is_notice(event, "keep_full"));
-    assert_eq!(subscribers(&world).iter().filter(|user| user.starts_with("user")).count(), SUBSCRIPTIONS_MAX);
+    assert_eq!(subscribers(&world).iter().filter(|user| user.starts_with("user")).count(), ROSTER_ENTRIES);
     returns(&mut world, 1);
     let after = subscribers(&world);
     assert!(after.contains(&"zoe".to_owned()) && !after.contains(&"user0".to_owned()), "{after:?}");
+}
+
+/// Returns the users whose subscriptions the first node has stored.
+fn subscribers(world: &SessionWorld) -> Vec<String> {
+    let entries = world.nodes[0].restored().rosters.into_values().flat_map(|roster| roster.into_values());
+    entries.filter(|entry| entry.ticket.is_some()).map(|entry| entry.name.to_string()).collect()
 }

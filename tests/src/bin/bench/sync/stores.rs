@@ -11,7 +11,7 @@ use decury::identity::{Author, MessageHash, UserSecret};
 use decury::order::Order;
 use decury_node::model::roster::RosterEntry;
 use decury_node::model::times::Times;
-use decury_node::model::{Chat, JournalRecord, StoreTask};
+use decury_node::model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
 use decury_node::store::{Database, STORE_FILE};
 
 use super::Outcome;
@@ -44,7 +44,7 @@ pub(super) fn create(
     let path = directory.join(STORE_FILE);
     let (mut database, _) = Database::open(&path, name.parse()?, u64::MAX, &user(name))?;
     let (group, order, other) = ("lobby".parse()?, Order::Causal, if name == "ann" { "bob" } else { "ann" });
-    let entry = RosterEntry { name: other.parse()?, floor: Some(0), seen: FIRST, has_left: false };
+    let entry = RosterEntry { floor: Some(0), has_left: false, ..RosterEntry::new(other.parse()?, FIRST) };
     let mut records = vec![
         JournalRecord::Joined { group, order, key: None },
         JournalRecord::Roster { group, key: user(other).key(), entry: Some(entry) },
@@ -64,17 +64,16 @@ pub(super) fn create(
             Arc::new(hash.sign(&secret))
         });
         let clock = [(from, id.count)].into_iter().collect();
-        let message =
-            Box::new(StoredMessage { id, from, clock, payload: payload.clone(), proven: true, proof });
+        let message = StoredMessage { id, from, clock, payload: payload.clone(), proven: true, proof };
         let times = Times { written: Some(FIRST + index * INTERVAL), sort_time: None };
         if is_stored(index) {
-            records.push(JournalRecord::Delivered {
-                group,
-                message,
-                caught_up: false,
-                times,
-                placement: Default::default(),
-            });
+            let (chat, origin) = (Chat::Group(group), Origin::Live(Default::default()));
+            records.push(JournalRecord::Accepted(Accepted {
+                chat,
+                origin,
+                messages: vec![(message, times)],
+                hidden: Vec::new(),
+            }));
         }
         if records.len() >= BATCH || index + 1 == messages {
             records.push(JournalRecord::Shown { chat: Chat::Group(group), id });

@@ -33,25 +33,12 @@ fn start(node: usize, path: &Path) -> Outcome<(Session, Database)> {
     let (name, user) = (text.parse()?, stores::user(text));
     let (database, restored) = Database::open(path, name, u64::MAX, &user)?;
     let config = SessionConfig {
-        name,
-        protection: Protection::Sealed(Box::new(NodeKeys::new(&user, name, [node as u8; 32]))),
-        is_guest: false,
-        tracker_key: None,
-        tracker_token: None,
         addresses: [address(node)].into_iter().collect(),
-        trackers: Vec::new(),
-        tracker_choice: Default::default(),
         port: address(node).port(),
         peers: vec![address(1 - node).into()],
-        discover: false,
-        lists_nearby: false,
         suspect_after: Duration::from_secs(2),
-        rests: false,
-        multicast: false,
-        limits: Default::default(),
         seed: node as u64,
-        faults: Vec::new(),
-        input_can_wait: true,
+        ..SessionConfig::new(name, Protection::Sealed(Box::new(NodeKeys::new(&user, name, [node as u8; 32]))))
     };
     let mut session = Session::new(config, restored, Instant::ZERO);
     session.set_epoch(Instant::ZERO, EPOCH);
@@ -86,7 +73,8 @@ fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
         for (node, (session, database)) in nodes.iter_mut().enumerate() {
             session.handle_timeout(now);
             while let Some(event) = session.poll_event(now) {
-                fetched += u64::from(matches!(event, SessionEvent::Backfill { .. }));
+                fetched +=
+                    u64::from(matches!(event, SessionEvent::Message(arrival) if arrival.origin.is_synced()));
             }
             while let Some(task) = session.poll_task() {
                 for reply in database.run(&[(EPOCH + now.as_micros(), task)])? {

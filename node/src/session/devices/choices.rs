@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
+use decury::base::time::Instant;
 use decury::identity::UserKey;
 
-use super::{Core, Effect};
 use crate::model::choice::{Choice, DatedChoice};
 use crate::model::journal_record::KnownUser;
 use crate::model::{JournalRecord, Person, Restored};
+use crate::session::context::Core;
 
 /// The decisions by subject.
 #[derive(Clone, Debug, Default)]
@@ -17,8 +18,6 @@ pub(crate) struct Choices {
     made: BTreeMap<String, DatedChoice>,
     /// Later ones from another computer, which this node has yet to follow.
     expected: BTreeMap<String, DatedChoice>,
-    /// The time of day at the last input.
-    pub(crate) today: u64,
 }
 
 fn of_person(me: UserKey, person: &Person) -> Choice {
@@ -34,8 +33,8 @@ fn of_known(known: &KnownUser) -> Option<Choice> {
 }
 
 impl Choices {
-    /// Dates what holds. If a crash has come between a decision and its effect, the decision stays the later one.
-    pub(super) fn new(restored: &Restored) -> Choices {
+    /// Dates what holds. If a crash has come between an effect and the record of its decision, the effect counts as later.
+    pub(crate) fn new(restored: &Restored) -> Choices {
         let mut made: BTreeMap<String, DatedChoice> =
             restored.choices.iter().map(|dated| (dated.choice.subject(), dated.clone())).collect();
         let mut holding = Vec::new();
@@ -51,7 +50,7 @@ impl Choices {
         holding.extend(restored.known_users.iter().filter_map(of_known));
         for choice in holding {
             let at = match made.get(&choice.subject()) {
-                Some(dated) if dated.choice != choice => dated.at.saturating_sub(1),
+                Some(dated) if dated.choice != choice => dated.at.saturating_add(1),
                 None if !choice.is_default() => 0,
                 _ => continue,
             };
@@ -82,29 +81,27 @@ impl Choices {
     pub(crate) fn forget_expected(&mut self, group: GroupName) {
         self.expected.remove(&Choice::Group(group, None).subject());
     }
-}
 
-impl Core {
-    /// Dates the decision in a record, if it has one. Call this before the record goes to the journal.
-    pub(super) fn date_choice(&mut self, record: &JournalRecord) {
+    /// Dates the decision behind a record, if there is one.
+    pub(crate) fn handle_record(&mut self, core: &mut Core, now: Instant, record: &JournalRecord) {
         match *record {
-            JournalRecord::Joined { group, order, key } if !self.journal.returns_to(group) => {
-                self.choose(Choice::Group(group, Some((order, key))));
+            JournalRecord::Joined { group, order, key } if self.holds(&Choice::Group(group, None)) => {
+                self.choose(core, now, Choice::Group(group, Some((order, key))));
             }
-            JournalRecord::Left { group } => self.choose(Choice::Group(group, None)),
+            JournalRecord::Left { group } => self.choose(core, now, Choice::Group(group, None)),
             // A new key must not undo a departure on another computer.
             JournalRecord::Rekeyed { group, key } => {
                 if let Some(&DatedChoice { at, choice: Choice::Group(_, Some((order, _))) }) =
-                    self.choices.made.get(&Choice::Group(group, None).subject())
+                    self.made.get(&Choice::Group(group, None).subject())
                 {
                     let choice = Choice::Group(group, Some((order, Some(key))));
-                    self.record_choice(DatedChoice { at: at.saturating_add(1), choice });
+                    self.record(core, DatedChoice { at: at.saturating_add(1), choice });
                 }
             }
-            JournalRecord::Person(ref person) => self.choose(of_person(self.me, person)),
+            JournalRecord::Person(ref person) => self.choose(core, now, of_person(core.me, person)),
             JournalRecord::UserKeyKnown(ref known) => {
                 if let Some(choice) = of_known(known) {
-                    self.choose(choice);
+                    self.choose(core, now, choice);
                 }
             }
             _ => {}
@@ -112,45 +109,43 @@ impl Core {
     }
 
     /// Notes what holds from now on.
-    pub(crate) fn choose(&mut self, choice: Choice) {
-        if self.choices.holds(&choice) {
+    pub(crate) fn choose(&mut self, core: &mut Core, now: Instant, choice: Choice) {
+        if self.holds(&choice) {
             return;
         }
         let subject = choice.subject();
-        let before = self.choices.made.get(&subject).map_or(0, |dated| dated.at);
-        let at = match self.choices.expected.remove(&subject) {
+        let before = self.made.get(&subject).map_or(0, |dated| dated.at);
+        let at = match self.expected.remove(&subject) {
             Some(expected) if expected.choice == choice => expected.at,
             // This node only leaves a group in order to join another one of its name.
             Some(expected) if matches!(choice, Choice::Group(_, None)) => {
-                self.choices.expected.insert(subject, expected);
+                self.expected.insert(subject, expected);
                 before
             }
-            _ => self.choices.today.max(before.saturating_add(1)),
+            _ => core.time_of_day(now).max(before.saturating_add(1)),
         };
-        self.record_choice(DatedChoice { at, choice });
+        self.record(core, DatedChoice { at, choice });
     }
 
-    fn record_choice(&mut self, dated: DatedChoice) {
-        self.choices.made.insert(dated.choice.subject(), dated.clone());
-        self.journal.append(JournalRecord::Chosen(Box::new(dated.clone())));
-        if !self.devices.is_empty() {
-            self.push(Effect::Chosen(Box::new(dated)));
-        }
+    fn record(&mut self, core: &mut Core, dated: DatedChoice) {
+        self.made.insert(dated.choice.subject(), dated.clone());
+        core.append(JournalRecord::Chosen(Box::new(dated)));
     }
 
-    /// Takes a decision from another computer. [`Effect::Adopt`] follows if it changes something here.
-    pub(crate) fn merge_choice(&mut self, dated: DatedChoice) {
+    /// Takes a decision from another computer. Returns it if this node must follow it.
+    #[must_use]
+    pub(crate) fn merge(&mut self, core: &mut Core, dated: DatedChoice) -> Option<Choice> {
         let subject = dated.choice.subject();
-        let known = [&self.choices.made, &self.choices.expected].map(|all| all.get(&subject).map(|it| it.at));
+        let known = [&self.made, &self.expected].map(|all| all.get(&subject).map(|it| it.at));
         if known.into_iter().flatten().any(|at| at >= dated.at) {
-            return;
+            return None;
         }
-        if self.choices.holds(&dated.choice) {
-            self.choices.expected.remove(&subject);
-            self.record_choice(dated);
-        } else {
-            self.push(Effect::Adopt(Box::new(dated.choice.clone())));
-            self.choices.expected.insert(subject, dated);
+        if self.holds(&dated.choice) {
+            self.expected.remove(&subject);
+            self.record(core, dated);
+            return None;
         }
+        self.expected.insert(subject, dated.clone());
+        Some(dated.choice)
     }
 }

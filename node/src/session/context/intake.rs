@@ -1,0 +1,191 @@
+//! The one way into the store and onto a screen, for the messages of all routes.
+//!
+//! [`Core::accept`] yields one record and one event. The parts of the session follow the record (`router/records.rs`), and the
+//! front ends follow the event. Sync also brings messages that are here already, so its events wait for the store's answer.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::time::Instant;
+use decury::endpoint::StoredMessage;
+
+use super::Core;
+use super::duplicates::DuplicateFilter;
+use crate::model::journal_record::HistoryEntry;
+use crate::model::payload::{self, group_codec, private_codec};
+use crate::model::times::Times;
+use crate::model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
+
+/// What the entrance remembers of earlier messages.
+#[derive(Clone, Debug)]
+pub(crate) struct Intake {
+    /// The private messages that have come.
+    pub(crate) private: DuplicateFilter,
+    /// The groups in whose current view a screen shows no message yet.
+    unopened: BTreeSet<GroupName>,
+}
+
+impl Intake {
+    pub(super) fn new(restored: &Restored) -> Intake {
+        Intake { private: DuplicateFilter::new(&restored.last_private), unopened: BTreeSet::new() }
+    }
+
+    pub(super) fn begin_view(&mut self, group: GroupName) {
+        self.unopened.insert(group);
+    }
+
+    /// Whether a live message is the first of its view. Reactions and the like are not drawn, so they cannot carry the mark.
+    fn opens_view(&mut self, group: GroupName, payload: &Bytes) -> bool {
+        let is_drawn = || group_codec::is_line(payload) && group_codec::subscription(payload).is_none();
+        self.unopened.contains(&group) && is_drawn() && self.unopened.remove(&group)
+    }
+}
+
+impl Core {
+    /// Takes in messages. Only sync brings several, and knows their times. Returns whether any has passed the checks.
+    pub(crate) fn accept(
+        &mut self,
+        now: Instant,
+        chat: Chat,
+        mut origin: Origin,
+        mut messages: Vec<(StoredMessage, Times)>,
+    ) -> bool {
+        debug_assert!(origin.is_synced() || messages.len() == 1);
+        messages.retain(|(message, _)| self.admits(origin, message));
+        if messages.is_empty() {
+            return false;
+        }
+        for (message, times) in &mut messages {
+            *times = self.place(now, chat, origin, message, *times);
+            if let Chat::Group(group) = chat {
+                self.note_delivered(group, message.id);
+                if let Origin::Live(delivery) = &mut origin {
+                    delivery.opens_view = self.intake.opens_view(group, &message.payload);
+                }
+            }
+        }
+        let (line, hidden) = if origin.is_synced() {
+            self.offer_to_newcomers(chat, &messages);
+            (None, self.people.blocked())
+        } else {
+            (self.line_of(now, chat, origin, &messages[0]), Vec::new())
+        };
+        self.append(JournalRecord::Accepted(Accepted { chat, origin, messages, hidden }));
+        if let Some(line) = line {
+            self.show(chat, origin, line);
+        }
+        true
+    }
+
+    /// Does the same for a private message from this user.
+    pub(crate) fn accept_private(
+        &mut self,
+        now: Instant,
+        origin: Origin,
+        from: UserName,
+        id: MessageId,
+        text: Bytes,
+    ) -> bool {
+        let message = StoredMessage::direct(id, from, text);
+        self.accept(now, Chat::User(from), origin, vec![(message, Times::default())])
+    }
+
+    /// Whether a message is stored. A group has dropped its duplicates, and other members need a blocked user's messages.
+    fn admits(
+        &mut self,
+        origin: Origin,
+        &StoredMessage { id, from, ref payload, .. }: &StoredMessage,
+    ) -> bool {
+        let conversation = match origin {
+            Origin::Direct(conversation) => Some(conversation),
+            Origin::Stored => None,
+            Origin::Live(_) | Origin::CaughtUp | Origin::Written | Origin::Synced { .. } => return true,
+        };
+        let is_visitor = self.host.is_some();
+        if !self.intake.private.insert(from, id, conversation)
+            || (is_visitor && self.known_users.key(from).is_none())
+        {
+            return false;
+        }
+        self.note_seen(from);
+        if let Some(conversation) = conversation {
+            self.note_key_of(conversation.incarnation);
+        }
+        // A visitor gets a group's new key only together with its host.
+        let has_forbidden_key = is_visitor && private_codec::is_follow_text(payload);
+        !has_forbidden_key && !self.is_blocked(from, None)
+    }
+
+    /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.
+    fn line_of(
+        &self,
+        now: Instant,
+        chat: Chat,
+        origin: Origin,
+        (message, times): &(StoredMessage, Times),
+    ) -> Option<HistoryEntry> {
+        let &StoredMessage { id, from, proven, ref clock, ref payload, ref proof } = message;
+        let is_blocked = self.is_blocked(from, proof.as_ref().map(|proof| proof.author));
+        if origin == Origin::Written || is_blocked || payload::hidden(chat, payload).is_some() {
+            return None;
+        }
+        let text = payload::text(chat, payload).written(times.written);
+        let at = self.time_of_day(now);
+        Some(HistoryEntry {
+            id,
+            from,
+            at,
+            caught_up: origin.is_caught_up(),
+            clock: clock.clone(),
+            proven,
+            text,
+        })
+    }
+
+    /// Reports a new message. A private one waits until it is durable, as its sender will not send it again.
+    pub(crate) fn show(&mut self, chat: Chat, origin: Origin, message: HistoryEntry) {
+        let arrival = self.arrival(chat, origin, message);
+        if arrival.is_private() {
+            self.emit_when_stored(SessionEvent::Message(arrival));
+        } else {
+            self.emit(SessionEvent::Message(arrival));
+        }
+    }
+
+    pub(crate) fn arrival(&self, chat: Chat, origin: Origin, message: HistoryEntry) -> Arrival {
+        let (to, order) = match chat {
+            Chat::User(user) if user == message.from => (Some(self.config.name), None),
+            Chat::User(user) => (Some(user), None),
+            Chat::Group(group) => {
+                let order = self.rosters.order(group).or_else(|| Some(self.endpoint.view(group)?.order));
+                (None, Some(order.unwrap_or_default()))
+            }
+        };
+        Arrival { chat, to, order, message, origin, again: false }
+    }
+
+    /// Takes back the event of a private message that sync has brought before. It still waits for its record.
+    pub(crate) fn drop_repeated(&mut self, chat: Chat, id: MessageId) {
+        let is_repeated =
+            |it: &Arrival| (it.chat, it.message.id) == (chat, id) && it.is_private() && !it.again;
+        let place = self
+            .events
+            .iter()
+            .rposition(|(_, event)| matches!(event, SessionEvent::Message(it) if is_repeated(it)));
+        if let Some(place) = place {
+            self.events.remove(place);
+        }
+    }
+
+    /// Replaces the text in the event of a letter whose withdrawal has come with it.
+    pub(crate) fn replace_unshown(&mut self, chat: Chat, erased: MessageId, content: &Bytes) {
+        for (_, event) in &mut self.events {
+            if let SessionEvent::Message(arrival) = event
+                && (arrival.chat, arrival.message.id, arrival.origin) == (chat, erased, Origin::Stored)
+            {
+                arrival.message.text = private_codec::text(erased, content.clone());
+            }
+        }
+    }
+}

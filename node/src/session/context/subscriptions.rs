@@ -1,0 +1,64 @@
+//! The members who want a group's messages in their mailboxes. Their entries in the roster have tickets.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupName, UserName};
+
+use super::Core;
+use crate::model::roster::RosterEntry;
+use crate::model::{AccountNotice, JournalRecord, Notice, Subscription, Ticket};
+
+impl Core {
+    /// Returns a user's subscription, which may be that of this node's user.
+    pub(crate) fn subscription(&self, group: GroupName, user: UserName) -> Option<Subscription> {
+        if user == self.config.name {
+            return Some(Subscription { key: self.me, ticket: self.rosters.0.get(&group)?.ticket? });
+        }
+        self.subscribers(group).remove(&user)
+    }
+
+    /// Returns the subscriptions of the other users.
+    pub(crate) fn subscribers(&self, group: GroupName) -> BTreeMap<UserName, Subscription> {
+        let named = |(key, entry): (_, RosterEntry)| {
+            let ticket = entry.ticket?;
+            Some((self.name_of(entry.name, key), Subscription { key, ticket }))
+        };
+        self.rosters.entries(group).filter_map(named).collect()
+    }
+
+    /// Whether this node's user wants a group's messages while away.
+    pub(crate) fn is_subscribed(&self, group: GroupName) -> bool {
+        self.subscription(group, self.config.name).is_some()
+    }
+
+    /// Returns those groups, each with the user's ticket.
+    pub(crate) fn own_tickets(&self) -> impl Iterator<Item = (GroupName, Ticket)> {
+        self.rosters.0.iter().filter_map(|(group, known)| Some((*group, known.ticket?)))
+    }
+
+    /// Begins, renews or ends a user's subscription. Returns whether that has changed anything.
+    pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
+        let (before, name) = (self.subscription(group, user), user.unmarked());
+        let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
+        let Some(Subscription { key, .. }) = wish.or(before).filter(|_| wish != before) else { return false };
+        let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(name, 0));
+        if entry.name != name
+            || self.name_of(name, key) != user
+            || (key == self.me) != (user == self.config.name)
+        {
+            log::info!("ignored a subscription of {user} to #{group}: it has another user's key");
+            return false;
+        }
+        let entry = RosterEntry { ticket: wish.map(|wish| wish.ticket), ..entry };
+        if key != self.me {
+            self.set_entry(group, key, Some(entry));
+        } else if let Some(known) = self.rosters.0.get_mut(&group) {
+            known.ticket = entry.ticket;
+            self.append(JournalRecord::Roster { group, key, entry: wish.map(|_| entry) });
+            if before.is_some() != wish.is_some() {
+                self.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: wish.is_some() }));
+            }
+        }
+        true
+    }
+}

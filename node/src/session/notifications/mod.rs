@@ -1,0 +1,207 @@
+//! Decides which messages the desktop shows: those that the user wants to hear of, and has read on no computer.
+//!
+//! A message waits for others that may come with it, and for the news that it is read elsewhere. Then the store says which
+//! are still unread, and one notification covers them all.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use decury::base::id::MessageId;
+use decury::base::recent::Recent;
+use decury::base::time::Instant;
+use decury::machine::Wakeup;
+
+use crate::model::journal_record::HistoryEntry;
+use crate::model::mentions::{Me, is_wanted};
+use crate::model::{AlertRules, Arrival, Chat, DeviceNotice, Notice, SessionEvent, StoreTask};
+use crate::session::context::{Core, Effect, Part};
+
+/// The time in which the user's other computers report that a message is read.
+const READ_ELSEWHERE_WITHIN: Duration = Duration::from_secs(1);
+/// The time in which messages that have waited gather. Each further one begins it anew, up to a limit.
+const GATHER_FOR: Duration = Duration::from_secs(2);
+const GATHER_MAX: Duration = Duration::from_secs(30);
+/// The least time between two notifications about one conversation.
+const PAUSE: Duration = Duration::from_secs(5);
+/// The time without an earlier message after which the first sync of a new computer counts as over.
+const FIRST_SYNC_FOR: Duration = Duration::from_secs(60);
+/// The number of conversations that wait, and of notifications that do.
+const CHATS_MAX: usize = 256;
+const BODY_CHARS: usize = 160;
+
+/// What the desktop shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notification {
+    /// The conversation.
+    pub chat: Chat,
+    /// The messages that it stands for: the last [`Notification::MESSAGES_MAX`] to come.
+    pub messages: Vec<MessageId>,
+    /// Who has written, and where.
+    pub title: String,
+    /// The beginning of the latest text.
+    pub body: String,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Notifications {
+    /// The user's choices, if this node notifies at all.
+    pub(crate) rules: Option<AlertRules>,
+    waiting: BTreeMap<Chat, Batch>,
+    shown_at: Recent<Chat, Instant>,
+    ready: VecDeque<Notification>,
+    /// Whether this computer has started without messages, and has not met another one of the user since.
+    is_new: bool,
+    /// Until when earlier messages are part of the first sync.
+    silent_until: Option<Instant>,
+}
+
+#[derive(Clone, Debug)]
+struct Batch {
+    messages: Vec<MessageId>,
+    since: Instant,
+    due: Instant,
+    has_late: bool,
+}
+
+impl Notification {
+    /// The number of messages that a notification counts.
+    pub const MESSAGES_MAX: usize = 100;
+
+    fn new(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
+        let (name, text) = (core.names().of(latest.from), latest.text.safe());
+        let mut body = match text.char_indices().nth(BODY_CHARS) {
+            Some((end, _)) => format!("{}…", &text[..end]),
+            None => text.into_owned(),
+        };
+        let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
+        let title = match (chat, messages.len()) {
+            (Chat::User(_), 1) => name,
+            (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
+            (Chat::Group(group), 1) => format!("{name} in #{group}"),
+            (Chat::Group(group), count) => {
+                body = format!("{name}: {body}");
+                format!("{count}{more} messages in #{group}")
+            }
+        };
+        Notification { chat, messages, title, body }
+    }
+}
+
+impl Notifications {
+    pub(crate) fn new(core: &Core) -> Notifications {
+        Notifications {
+            rules: None,
+            waiting: BTreeMap::new(),
+            shown_at: Recent::new(CHATS_MAX),
+            ready: VecDeque::new(),
+            is_new: core.sort_times.is_empty(),
+            silent_until: None,
+        }
+    }
+
+    pub(crate) fn poll(&mut self) -> Option<Notification> {
+        self.ready.pop_front()
+    }
+
+    /// Notes that the front end gets this event.
+    pub(crate) fn report(&mut self, core: &Core, now: Instant, event: &SessionEvent) {
+        let Some(rules) = &mut self.rules else { return };
+        match event {
+            &SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => rules.set(chat, of),
+            SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Met), .. } if self.is_new => {
+                self.is_new = false;
+                self.silent_until = Some(now + FIRST_SYNC_FOR);
+            }
+            SessionEvent::Message(Arrival { again: true, .. }) => {}
+            SessionEvent::Message(Arrival { origin, .. })
+                if origin.is_late() && self.silent_until > Some(now) =>
+            {
+                self.silent_until = Some(now + FIRST_SYNC_FOR);
+            }
+            SessionEvent::Message(arrival)
+                if is_wanted(rules, &Me::new(Some(core.config.name), core.names()), arrival) =>
+            {
+                let wait = if arrival.origin.is_late() {
+                    GATHER_FOR
+                } else if core.devices.is_empty() {
+                    Duration::ZERO
+                } else {
+                    READ_ELSEWHERE_WITHIN
+                };
+                self.add(now, arrival.chat, arrival.message.id, wait);
+            }
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, now: Instant, chat: Chat, id: MessageId, wait: Duration) {
+        if self.waiting.len() >= CHATS_MAX && !self.waiting.contains_key(&chat) {
+            return;
+        }
+        let due = self.shown_at.get(&chat).map_or(now, |at| *at + PAUSE).max(now + wait);
+        let batch = self.waiting.entry(chat).or_insert(Batch {
+            messages: Vec::new(),
+            since: now,
+            due,
+            has_late: false,
+        });
+        if wait >= GATHER_FOR {
+            batch.has_late = true;
+            batch.due = due.min(batch.since + GATHER_MAX);
+        }
+        if batch.messages.len() == Notification::MESSAGES_MAX {
+            batch.messages.remove(0);
+        }
+        batch.messages.push(id);
+    }
+
+    /// Asks the store about the batches that are complete.
+    pub(crate) fn look(&mut self, core: &mut Core, now: Instant, is_syncing: impl Fn(Chat) -> bool) {
+        for (chat, mut batch) in Vec::from_iter(self.waiting.extract_if(.., |_, batch| batch.due <= now)) {
+            if batch.has_late && is_syncing(chat) && now < batch.since + GATHER_MAX {
+                batch.due = now + GATHER_FOR;
+                self.waiting.insert(chat, batch);
+            } else {
+                core.journal.request(StoreTask::Unread(chat, batch.messages, core.people.blocked()));
+            }
+        }
+    }
+
+    /// Handles the store's answer. A screen that shows the messages will mark them as read, unless the user leaves it first.
+    pub(crate) fn handle_unread(
+        &mut self,
+        core: &Core,
+        now: Instant,
+        chat: Chat,
+        unread: Vec<MessageId>,
+        latest: &HistoryEntry,
+    ) {
+        let is_paused = self.shown_at.get(&chat).is_some_and(|at| now < *at + PAUSE);
+        if is_paused || core.timeline.is_watched(chat) {
+            for id in unread {
+                self.add(now, chat, id, PAUSE);
+            }
+        } else if self.ready.len() < CHATS_MAX {
+            self.shown_at.insert(chat, now);
+            self.ready.push_back(Notification::new(core, chat, unread, latest));
+        }
+    }
+}
+
+impl Part for Notifications {
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        let at = self.waiting.values().map(|batch| batch.due).min()?;
+        Some(Wakeup { at, reason: "session: notify" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+        if self.waiting.values().any(|batch| batch.due <= now) {
+            core.push(Effect::NotificationsDue);
+        }
+    }
+
+    fn give_up(&mut self, _: &mut Core, _: Instant) {
+        self.rules = None;
+        self.waiting.clear();
+    }
+}

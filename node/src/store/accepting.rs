@@ -1,0 +1,219 @@
+//! Stores messages, by whichever route they have come.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::MessageId;
+use decury::endpoint::StoredMessage;
+use rusqlite::{Error, OptionalExtension as _, params};
+
+use super::batch::Batch;
+use super::row::{BACKFILLED, BY_ID, bytes, id_columns, proof_column, time_column};
+use super::trimming::MESSAGE_COST;
+use crate::model::payload::{self, extra::Extra, group_codec};
+use crate::model::times::{self, Times};
+use crate::model::{Accepted, Chat, Origin, StoreReply};
+
+impl Batch<'_> {
+    pub(super) fn accept(&mut self, accepted: &Accepted) -> Result<(), Error> {
+        let &Accepted { chat, origin, .. } = accepted;
+        let earlier_answers = self.answers.len();
+        let mut synced = Vec::new();
+        for (message, times) in &accepted.messages {
+            self.note_private(chat, message, origin)?;
+            match (origin, self.add_message(chat, message, *times, origin)?) {
+                (Origin::Synced { .. }, true) => synced.push(message.id),
+                (Origin::Synced { .. }, false) if message.proven => self.prove(chat, message)?,
+                (Origin::Direct(_) | Origin::Stored, false) => {
+                    self.answers.push(StoreReply::Repeated(chat, message.id))
+                }
+                _ => {}
+            }
+        }
+        if synced.is_empty() { Ok(()) } else { self.report_added(accepted, &synced, earlier_answers) }
+    }
+
+    /// Puts the user's private message into the outbox, or notes another user's as the last one of its sender.
+    fn note_private(&mut self, chat: Chat, message: &StoredMessage, origin: Origin) -> Result<(), Error> {
+        let Chat::User(user) = chat else { return Ok(()) };
+        let (incarnation, joined, count) = id_columns(message.id);
+        match origin {
+            Origin::Written => {
+                let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) VALUES (?, ?, ?, ?, ?)";
+                self.execute(sql, params![incarnation, joined, count, user.as_str(), &message.payload[..]])
+            }
+            Origin::Direct(_) | Origin::Stored => {
+                let row = params![user.as_str(), incarnation, joined, count, self.next_recency()?];
+                self.execute("INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)", row)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Reports new messages as they are after their amendments, and so leaves these out of the answers from `first` on.
+    fn report_added(&mut self, accepted: &Accepted, added: &[MessageId], first: usize) -> Result<(), Error> {
+        let Accepted { chat, origin, ref hidden, .. } = *accepted;
+        let new: BTreeSet<&MessageId> = added.iter().collect();
+        for answer in &mut self.answers[first..] {
+            if let StoreReply::Reviewed(review) = answer
+                && new.contains(&review.original.id)
+            {
+                review.changes.clear();
+            }
+        }
+        let talk = self.created(chat)?;
+        let has_amendments = self.stored(chat)?.has_amendments;
+        let mut entries = Vec::new();
+        for &id in added {
+            let Some((_, Some(entry))) = talk.find(id)? else { continue };
+            let amendments = if has_amendments { talk.amendments(id)? } else { Vec::new() };
+            entries.push(entry.revised(chat, amendments, hidden));
+        }
+        entries.retain(|entry| !hidden.contains(&entry.from));
+        if !entries.is_empty() {
+            self.answers.push(StoreReply::Added(chat, origin, entries));
+        }
+        Ok(())
+    }
+
+    /// Returns whether the message is new.
+    fn add_message(
+        &mut self,
+        chat: Chat,
+        message: &StoredMessage,
+        Times { written, sort_time }: Times,
+        origin: Origin,
+    ) -> Result<bool, Error> {
+        let (at, id, clock) = (self.at, message.id, message.clock.to_string());
+        let is_live = !origin.is_caught_up();
+        let stored = self.stored(chat)?;
+        let place = stored.message(stored.last + 1);
+        let after_all =
+            || times::after(stored.highest.cast_unsigned(), written.unwrap_or(at.cast_unsigned()));
+        let sort_time = time_column(sort_time.unwrap_or_else(after_all));
+        stored.is_changed = true;
+        // A record about what is known follows history, as something before this message may be missing.
+        if matches!(chat, Chat::Group(_)) && is_live {
+            stored.note_known(id);
+        }
+        let (incarnation, joined, count) = id_columns(id);
+        let (from, text) = (message.from.as_str(), &message.payload[..]);
+        let target = amended(chat, message);
+        let row = params![
+            place,
+            incarnation,
+            joined,
+            count,
+            from,
+            at,
+            !is_live,
+            text,
+            clock,
+            message.proven,
+            proof_column(message.proof.as_deref()),
+            written.map(u64::cast_signed),
+            amends_column(target),
+            placement_column(origin),
+            sort_time,
+        ];
+        if self.insert.execute(row)? == 0 {
+            return Ok(false);
+        }
+        let stored = self.stored(chat)?;
+        stored.last += 1;
+        stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
+        stored.highest = stored.highest.max(sort_time);
+        stored.has_amendments |= target.is_some();
+        let (number, has_amendments) = (stored.number, stored.has_amendments);
+        // A line has the time of this computer, whose clock may be ahead of the author's.
+        if is_live && stored.highest_line >= sort_time {
+            stored.highest_line = sort_time - 1;
+            let sql = "UPDATE lines SET sort_time = ?2 - 1 WHERE message >> 40 = ?1 AND sort_time >= ?2";
+            self.execute(sql, [number, sort_time])?;
+        }
+        if let Origin::Live(delivery) = origin
+            && target.is_none()
+            && group_codec::subscription(text).is_none()
+        {
+            self.mark_first_of_view(chat, (sort_time, place), delivery.opens_view)?;
+        }
+        if let Some(original) = target.unwrap_or(Some(id)).filter(|_| has_amendments) {
+            self.review(chat, original, id)?;
+        }
+        Ok(true)
+    }
+
+    /// Moves the mark from the message that has arrived first in a view to one that is read before it.
+    fn mark_first_of_view(&mut self, chat: Chat, new: (i64, i64), is_marked: bool) -> Result<(), Error> {
+        let first = &mut self.stored(chat)?.first_of_view;
+        let former = first.take_if(|first| !is_marked && new < *first);
+        if is_marked || former.is_some() {
+            *first = Some(new);
+        }
+        let Some((_, former)) = former else { return Ok(()) };
+        let sql = "UPDATE messages SET placement = (placement & ~1) + (number = ?1) WHERE number IN (?1, ?2)";
+        self.execute(sql, [new.1, former])
+    }
+
+    fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
+        if let Some((review, growth)) = self.created(chat)?.review(original, new)? {
+            let stored = self.stored(chat)?;
+            stored.bytes = stored.bytes.saturating_add_signed(growth);
+            self.answers.push(StoreReply::Reviewed(Box::new(review)));
+        }
+        Ok(())
+    }
+
+    /// Replaces an unproven copy of a message. What is erased stays so.
+    fn prove(&mut self, chat: Chat, message: &StoredMessage) -> Result<(), Error> {
+        let talk = self.created(chat)?;
+        let (incarnation, joined, count) = id_columns(message.id);
+        let sql = format!("SELECT number, text FROM messages WHERE {BY_ID} AND sender = ? AND NOT proven");
+        let row = params![talk.number, incarnation, joined, count, message.from.as_str()];
+        let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, bytes(row, 1)?));
+        let Some((number, text)) = talk.db.prepare_cached(&sql)?.query_row(row, read).optional()? else {
+            return Ok(());
+        };
+        if payload::is_erased(chat, &text) {
+            return Ok(());
+        }
+        let target = amended(chat, message);
+        let sql = "UPDATE messages SET text = ?, proof = ?, amends = ?, proven = 1 WHERE number = ?";
+        let row = params![
+            &message.payload[..],
+            proof_column(message.proof.as_deref()),
+            amends_column(target),
+            number
+        ];
+        talk.db.prepare_cached(sql)?.execute(row)?;
+        let stored = self.stored(chat)?;
+        stored.bytes = (stored.bytes + message.payload.len() as u64).saturating_sub(text.len() as u64);
+        stored.has_amendments |= target.is_some();
+        // An unproven withdrawal of a proven message has had no effect so far.
+        match target {
+            Some(Some(original)) => self.review(chat, original, message.id),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn placement_column(origin: Origin) -> u8 {
+    match origin {
+        Origin::Live(delivery) => {
+            u8::from(delivery.opens_view) + 2 * u8::from(delivery.uniform == Some(false))
+        }
+        Origin::Synced { .. } => BACKFILLED,
+        _ => 0,
+    }
+}
+
+/// Returns `None` for a line of the conversation, and otherwise the message that this one amends, if any.
+fn amended(chat: Chat, message: &StoredMessage) -> Option<Option<MessageId>> {
+    payload::hidden(chat, &message.payload).map(|extra| match extra {
+        Extra::Amendment(amendment) => Some(amendment.target),
+        _ => None,
+    })
+}
+
+fn amends_column(amended: Option<Option<MessageId>>) -> Option<String> {
+    amended.map(|target| target.map(|id| id.to_string()).unwrap_or_default())
+}

@@ -1,0 +1,257 @@
+//! Reads the state that a session starts with.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::base::limits::KNOWN_SENDERS_MAX;
+use decury::endpoint::Former;
+use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury_tracker::protocol::token::TrackerToken;
+use decury_tracker::protocol::tracker_key::TrackerKey;
+use rusqlite::types::Type;
+use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
+
+use super::reading::Talk;
+use super::row::{
+    BACKFILLED, ENTRY, bytes, chat, decoded, entry, message_id, number, optional_number, parsed,
+    pending_invitation,
+};
+use super::{limit, offered_files};
+use crate::model::choice::DatedChoice;
+use crate::model::group_facts::StoredFacts;
+use crate::model::journal_record::{
+    KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
+    UnsentLine, UnshownMessages,
+};
+use crate::model::roster::{Roster, RosterEntry};
+use crate::model::times::Times;
+use crate::model::{Chat, Origin, Person, Restored, Ticket};
+
+/// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
+const CHOICES_MAX: i64 = 16_384;
+
+const FACT: &str = "SELECT value FROM facts WHERE name = ?";
+
+/// Reads the state, and tidies up. If there is no key of the user yet, `fresh` becomes that.
+pub(super) fn start(
+    db: &Connection,
+    me: UserName,
+    history: u64,
+    fresh: &UserSecret,
+) -> Result<Restored, Error> {
+    db.execute("INSERT OR IGNORE INTO facts VALUES ('user', ?)", params![fresh.to_bytes()])?;
+    let restored = Restored { excess: limit::excess(db, history)?, ..restored(db, me)? };
+    check_user(db, &restored.user)?;
+    tidy(db)?;
+    Ok(restored)
+}
+
+/// Compares the user's secret key with the public one. Otherwise a disk that changes a bit would give this user another
+/// identity.
+fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
+    let sql = "INSERT OR IGNORE INTO facts VALUES ('public_key', ?)";
+    start.execute(sql, params![user.key().0])?;
+    let public: [u8; 32] = start.query_row(FACT, ["public_key"], |row| row.get(0))?;
+    if public == user.key().0 {
+        return Ok(());
+    }
+    Err(Error::FromSqlConversionFailure(0, Type::Blob, "the user's key has changed by itself".into()))
+}
+
+pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
+    let user: [u8; 32] = db.query_row(FACT, ["user"], |row| row.get(0))?;
+    let mut times = BTreeMap::new();
+    Ok(Restored {
+        user: UserSecret::from_bytes(&user),
+        trackers: list(db, "SELECT host, key FROM trackers", |row| {
+            Ok((parsed(row, 0)?, TrackerKey(row.get(1)?)))
+        })?,
+        adopted: db.query_row(FACT, ["tracker"], |row| parsed(row, 0)).optional()?,
+        current: db.query_row(FACT, ["current"], |row| parsed(row, 0)).optional()?,
+        port: db.query_row(FACT, ["port"], |row| row.get(0)).optional()?,
+        tracker_tokens: list(
+            db,
+            "SELECT substr(name, 7), value FROM facts WHERE name LIKE 'token %'",
+            |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
+        )?,
+        pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
+        known_users: list(db, "SELECT name, key, verified FROM users", |row| {
+            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
+        })?,
+        groups: list(
+            db,
+            "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",
+            |row| Ok(StoredGroup { group: parsed(row, 0)?, order: parsed(row, 1)?, key: key(row, 2)? }),
+        )?,
+        known_peers: list(
+            db,
+            &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
+            |row| Ok(PeerAddress { user: parsed(row, 0)?, address: parsed(row, 1)? }),
+        )?,
+        former: former(db, &mut times)?,
+        unsent: unsent(db)?,
+        senders: senders(db)?,
+        outbox: list(
+            db,
+            "SELECT incarnation, joined, count, recipient, text FROM outbox ORDER BY number",
+            |row| Ok(UnconfirmedMessage { id: message_id(row)?, to: parsed(row, 3)?, text: bytes(row, 4)? }),
+        )?,
+        last_private: list(db, "SELECT incarnation, joined, count, name FROM heard ORDER BY at", |row| {
+            Ok((parsed(row, 3)?, message_id(row)?))
+        })?,
+        unshown: unshown(db, me)?,
+        read: list(db, "SELECT kind, name, read FROM talks WHERE read IS NOT NULL", |row| {
+            Ok((chat(row, 0)?, parsed(row, 2)?))
+        })?,
+        files: offered_files::all(db)?,
+        excess: None,
+        people: people(db)?,
+        facts: facts(db)?,
+        times,
+        highest: list(
+            db,
+            "SELECT kind, name, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)
+             FROM talks",
+            |row| Ok((chat(row, 0)?, number(row, 2)?)),
+        )?,
+        rosters: rosters(db)?,
+        choices: list(db, "SELECT at, choice FROM choices", |row| {
+            Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
+        })?,
+        parcels: list(db, "SELECT parcel FROM parcels ORDER BY number", |row| decoded(row, 0))?,
+        backlogs: list(db, "SELECT incarnation, joined, count, talk, user FROM backlogs", |row| {
+            let group = parsed(row, 3)?;
+            let talk = Talk::of(db, Chat::Group(group))?;
+            let ids = talk.map(|talk| talk.arrived_from(message_id(row)?)).transpose()?;
+            Ok(((group, parsed(row, 4)?), ids.unwrap_or_default()))
+        })?,
+    })
+}
+
+fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
+    list(
+        db,
+        "SELECT talk GLOB '@*', ltrim(talk, '@'), group_order, secret, text FROM unsent ORDER BY number",
+        |row| {
+            let order = row.get::<_, Option<String>>(2)?.map(|_| parsed(row, 2)).transpose()?;
+            Ok(UnsentLine { chat: chat(row, 0)?, order, key: key(row, 3)?, payload: bytes(row, 4)? })
+        },
+    )
+}
+
+fn people(db: &Connection) -> Result<Vec<Person>, Error> {
+    list(db, "SELECT key, name, display_name, named_at, has_card, blocked FROM people", |row| {
+        let display_name = row.get::<_, Option<String>>(2)?.and_then(|name| name.parse().ok());
+        let (key, name, named_at) = (UserKey(row.get(0)?), parsed(row, 1)?, number(row, 3)?);
+        Ok(Person { key, name, display_name, named_at, has_card: row.get(4)?, is_blocked: row.get(5)? })
+    })
+}
+
+fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
+    list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
+        let facts = StoredFacts::decode(&row.get::<_, Vec<u8>>(1)?);
+        Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
+    })
+}
+
+fn rosters(db: &Connection) -> Result<BTreeMap<GroupName, Roster>, Error> {
+    let mut rosters = BTreeMap::<GroupName, Roster>::new();
+    let mut select = db.prepare("SELECT talk, key, name, floor, seen, has_left, ticket FROM roster")?;
+    let mut rows = select.query([])?;
+    while let Some(row) = rows.next()? {
+        let (name, floor, seen) = (parsed(row, 2)?, optional_number(row, 3)?, number(row, 4)?);
+        let ticket = row.get::<_, Option<_>>(6)?.map(Ticket);
+        let entry = RosterEntry { name, floor, seen, has_left: row.get(5)?, ticket };
+        rosters.entry(parsed(row, 0)?).or_default().insert(UserKey(row.get(1)?), entry);
+    }
+    Ok(rosters)
+}
+
+/// Reads the key of a secret group.
+fn key(row: &Row<'_>, column: usize) -> Result<Option<GroupKey>, Error> {
+    Ok(row.get::<_, Option<[u8; 32]>>(column)?.map(GroupKey::from_bytes))
+}
+
+/// Reads the history of each group. Only groups that this node had not left have messages for other members.
+fn former(
+    db: &Connection,
+    times: &mut BTreeMap<MessageId, Times>,
+) -> Result<BTreeMap<GroupName, Former>, Error> {
+    let sql = "SELECT name, coalesce(group_order, ''), number, joined > 0, secret FROM talks WHERE kind = 0";
+    list(db, sql, |row| {
+        let name = parsed(row, 0)?;
+        let order = row.get::<_, String>(1)?.parse().unwrap_or_default();
+        let number: i64 = row.get(2)?;
+        let is_joined = row.get(3)?;
+        let group = StoredGroup { group: name, order, key: key(row, 4)? }.id();
+        let sql = format!("SELECT incarnation, joined, count FROM known WHERE talk = {number}");
+        let known = list(db, &sql, |row| message_id(row).map(|id| (id.sender, id.count)))?;
+        let talk = Talk { db, chat: Chat::Group(name), number };
+        let last = if is_joined { talk.for_catching_up()? } else { Vec::new() };
+        times.extend(last.iter().map(|(message, times)| (message.id, *times)));
+        let messages = last.into_iter().map(|(message, _)| message).collect();
+        Ok((name, Former { group, is_complete: is_joined, known, messages }))
+    })
+}
+
+/// Reads the known senders of each group, the oldest first.
+fn senders(db: &Connection) -> Result<BTreeMap<GroupName, Vec<MemberId>>, Error> {
+    let sql =
+        "SELECT incarnation, known.joined, count, name FROM known JOIN talks ON talk = number ORDER BY at";
+    let mut senders: BTreeMap<GroupName, Vec<MemberId>> = BTreeMap::new();
+    for (group, last) in list::<_, Vec<_>>(db, sql, |row| Ok((parsed(row, 3)?, message_id(row)?)))? {
+        senders.entry(group).or_default().push(last.sender);
+    }
+    Ok(senders)
+}
+
+/// Returns the messages that the former run may not have shown. Private messages from this user need no showing.
+fn unshown(db: &Connection, me: UserName) -> Result<Vec<UnshownMessages>, Error> {
+    let sql = "SELECT kind, name, (number << 40) + shown, (number + 1) << 40 FROM talks WHERE shown < last ORDER BY kind, name";
+    let mut select = db.prepare(&format!(
+        "SELECT {ENTRY}, placement & {BACKFILLED} FROM messages
+         WHERE number > ? AND number < ? AND sender IS NOT ? AND amends IS NULL ORDER BY number DESC LIMIT {UNSHOWN_MAX} + 1"
+    ))?;
+    let mut all: Vec<_> = list(db, sql, |row| {
+        let chat = chat(row, 0)?;
+        let except = matches!(chat, Chat::User(_)).then_some(me.as_str());
+        let rows =
+            select.query_map(params![row.get::<_, i64>(2)?, row.get::<_, i64>(3)?, except], |row| {
+                let origin = if row.get(10)? { Origin::Synced { is_fresh: false } } else { Origin::CaughtUp };
+                Ok((entry(row, chat)?, origin))
+            })?;
+        let mut messages: Vec<_> = rows.collect::<Result<_, _>>()?;
+        messages.reverse();
+        Ok(UnshownMessages { chat, messages })
+    })?;
+    all.retain(|unshown| !unshown.messages.is_empty());
+    Ok(all)
+}
+
+/// Deletes the oldest rows of tables that would otherwise grow without bound.
+pub(super) fn tidy(connection: &Connection) -> Result<(), Error> {
+    connection.execute(
+        "DELETE FROM heard WHERE (name, incarnation, joined) IN
+         (SELECT name, incarnation, joined FROM heard ORDER BY at DESC LIMIT -1 OFFSET ?)",
+        params![SENDERS_MAX as i64],
+    )?;
+    connection.execute(
+        "DELETE FROM known WHERE (talk, incarnation, joined) IN
+         (SELECT talk, incarnation, joined FROM
+          (SELECT *, row_number() OVER (PARTITION BY talk ORDER BY at DESC) AS place FROM known) WHERE place > ?)",
+        params![KNOWN_SENDERS_MAX as i64],
+    )?;
+    connection.execute(
+        "DELETE FROM choices WHERE subject IN (SELECT subject FROM choices ORDER BY at DESC LIMIT -1 OFFSET ?)",
+        [CHOICES_MAX],
+    )?;
+    Ok(())
+}
+
+pub(super) fn list<T, C: FromIterator<T>>(
+    connection: &Connection,
+    sql: &str,
+    read: impl FnMut(&Row<'_>) -> Result<T, Error>,
+) -> Result<C, Error> {
+    connection.prepare(sql)?.query_map([], read)?.collect()
+}

@@ -1,0 +1,77 @@
+//! The messages that must show on one computer's desktop, and those that must not.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{MessageId, UserName};
+use decury_node::model::{Chat, Text};
+use decury_node::session::Notification;
+
+use super::Verdict;
+use crate::sim::node_disk::NodeDisk;
+
+/// The notifications of one run of a program.
+#[derive(Debug, Default)]
+pub(super) struct Desktop {
+    /// The messages for the user that no notification has covered and that are unread here, in the order of arrival.
+    due: BTreeMap<Chat, Vec<MessageId>>,
+    /// Whether this is the first run of a second computer.
+    pub(super) is_new: bool,
+    /// The number of notifications in this run.
+    pub(super) shown: usize,
+}
+
+impl Desktop {
+    /// Notes a message that has come, by whichever route.
+    pub(super) fn note_message(
+        &mut self,
+        me: UserName,
+        chat: Chat,
+        id: MessageId,
+        from: UserName,
+        text: &Text,
+    ) {
+        let is_for_me = chat.group().is_none() || text.safe().ends_with(&format!(" {me}"));
+        if is_for_me && from != me {
+            self.due.entry(chat).or_default().push(id);
+        }
+    }
+
+    /// Checks that a notification is about new messages, which it then covers.
+    pub(super) fn note_notification(
+        &mut self,
+        Notification { chat, messages, .. }: &Notification,
+    ) -> Verdict {
+        self.shown += 1;
+        let due = self.due.entry(*chat).or_default();
+        if let Some(id) = messages.iter().find(|id| !due.contains(id)) {
+            return Err(("notifications", format!("one is about {id}, but only {due:?} are new")));
+        }
+        // A full one also stands for all that have come before.
+        let is_full = messages.len() == Notification::MESSAGES_MAX;
+        let earlier = due.iter().take_while(|id| is_full && !messages.contains(id)).count();
+        due.drain(..earlier);
+        due.retain(|id| !messages.contains(id));
+        Ok(())
+    }
+
+    /// Returns a message that is still unread and has had no notification. `is_read` knows what the user has read.
+    pub(super) fn missing(
+        &self,
+        disk: &NodeDisk,
+        is_read: impl Fn(Chat, MessageId) -> bool,
+    ) -> Option<MessageId> {
+        // The first sync is silent, and only the node knows where it ends.
+        if self.is_new {
+            return None;
+        }
+        for (&chat, due) in self.due.iter().filter(|(_, due)| !due.is_empty()) {
+            let mut lines = disk.messages(chat).into_iter();
+            let missing =
+                lines.find(|it| due.contains(&it.id) && !it.text.is_withdrawn() && !is_read(chat, it.id));
+            if let Some(line) = missing {
+                return Some(line.id);
+            }
+        }
+        None
+    }
+}

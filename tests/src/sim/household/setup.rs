@@ -1,0 +1,87 @@
+//! What a seed decides about a household.
+
+use decury::base::id::{GroupName, UserName};
+use decury::base::limits::{HISTORY_MAX, STORE_MESSAGES};
+use decury::base::rng::Rng;
+
+use super::DAY;
+use crate::sim::HostId;
+
+/// The founder invites and removes the others, and has a sound disk.
+pub(super) const FOUNDER: HostId = HostId(0);
+
+/// The settings that all hosts of a run share. Everything else is as `decury` has it without options.
+#[derive(Clone, Debug)]
+pub(super) struct Setup {
+    pub(super) group: GroupName,
+    pub(super) order: &'static str,
+    /// The number of messages that a member keeps for catching up.
+    pub(super) store: usize,
+    /// How far each computer's clock is ahead, in seconds.
+    pub(super) clocks: Vec<i64>,
+    /// The user whose program does not sync.
+    pub(super) outdated: Option<HostId>,
+    /// The user who gets a second computer, which is the last one.
+    pub(super) twin_of: Option<HostId>,
+    /// The member whose program never ends.
+    pub(super) always_on: Option<HostId>,
+    pub(super) tracker: Option<HostId>,
+    pub(super) has_backups: bool,
+    /// The size of a text. Large ones make answers come in pieces.
+    pub(super) size: usize,
+}
+
+impl Setup {
+    pub(super) fn draw(rng: &mut Rng) -> Setup {
+        let twin_of = rng.chance(2, 3).then(|| HostId(rng.below(2) as usize));
+        let hosts = 4 + rng.below(3) as usize + usize::from(twin_of.is_some());
+        let mut clocks: Vec<i64> = (0..hosts).map(|_| rng.below(600) as i64 - 300).collect();
+        if rng.chance(1, 5) {
+            let days = [400, -400][rng.below(2) as usize];
+            clocks[rng.below(hosts as u64) as usize] = days * DAY.as_secs() as i64;
+        }
+        Setup {
+            group: "g".parse().unwrap_or_else(|error| unreachable!("{error}")),
+            order: ["fifo", "causal", "total", "safe"][rng.below(4) as usize],
+            store: if rng.chance(2, 3) { 3 + rng.below(12) as usize } else { STORE_MESSAGES },
+            clocks,
+            outdated: rng.chance(1, 4).then_some(HostId(2)),
+            twin_of,
+            always_on: rng.chance(1, 4).then(|| HostId(1 + rng.below(2) as usize)),
+            tracker: rng.chance(1, 2).then_some(HostId(hosts)),
+            has_backups: rng.chance(1, 2),
+            size: if rng.chance(1, 8) { 9_000 } else { 0 },
+        }
+    }
+
+    /// Returns the people's computers.
+    pub(super) fn hosts(&self) -> impl Iterator<Item = HostId> + use<> {
+        (0..self.clocks.len()).map(HostId)
+    }
+
+    pub(super) fn twin(&self) -> Option<HostId> {
+        self.twin_of.and(self.hosts().last())
+    }
+
+    /// Returns the first computer of a host's user.
+    pub(super) fn owner(&self, host: HostId) -> HostId {
+        match self.twin_of {
+            Some(owner) if self.twin() == Some(host) => owner,
+            _ => host,
+        }
+    }
+
+    /// Returns the name of a host's user.
+    pub(super) fn name(&self, host: HostId) -> UserName {
+        self.owner(host).to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
+    }
+
+    pub(super) fn has_wrong_clock(&self) -> bool {
+        self.clocks.iter().any(|ahead| ahead.unsigned_abs() > 3_600)
+    }
+
+    /// Returns the number of earlier messages that a newcomer gets.
+    pub(super) fn history(&self) -> usize {
+        self.store.min(HISTORY_MAX)
+    }
+}
