@@ -20,8 +20,8 @@ use decury_node::model::DeviceCode;
 use decury_node::model::group_facts::StoredFacts;
 use decury_node::model::payload::device::DeviceNote;
 use decury_node::model::payload::parcel::{CarrierNote, ParcelContent};
-use decury_node::model::payload::private_codec;
 use decury_node::model::payload::sync::{Answer, SyncNote};
+use decury_node::model::payload::{Payload, private_codec};
 use decury_node::model::visit::HostTag;
 use decury_node::model::{Invitation, Text, markup};
 use decury_node::ui::input;
@@ -203,6 +203,9 @@ pub(super) fn sync(bytes: &[u8]) {
     survives(bytes, CarrierNote::decode, CarrierNote::encode);
     survives(bytes, ParcelContent::decode, ParcelContent::encode);
     survives(bytes, DeviceNote::decode, DeviceNote::encode);
+    if let Ok(Payload::Message(id, text)) = Payload::decode(Bytes::copy_from_slice(bytes)) {
+        assert!(!text.is_empty() && bytes.ends_with(&[&id.to_bytes()[..], &text].concat()));
+    }
 }
 
 fn survives<T: PartialEq + Debug>(bytes: &[u8], decode: fn(&[u8]) -> Option<T>, encode: fn(&T) -> Bytes) {

@@ -1,6 +1,7 @@
 //! `!device`, with real programs.
 
 use crate::age::quit;
+use crate::background::Ann;
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 
@@ -91,4 +92,20 @@ fn a_code_alone_gives_no_key() {
         ask(&mut world.start_in(":memory:", "eve", &["--ui", "json", "--no-tracker"]), "!device")["code"],
         "not_allowed"
     );
+}
+
+#[test]
+fn send_on_a_second_computer_without_a_node_gets_its_confirmation() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let bob = ann.meets_bob(&tracker);
+    ann.runs_script("decury identity export - | decury identity import - --data laptop");
+    let laptop = world.decury("laptop", &["--tracker", &tracker.address, "--name", "ann", "--join", "lobby"]);
+    laptop.notice("following");
+    quit(laptop);
+    for chat in ["#lobby", "@bob"] {
+        ann.runs(&["--data", "laptop", "send", chat, chat], 0);
+        bob.event("the message", |event| event["text"] == chat && event["from"] == "ann");
+    }
 }

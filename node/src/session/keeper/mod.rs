@@ -132,8 +132,8 @@ impl Keeper {
         let (kept, id) = (self.groups.entry(group).or_default(), message.id);
         kept.latest.note(id);
         match origin {
-            // The computer that has the user's place in the view stores these.
-            Origin::Synced { .. } if core.leader(group).is_some() => {}
+            // Outside the view, this node would repeat the members' work. But it may have the user's only sign-in.
+            Origin::Synced { .. } if core.leader(group).is_some() && message.from != core.config.name => {}
             Origin::Synced { is_fresh: true } => kept.insert(core, group, KeptMessage { id, at: now }, None),
             Origin::Synced { is_fresh: false } => {
                 kept.insert(core, group, KeptMessage { id, at: now + HISTORY_AFTER }, times.sort_time);

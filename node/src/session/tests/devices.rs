@@ -19,7 +19,7 @@ use crate::model::{Chat, DeviceCommand, DeviceNotice, Management, PeopleCommand,
 use crate::user_files::ScratchDir;
 
 /// Starts an empty computer with the key of a running node's user.
-fn second(world: &mut SessionWorld, first: usize) -> usize {
+pub(super) fn second(world: &mut SessionWorld, first: usize) -> usize {
     world.peers = vec![address(first)];
     let node = world.add_computer(first);
     boot(world, node, None);
@@ -27,7 +27,7 @@ fn second(world: &mut SessionWorld, first: usize) -> usize {
     node
 }
 
-fn unread(world: &mut SessionWorld, node: usize) -> usize {
+pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
     let me = Me::new(Some(world.nodes[node].session.core.config.name), &Default::default());
     let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
     let replies = world.nodes[node].store.preview(&[(0, StoreTask::Rows(Box::new(query)))]).unwrap();

@@ -1,5 +1,6 @@
 mod account;
 mod closed_tracker;
+mod combined;
 mod devices;
 mod failed_questions;
 mod faults;
@@ -19,6 +20,7 @@ mod people;
 mod private;
 mod reachability;
 mod returning;
+mod routes;
 mod secret;
 mod shown;
 mod shutdown;

@@ -201,7 +201,7 @@ fn withdrawals(author: &Store<'_>, other: &Store<'_>, chat: Chat, there: Chat) -
 /// Checks that each message follows what its author had read, and the position before it.
 ///
 /// A receiver that lacks a cause goes by the author's clock, and these are minutes apart. If that receiver does not sync,
-/// others get its lower times only for the messages that they have from it.
+/// others get its lower times only for the messages that they have from it. One that lacks the author's clock uses its own.
 fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'_>) -> Verdict {
     let floor = stores
         .iter()
@@ -215,9 +215,11 @@ fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'
         if let Some((&before, &after)) = store.times.get(cause).zip(store.times.get(effect)) {
             let is_unsynced = unsynced.get(effect) == Some(&after)
                 && unsynced.get(cause).is_some_and(|lower| *lower < after);
-            require(before < after || Some(after) < floor || is_unsynced, "causal order", || {
-                format!("{} has {effect} at {after}, and its cause {cause} at {before}", store.host)
-            })?;
+            require(
+                before < after || Some(after) < floor || is_unsynced || diary.untimed.contains(cause),
+                "causal order",
+                || format!("{} has {effect} at {after}, and its cause {cause} at {before}", store.host),
+            )?;
         }
     }
     Ok(())

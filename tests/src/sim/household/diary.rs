@@ -93,6 +93,8 @@ pub(super) struct Diary {
     pub(super) written: BTreeMap<MessageId, Written>,
     /// The messages of the group that must be read before others.
     pub(super) causes: BTreeSet<(MessageId, MessageId)>,
+    /// The messages that a member has delivered before it knew their author's clock.
+    pub(super) untimed: BTreeSet<MessageId>,
     /// For each message, what all those had who delivered it in its view.
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
     pub(super) reached: Reached,
@@ -196,6 +198,7 @@ impl Diary {
         match origin {
             Origin::Live(delivery) => {
                 user.read.push(id);
+                self.untimed.extend(text.written_at.is_none().then_some(id));
                 let all_had = self.all_had.entry(id).or_insert_with(|| user.got.clone());
                 all_had.retain(|id| user.got.contains(id));
                 if delivery.position.is_some() && delivery.uniform != Some(false) {

@@ -425,6 +425,29 @@ mod tests {
     }
 
     #[test]
+    fn inserted_messages_take_their_places_once_and_move_no_mark() {
+        let message = |count: u64| {
+            let message = StoredMessage::direct(
+                MessageId { sender: member(), count },
+                "ann".parse().unwrap(),
+                "x".into(),
+            );
+            (message, Some(Bytes::from(vec![count as u8])))
+        };
+        let time_of = |label: &[u8]| label.first().copied().map(u64::from);
+        let mut history = store(3, 100);
+        history.insert([2, 5].map(message).into(), time_of);
+        history.mark_before(NOW, &view());
+        history.mark_after(NOW, view().id);
+        history.insert([1, 2, 4, 6].map(message).into(), time_of);
+        let stored = history.entries.iter().flat_map(StoredBatch::ids).map(|id| id.count);
+        assert_eq!(Vec::from_iter(stored), [1, 2, 4, 5, 6]);
+        let (mut told, _) = ask(&mut history, HistoryScope::Latest, 0);
+        told.dedup();
+        assert_eq!(told, [2, 4, 5]);
+    }
+
+    #[test]
     fn members_get_all_messages_before_the_mark_in_parts_and_newcomers_the_last() {
         use HistoryScope::{Latest, Missed, Side};
         let mut history = store(3, 100);
