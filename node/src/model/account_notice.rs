@@ -1,18 +1,22 @@
 //! Notices about the user's account at the tracker.
 
 use decury::base::id::{GroupName, UserName};
+use strum::IntoStaticStr;
 
 use super::person::Names;
 
 /// A notice about the user's account.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum AccountNotice {
     /// The tracker has not stored the account.
+    #[strum(serialize = "no_account")]
     NotStored {
         /// This node's user.
         user: UserName,
     },
     /// The user must repeat the name to delete the account.
+    #[strum(serialize = "confirm_deletion")]
     DeletionAsked {
         /// This node's user.
         user: UserName,
@@ -54,6 +58,7 @@ pub enum AccountNotice {
         user: UserName,
     },
     /// The account is deleted, and the program ends.
+    #[strum(serialize = "account_deleted")]
     Deleted {
         /// This node's user.
         user: UserName,
@@ -64,17 +69,9 @@ impl AccountNotice {
     /// Returns the notice's kind, as programs read it.
     pub fn kind(self) -> &'static str {
         match self {
-            AccountNotice::NotStored { .. } => "no_account",
-            AccountNotice::DeletionAsked { .. } => "confirm_deletion",
-            AccountNotice::Mailbox { .. } => "mailbox",
-            AccountNotice::LetterMissing { .. } => "letter_missing",
-            AccountNotice::LetterDelayed { .. } => "letter_delayed",
-            AccountNotice::MessageWaits { .. } => "message_waits",
-            AccountNotice::GroupLettersWait => "group_letters_wait",
             AccountNotice::Keep { is_on: true, .. } => "keep_on",
             AccountNotice::Keep { is_on: false, .. } => "keep_off",
-            AccountNotice::KeepFull { .. } => "keep_full",
-            AccountNotice::Deleted { .. } => "account_deleted",
+            _ => self.into(),
         }
     }
 

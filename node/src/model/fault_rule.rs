@@ -43,13 +43,16 @@ pub enum BadFaultRule {
 }
 
 /// The sender of the datagrams that a rule applies to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
 pub enum FaultSource {
     /// The node of this user.
+    #[strum(transparent)]
     User(UserName),
     /// All programs on this host.
+    #[strum(transparent)]
     Host(IpAddr),
     /// This socket.
+    #[strum(transparent)]
     Address(SocketAddr),
 }
 
@@ -183,16 +186,6 @@ impl Fraction {
 
     fn of(self, fault: impl Fn(Ratio) -> Fault) -> Option<Fault> {
         (self.0 > 0).then(|| fault(Ratio(self.0, MILLION)))
-    }
-}
-
-impl fmt::Display for FaultSource {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FaultSource::User(name) => name.fmt(f),
-            FaultSource::Host(ip) => ip.fmt(f),
-            FaultSource::Address(address) => address.fmt(f),
-        }
     }
 }
 

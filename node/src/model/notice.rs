@@ -8,6 +8,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::version::OtherVersion;
 use decury::order::Order;
+use strum::IntoStaticStr;
 
 use super::account_notice::AccountNotice;
 use super::alerts::{AlertRules, Alerts};
@@ -20,7 +21,8 @@ use super::people_notice::PeopleNotice;
 use super::sync::SyncProgress;
 
 /// A notice for the user.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Notice {
     /// A member has stopped responding.
     PeerSuspected {
@@ -74,6 +76,7 @@ pub enum Notice {
         group: Option<GroupName>,
     },
     /// A line for a group waits until a tracker answers, because this node is not in the group yet.
+    #[strum(serialize = "tracker_awaited")]
     NotInYet {
         /// The group.
         group: GroupName,
@@ -89,6 +92,7 @@ pub enum Notice {
         address: SocketAddr,
     },
     /// The address that the UDP socket was bound to is gone. The socket is now bound to all addresses.
+    #[strum(serialize = "address_changed")]
     AddressLost {
         /// The lost address.
         lost: SocketAddr,
@@ -138,6 +142,7 @@ pub enum Notice {
         from: Option<SocketAddr>,
     },
     /// No node in the local network has answered the announcements yet.
+    #[strum(serialize = "nobody_near")]
     NoLocalPeers {
         /// The address to which an answer would go.
         from: Option<SocketAddr>,
@@ -221,6 +226,7 @@ pub enum Notice {
     },
     /// Another view of the group has a different member with the same name as one in this view. The views do not
     /// merge.
+    #[strum(serialize = "merge_refused")]
     NameConflict {
         /// The group.
         group: GroupName,
@@ -246,6 +252,7 @@ pub enum Notice {
         group: GroupName,
     },
     /// The node ends, and no one has fetched a file that the user has offered in this run.
+    #[strum(serialize = "only_here")]
     FileOnlyHere {
         /// The file's name.
         name: String,
@@ -275,8 +282,10 @@ pub enum Notice {
         missing: u64,
     },
     /// More messages are stored than the limit allows.
+    #[strum(serialize = "history_exceeded")]
     HistoryExcess(HistoryExcess),
     /// The terminal's bell rings for these messages from now on.
+    #[strum(serialize = "notify")]
     Alerts {
         /// The messages.
         of: Alerts,
@@ -284,6 +293,7 @@ pub enum Notice {
         chat: Option<Chat>,
     },
     /// The choices for all conversations. The session does not keep them, so the program around it fills them in.
+    #[strum(serialize = "notify")]
     AlertChoices(AlertRules),
     /// From now on, the front ends learn how far each message comes, or no longer.
     Progress {
@@ -303,54 +313,10 @@ impl Notice {
     /// Returns the notice's kind, as programs read it.
     pub fn kind(&self) -> &'static str {
         match self {
-            Notice::PeerSuspected { .. } => "peer_suspected",
-            Notice::PeerBack { .. } => "peer_back",
-            Notice::Alone { .. } => "alone",
-            Notice::Unreachable { .. } => "unreachable",
-            Notice::WaitingFor { .. } => "waiting_for",
-            Notice::TrackerLost => "tracker_lost",
-            Notice::TrackerBack { .. } => "tracker_back",
-            Notice::TrackerFull { .. } => "tracker_full",
-            Notice::TrackerOutdated => "tracker_outdated",
-            Notice::AddressChanged { .. } | Notice::AddressLost { .. } => "address_changed",
-            Notice::TrackerAwaited { .. } | Notice::NotInYet { .. } => "tracker_awaited",
-            Notice::OrderDiffers { .. } => "order_differs",
-            Notice::OrderConflict { .. } => "order_conflict",
-            Notice::PeerTried { .. } => "peer_tried",
-            Notice::NotFound { .. } => "not_found",
-            Notice::PeerMet { .. } => "peer_met",
-            Notice::PeerSilent { .. } => "peer_silent",
-            Notice::NoLocalPeers { .. } => "nobody_near",
-            Notice::Firewall { .. } => "firewall",
-            Notice::InvitationPending { .. } => "invitation_pending",
-            Notice::Stranger { .. } => "stranger",
-            Notice::NameTaken { .. } => "name_taken",
-            Notice::SignedInElsewhere => "signed_in_elsewhere",
             Notice::Account(account) => account.kind(),
             Notice::People(people) => people.kind(),
             Notice::Device(device) => device.kind(),
-            Notice::Carried { .. } => "carried",
-            Notice::OnlyHere { .. } | Notice::FileOnlyHere { .. } => "only_here",
-            Notice::KeyChanged { .. } => "key_changed",
-            Notice::VerifyCode { .. } => "verify_code",
-            Notice::Verified { .. } => "verified",
-            Notice::LeftUnheard { .. } => "left_unheard",
-            Notice::HistoryGap { .. } => "history_gap",
-            Notice::Syncing(_) => "syncing",
-            Notice::Synced(_) => "synced",
-            Notice::MemberLeft { .. } => "member_left",
-            Notice::ClockAhead { .. } => "clock_ahead",
-            Notice::MergeRefused { .. } => "merge_refused",
-            Notice::NameConflict { .. } => "merge_refused",
-            Notice::StoreTrouble { .. } => "store_trouble",
-            Notice::StoreBack { .. } => "store_back",
-            Notice::Away { .. } => "away",
-            Notice::Settled => "settled",
-            Notice::Outbox { .. } => "outbox",
-            Notice::Exported { .. } => "exported",
-            Notice::HistoryExcess(_) => "history_exceeded",
-            Notice::Progress { .. } => "progress",
-            Notice::Alerts { .. } | Notice::AlertChoices(_) => "notify",
+            _ => self.into(),
         }
     }
 

@@ -3,13 +3,15 @@
 use std::net::IpAddr;
 
 use decury::base::id::{GroupName, UserName};
+use strum::IntoStaticStr;
 
 use super::charter::ROSTER_MAX;
 use super::person::Names;
 use super::short_text::DisplayName;
 
 /// A notice about a person.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum PeopleNotice {
     /// The user has chosen a display name, or none. With true, it looks like another user's name.
     Nick(Option<DisplayName>, bool),
@@ -18,6 +20,7 @@ pub enum PeopleNotice {
     /// Another user has been removed from a group.
     Removed(GroupName, UserName),
     /// This node's user has been removed from a group.
+    #[strum(serialize = "removed")]
     Expelled(GroupName, UserName),
     /// This node's user has removed someone, and these users get the group's new key.
     NewKey(GroupName, Vec<UserName>),
@@ -28,6 +31,7 @@ pub enum PeopleNotice {
     /// A person in a browser wants to join a group.
     Knock(GroupName, UserName, DisplayName),
     /// The same under the name of a visitor, the last field. Admitting that one gives the person this visitor's seat.
+    #[strum(serialize = "knock")]
     KnockAgain(GroupName, UserName, DisplayName, UserName),
     /// Phones reach this computer at another address than before, or at none.
     PageAddress(Option<IpAddr>),
@@ -63,25 +67,9 @@ pub enum PeopleNotice {
 impl PeopleNotice {
     pub(super) fn kind(&self) -> &'static str {
         match self {
-            PeopleNotice::Nick(..) => "nick",
             PeopleNotice::Blocked(_, true) => "blocked",
             PeopleNotice::Blocked(_, false) => "unblocked",
-            PeopleNotice::Removed(..) | PeopleNotice::Expelled(..) => "removed",
-            PeopleNotice::NewKey(..) => "new_key",
-            PeopleNotice::Admin(..) => "admin",
-            PeopleNotice::Secured(..) => "secured",
-            PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..) => "knock",
-            PeopleNotice::PageAddress(_) => "page_address",
-            PeopleNotice::FilesDeleted(_) => "files_deleted",
-            PeopleNotice::Admitted(..) => "admitted",
-            PeopleNotice::Denied(..) => "denied",
-            PeopleNotice::Visitor { .. } => "visitor",
-            PeopleNotice::RosterFull(..) => "roster_full",
-            PeopleNotice::CharterFull(_) => "charter_full",
-            PeopleNotice::KeysFull(_) => "keys_full",
-            PeopleNotice::NotCarriedOver(_) => "not_carried_over",
-            PeopleNotice::LeftOut(..) => "left_out",
-            PeopleNotice::LetIn(..) => "let_in",
+            _ => self.into(),
         }
     }
 

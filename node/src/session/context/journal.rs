@@ -14,7 +14,7 @@ use decury::base::id::{GroupName, MessageId};
 use crate::model::{Accepted, JournalRecord, Restored, StoreTask, payload};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Journal {
     /// The tasks that the session's parts have not seen, and the earlier ones.
     new: VecDeque<StoreTask>,
@@ -40,16 +40,7 @@ fn may_amend(Accepted { chat, origin, messages, .. }: &Accepted) -> bool {
 
 impl Journal {
     pub(crate) fn new(restored: &Restored) -> Journal {
-        Journal {
-            new: VecDeque::new(),
-            seen: VecDeque::new(),
-            records: 0,
-            stored: 0,
-            released: 0,
-            amended: 0,
-            groups: restored.groups.iter().map(|place| place.group).collect(),
-            unaccepted: VecDeque::new(),
-        }
+        Journal { groups: restored.groups.iter().map(|place| place.group).collect(), ..Journal::default() }
     }
 
     /// Returns the next task for the store.
