@@ -545,39 +545,6 @@ pub struct UnconfirmedMessage {
 }
 
 impl Restored {
-    /// Returns the state for a user's first session.
-    pub fn nothing(user: UserSecret) -> Restored {
-        Restored {
-            user,
-            trackers: Vec::new(),
-            known_users: Vec::new(),
-            groups: Vec::new(),
-            current: None,
-            known_peers: Vec::new(),
-            port: None,
-            adopted: None,
-            tracker_tokens: BTreeMap::new(),
-            pending: BTreeMap::new(),
-            former: BTreeMap::new(),
-            unsent: Vec::new(),
-            senders: BTreeMap::new(),
-            outbox: Vec::new(),
-            last_private: Vec::new(),
-            unshown: Vec::new(),
-            read: BTreeMap::new(),
-            files: Vec::new(),
-            backlogs: BTreeMap::new(),
-            people: Vec::new(),
-            facts: BTreeMap::new(),
-            times: BTreeMap::new(),
-            highest: BTreeMap::new(),
-            rosters: BTreeMap::new(),
-            choices: Vec::new(),
-            parcels: Vec::new(),
-            excess: None,
-        }
-    }
-
     /// Returns the users with whom there may be a private conversation. A user may come more than once.
     pub fn correspondents(&self) -> impl Iterator<Item = UserName> {
         let senders = self.last_private.iter().map(|(user, _)| *user);

@@ -411,11 +411,6 @@ impl Session {
         &self.core.endpoint
     }
 
-    /// Returns the protocol's counters.
-    pub fn stats(&self) -> endpoint::Stats {
-        self.core.endpoint.stats()
-    }
-
     /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds.
     pub fn finish(&mut self, now: Instant) {
         self.core.phase.finish(now);

@@ -129,14 +129,6 @@ impl Database {
         transaction.commit()
     }
 
-    /// Keeps the file from growing, as a full disk does, or lets it grow again.
-    #[cfg(test)]
-    pub(super) fn set_full(&self, is_full: bool) {
-        // A limit below the present size stands for that size.
-        let pages = if is_full { 1 } else { i32::MAX };
-        self.connection.pragma_update_and_check(None, "max_page_count", pages, |_| Ok(())).unwrap();
-    }
-
     /// Reads the state that a session would start with now.
     pub fn restored(&self) -> Result<Restored, Error> {
         restored(&self.connection, self.me)

@@ -33,6 +33,48 @@ use crate::user_files::ScratchDir;
 
 pub(super) const PLENTY: u64 = 64 << 20;
 
+/// Returns the state for a user's first session.
+fn nothing_restored(user: UserSecret) -> Restored {
+    Restored {
+        user,
+        trackers: Vec::new(),
+        known_users: Vec::new(),
+        groups: Vec::new(),
+        current: None,
+        known_peers: Vec::new(),
+        port: None,
+        adopted: None,
+        tracker_tokens: BTreeMap::new(),
+        pending: BTreeMap::new(),
+        former: BTreeMap::new(),
+        unsent: Vec::new(),
+        senders: BTreeMap::new(),
+        outbox: Vec::new(),
+        last_private: Vec::new(),
+        unshown: Vec::new(),
+        read: BTreeMap::new(),
+        files: Vec::new(),
+        backlogs: BTreeMap::new(),
+        people: Vec::new(),
+        facts: BTreeMap::new(),
+        times: BTreeMap::new(),
+        highest: BTreeMap::new(),
+        rosters: BTreeMap::new(),
+        choices: Vec::new(),
+        parcels: Vec::new(),
+        excess: None,
+    }
+}
+
+impl Database {
+    /// Keeps the file from growing, as a full disk does, or lets it grow again.
+    pub(super) fn set_full(&self, is_full: bool) {
+        // A limit below the present size stands for that size.
+        let pages = if is_full { 1 } else { i32::MAX };
+        self.connection.pragma_update_and_check(None, "max_page_count", pages, |_| Ok(())).unwrap();
+    }
+}
+
 /// A directory with the file of one test.
 pub(super) struct StoreDir(pub(super) ScratchDir);
 
@@ -143,7 +185,7 @@ pub(super) fn texts(messages: &[HistoryEntry]) -> Vec<String> {
 #[test]
 fn a_new_store_has_a_key_which_stays() {
     let scratch = StoreDir::new();
-    assert_eq!(scratch.open(PLENTY).restored().unwrap(), Restored::nothing(secret(7)));
+    assert_eq!(scratch.open(PLENTY).restored().unwrap(), nothing_restored(secret(7)));
     let (_, again) = Database::open(&scratch.file(), name("ann"), PLENTY, &secret(8)).unwrap();
     assert_eq!(again.user, secret(7));
 }
@@ -252,7 +294,7 @@ fn all_that_was_kept_comes_back() {
         highest: [("#a", 8), ("#b", 0), ("#gone", 9), ("@bob", 17), ("@cid", 15)]
             .map(|(chat, time)| (chat.to_owned().try_into().unwrap(), time))
             .into(),
-        ..Restored::nothing(secret(7))
+        ..nothing_restored(secret(7))
     };
     assert_eq!(restored, expected);
     let group = |group| Chat::Group(name(group));

@@ -93,12 +93,6 @@ impl UserFileDisk {
         }
     }
 
-    /// Executes any task, for tests without threads.
-    #[cfg(test)]
-    pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
-        self.finish(read_whole_file(task))
-    }
-
     pub(super) fn finish(&mut self, work: Work) -> Option<FileReply> {
         match work {
             Work::Task(task) => self.handle_short(task),
@@ -218,6 +212,13 @@ mod tests {
     use super::*;
     use crate::model::FileHash;
     use crate::user_files::ScratchDir;
+
+    impl UserFileDisk {
+        /// Executes any task, for tests without threads.
+        pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
+            self.finish(read_whole_file(task))
+        }
+    }
 
     fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {
         let offer = FileOffer { name: "film.mkv".to_owned(), bytes, hash: FileHash([1; 32]) };

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use decury::base::id::Incarnation;
@@ -13,8 +14,15 @@ use decury::order::Order;
 use decury_node::model::journal_record::StoredGroup;
 use decury_node::model::{HostName, Restored, SessionEvent, StoreReply, StoreTask, journal_record::LookedUp};
 use decury_node::session::{FileReply, FileTask, Session, SessionConfig};
+use decury_node::store::Database;
 
 use super::name;
+
+/// What an empty store restores.
+static FIRST_START: LazyLock<Restored> = LazyLock::new(|| {
+    let user = UserSecret::from_bytes(&[1; 32]);
+    Database::in_memory(name("ann"), u64::MAX, &user).expect("an empty database").1
+});
 
 /// Datagrams and events that one input may cause.
 const RESULTS_MAX: usize = 10_000;
@@ -44,7 +52,7 @@ impl TestedNode {
             seed: 1,
             ..SessionConfig::new(name("ann"), Protection::Plain(Incarnation(1)))
         };
-        let mut restored = Restored::nothing(UserSecret::from_bytes(&[1; 32]));
+        let mut restored = FIRST_START.clone();
         restored.groups.push(StoredGroup { group: name("lobby"), order: Order::default(), key: None });
         TestedNode { session: Session::new(config, restored, now), records: 0 }
     }

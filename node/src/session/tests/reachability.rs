@@ -89,9 +89,9 @@ fn users_without_a_direct_way_talk_over_the_tracker() {
 fn a_udp_datagram_never_counts_as_relayed() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     let (now, forged) = (world.now, outside_address(Incarnation(2)));
-    let before = world.nodes[0].session.stats();
+    let before = world.nodes[0].session.endpoint().stats();
     world.nodes[0].session.handle_datagram(now, forged, &mut [0; 100]);
-    assert_eq!(world.nodes[0].session.stats(), before);
+    assert_eq!(world.nodes[0].session.endpoint().stats(), before);
 }
 
 #[test]

@@ -460,7 +460,7 @@ impl HostProgram for SessionHost {
             self.session.ended(),
             self.typed.iter().take(5).collect::<Vec<_>>(),
             self.unanswered.iter().take(5).collect::<Vec<_>>(),
-            self.session.stats(),
+            self.session.endpoint().stats(),
             intents.concat(),
         )
     }
