@@ -184,7 +184,7 @@ impl Batch<'_> {
             amends_column(target),
             number
         ];
-        talk.db.prepare_cached(sql)?.execute(row)?;
+        talk.execute(sql, row)?;
         let stored = self.stored(chat)?;
         stored.bytes = (stored.bytes + message.payload.len() as u64).saturating_sub(text.len() as u64);
         stored.has_amendments |= target.is_some();

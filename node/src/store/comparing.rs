@@ -3,7 +3,7 @@
 use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
 use ring::digest;
-use rusqlite::{Error, OptionalExtension as _, params};
+use rusqlite::{Error, params};
 
 use super::place::{Place, Stretch};
 use super::reading::Talk;
@@ -48,8 +48,7 @@ impl PartHash {
 pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result<Difference, Error> {
     let mut difference = Difference::default();
     if let Some(talk) = talk {
-        let mut select = talk.db.prepare_cached("SELECT horizon FROM talks WHERE number = ?")?;
-        difference.horizon = select.query_row([talk.number], |row| number(row, 0))?;
+        difference.horizon = talk.column::<i64>("horizon")?.cast_unsigned();
     }
     match &comparison.theirs {
         Theirs::Parts { to, parts } => {
@@ -118,13 +117,9 @@ impl Talk<'_> {
     }
 
     fn listed(self, id: MessageId) -> Result<Option<Listed>, Error> {
-        let (incarnation, joined, count) = id_columns(id);
-        let mut select =
-            self.db.prepare_cached(&format!("SELECT sort_time, written FROM messages WHERE {BY_ID}"))?;
-        let found = select.query_row(params![self.number, incarnation, joined, count], |row| {
+        self.message(id, "sort_time, written", |row| {
             Ok(Listed { id, sort_time: number(row, 0)?, written: optional_number(row, 1)? })
-        });
-        found.optional()
+        })
     }
 
     /// Returns the lines that a newcomer may have got from before its floor.

@@ -14,7 +14,7 @@ impl Talk<'_> {
         let (incarnation, joined, count) = id_columns(last);
         let sql = "INSERT INTO gaps SELECT ?1, ?3, ?4, 1 + coalesce(max(count), 0), ?5 FROM known
                    WHERE talk = ?2 AND incarnation = ?3 AND joined = ?4 ON CONFLICT DO UPDATE SET last = excluded.last";
-        self.db.prepare_cached(sql)?.execute(params![line, self.number, incarnation, joined, count]).map(drop)
+        self.execute(sql, params![line, self.number, incarnation, joined, count])
     }
 
     /// Deletes the lines of the gaps in which no message is known to be missing any more.
@@ -22,10 +22,10 @@ impl Talk<'_> {
         let sql = "DELETE FROM gaps WHERE NOT EXISTS (SELECT 1 FROM lines WHERE number = line)
                    OR last - first < (SELECT count(*) FROM messages WHERE number >> 40 = ? AND incarnation = gaps.incarnation
                                       AND joined = gaps.joined AND count BETWEEN first AND last)";
-        self.db.prepare_cached(sql)?.execute([self.number])?;
+        self.execute(sql, [self.number])?;
         let sql = "DELETE FROM lines WHERE message >> 40 = ? AND content = ?
                    AND NOT EXISTS (SELECT 1 FROM gaps WHERE line = lines.number)";
-        self.db.prepare_cached(sql)?.execute(params![self.number, line_column(&SystemLine::Gap)?]).map(drop)
+        self.execute(sql, params![self.number, line_column(&SystemLine::Gap)?])
     }
 
     /// Returns the sort times of the gaps, the first one last.

@@ -4,12 +4,10 @@ use decury::base::id::MessageId;
 use decury::base::limits::{INSERTED_WITHIN, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::StoredMessage;
 use decury_tracker::limits::LETTER_PART_MAX;
-use rusqlite::{Error, OptionalExtension as _, Row, params};
+use rusqlite::{Error, Row, params};
 
 use super::reading::Talk;
-use super::row::{
-    BACKFILLED, BY_ID, author_proof, bytes, id_columns, message_id, number, optional_number, parsed,
-};
+use super::row::{BACKFILLED, author_proof, bytes, id_columns, message_id, number, optional_number, parsed};
 use crate::model::Backlog;
 use crate::model::times::Times;
 
@@ -84,11 +82,9 @@ impl Talk<'_> {
 
     /// Returns the first of these messages, at least as many as fill a letter.
     pub(super) fn backlog(self, ids: &[MessageId]) -> Result<Backlog, Error> {
-        let mut select = self.db.prepare_cached(&format!("SELECT {WHOLE} FROM messages WHERE {BY_ID}"))?;
         let (mut backlog, mut size) = (Backlog::default(), 0);
         for &id in ids {
-            let (incarnation, joined, count) = id_columns(id);
-            match select.query_row(params![self.number, incarnation, joined, count], whole).optional()? {
+            match self.message(id, WHOLE, whole)? {
                 Some((message, times)) => {
                     size += message.payload.len();
                     backlog.messages.push((message, times));

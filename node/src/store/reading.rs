@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
-use rusqlite::{Connection, Error, OptionalExtension as _, params, params_from_iter};
+use rusqlite::types::FromSql;
+use rusqlite::{Connection, Error, OptionalExtension as _, Params, Row, params, params_from_iter};
 
 use super::place::{PLACE, Place, Stretch};
 use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
@@ -45,6 +46,28 @@ impl<'a> Talk<'a> {
         self.number << COUNT_BITS..(self.number + 1) << COUNT_BITS
     }
 
+    pub(super) fn execute(self, sql: &str, params: impl Params) -> Result<(), Error> {
+        self.db.prepare_cached(sql)?.execute(params).map(drop)
+    }
+
+    /// Reads a column of the chat's own row.
+    pub(super) fn column<T: FromSql>(self, column: &str) -> Result<T, Error> {
+        let sql = format!("SELECT {column} FROM talks WHERE number = ?");
+        self.db.prepare_cached(&sql)?.query_row([self.number], |row| row.get(0))
+    }
+
+    /// Reads columns of one message, if it is stored.
+    pub(super) fn message<T>(
+        self,
+        id: MessageId,
+        columns: &str,
+        read: impl FnOnce(&Row<'_>) -> Result<T, Error>,
+    ) -> Result<Option<T>, Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let mut select = self.db.prepare_cached(&format!("SELECT {columns} FROM messages WHERE {BY_ID}"))?;
+        select.query_row(params![self.number, incarnation, joined, count], read).optional()
+    }
+
     /// Passes the lines of a stretch to `more`, for as long as it returns true.
     pub(super) fn scan(
         self,
@@ -74,23 +97,14 @@ impl<'a> Talk<'a> {
 
     /// Returns a message's row number, and the message as it was written if it is a line.
     pub(super) fn find(self, id: MessageId) -> Result<Option<(i64, Option<HistoryEntry>)>, Error> {
-        let (incarnation, joined, count) = id_columns(id);
-        let sql = format!("SELECT {ENTRY}, number, amends IS NULL FROM messages WHERE {BY_ID}");
-        let found = self
-            .db
-            .prepare_cached(&sql)?
-            .query_row(params![self.number, incarnation, joined, count], |row| {
-                Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
-            });
-        found.optional()
+        self.message(id, &format!("{ENTRY}, number, amends IS NULL"), |row| {
+            Ok((row.get(10)?, row.get::<_, bool>(11)?.then(|| entry(row, self.chat)).transpose()?))
+        })
     }
 
     /// Returns a message's place in the order of reading.
     pub(super) fn place(self, id: MessageId) -> Result<Option<Place>, Error> {
-        let (incarnation, joined, count) = id_columns(id);
-        let mut select = self.db.prepare_cached(&format!("SELECT {PLACE} FROM messages WHERE {BY_ID}"))?;
-        let id = params![self.number, incarnation, joined, count];
-        select.query_row(id, |row| Place::of_message(row, 0)).optional()
+        self.message(id, PLACE, |row| Place::of_message(row, 0))
     }
 
     /// Returns a message's row number, and the message as it is shown now, if it is.

@@ -64,7 +64,7 @@ impl Talk<'_> {
             last = last.max(neighbour.get(1)?);
         }
         let row = params![self.number, incarnation, joined, user.as_str(), receipt as u8, first, last];
-        self.db.prepare_cached("INSERT INTO receipts VALUES (?, ?, ?, ?, ?, ?, ?)")?.execute(row).map(drop)
+        self.execute("INSERT INTO receipts VALUES (?, ?, ?, ?, ?, ?, ?)", row)
     }
 
     /// Returns how far a message has come at each receiver. A private one is `Sent` while it is in the outbox.

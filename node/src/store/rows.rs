@@ -72,7 +72,7 @@ impl Talk<'_> {
         let number = self.db.prepare_cached(sql)?.query_row(row, |row| row.get(0))?;
         let sql = "DELETE FROM lines WHERE number IN (SELECT number FROM lines WHERE message BETWEEN ? AND ?
                    ORDER BY message DESC, number DESC LIMIT -1 OFFSET ?)";
-        self.db.prepare_cached(sql)?.execute([self.whole().start, after, LINES_MAX])?;
+        self.execute(sql, [self.whole().start, after, LINES_MAX])?;
         Ok(number)
     }
 

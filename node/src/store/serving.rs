@@ -40,8 +40,7 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
 impl Talk<'_> {
     /// Returns the highest sort time that the user has read, on any computer.
     fn highest_read(self) -> Result<u64, Error> {
-        let mut select = self.db.prepare_cached("SELECT read_time FROM talks WHERE number = ?")?;
-        let elsewhere: i64 = select.query_row([self.number], |row| row.get(0))?;
+        let elsewhere: i64 = self.column("read_time")?;
         let last = self.read_mark()?;
         let sql = "SELECT sort_time FROM messages WHERE number >> 40 = ? AND sort_time > ? AND +number <= ?
                    ORDER BY sort_time DESC";
@@ -53,8 +52,7 @@ impl Talk<'_> {
 
     /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.
     pub(super) fn first_shared_row(self) -> Result<i64, Error> {
-        let mut select = self.db.prepare_cached("SELECT since FROM talks WHERE number = ?")?;
-        Ok((self.number << COUNT_BITS) + select.query_row([self.number], |row| row.get::<_, i64>(0))?)
+        Ok((self.number << COUNT_BITS) + self.column::<i64>("since")?)
     }
 }
 

@@ -39,10 +39,10 @@ impl Talk<'_> {
              (SELECT incarnation, joined, count {trimmed})"
         );
         for sql in [receipts, format!("DELETE {trimmed}")] {
-            self.db.prepare_cached(&sql)?.execute(last.parameters(self.number))?;
+            self.execute(&sql, last.parameters(self.number))?;
         }
         let sql = "DELETE FROM lines WHERE message >> 40 = ? AND sort_time < ?";
-        self.db.prepare_cached(sql)?.execute([self.number, last.sort_time()])?;
+        self.execute(sql, [self.number, last.sort_time()])?;
         self.raise_horizon(last.sort_time().saturating_add(1))?;
         read.map_or(Ok(()), |read| self.keep_read_mark(read))
     }
@@ -50,13 +50,12 @@ impl Talk<'_> {
     /// Makes sync leave out all messages before this time.
     pub(super) fn raise_horizon(self, time: i64) -> Result<(), Error> {
         let sql = "UPDATE talks SET horizon = max(horizon, ?) WHERE number = ?";
-        self.db.prepare_cached(sql)?.execute([time, self.number]).map(drop)
+        self.execute(sql, [time, self.number])
     }
 
     /// Returns the row number of the last message that the user has read.
     pub(super) fn read_mark(self) -> Result<Option<i64>, Error> {
-        let mut select = self.db.prepare_cached("SELECT read FROM talks WHERE number = ?")?;
-        let read: Option<String> = select.query_row([self.number], |row| row.get(0))?;
+        let read: Option<String> = self.column("read")?;
         let Some(id) = read.and_then(|id| id.parse().ok()) else { return Ok(None) };
         Ok(self.find(id)?.map(|(number, _)| number))
     }
@@ -67,6 +66,6 @@ impl Talk<'_> {
         let id = self.db.prepare_cached(sql)?.query_row([self.whole().start, read], message_id).optional()?;
         let Some(id) = id else { return Ok(()) };
         let sql = "UPDATE talks SET read = ? WHERE number = ?";
-        self.db.prepare_cached(sql)?.execute(params![id.to_string(), self.number]).map(drop)
+        self.execute(sql, params![id.to_string(), self.number])
     }
 }
