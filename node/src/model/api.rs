@@ -407,3 +407,18 @@ pub struct MemberSummary {
     /// The user on whose computer this member's node runs, if the member is a visitor.
     pub host: Option<UserName>,
 }
+
+impl MemberSummary {
+    /// Returns a member of whom only the route is known.
+    pub(crate) fn new(name: UserName, reached: Reached) -> MemberSummary {
+        MemberSummary {
+            name,
+            reached,
+            has_multicast: false,
+            rtt: None,
+            obstacle: None,
+            is_verified: false,
+            host: None,
+        }
+    }
+}

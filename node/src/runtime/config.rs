@@ -44,11 +44,11 @@ pub(super) fn session_config(
     Ok(SessionConfig {
         is_guest: !is_kept,
         tracker_key: args.only_tracker_key(&restored.trackers),
-        addresses: network.addresses().clone(),
+        addresses: network.addresses.clone(),
         trackers: trackers.to_vec(),
-        port: network.bound().port(),
+        port: network.bound.port(),
         discover: network.is_discovering(),
-        multicast: network.has_multicast(),
+        multicast: network.has_multicast,
         seed: random_u64()?,
         input_can_wait: !io::stdin().is_terminal(),
         ..config_of_options(args, name, Protection::Sealed(Box::new(keys)))

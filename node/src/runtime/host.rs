@@ -347,7 +347,7 @@ impl Host {
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 let groups = node.session.endpoint().groups();
                 for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
-                    self.pages.invite(guest::local_invitation(invitation, node.network.bound()));
+                    self.pages.invite(guest::local_invitation(invitation, node.network.bound));
                 }
             }
             SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => {

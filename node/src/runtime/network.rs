@@ -24,16 +24,18 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// The node's network access, apart from datagrams and connections.
 pub(crate) struct MachineNetwork {
-    bound: SocketAddr,
+    /// The UDP socket's address.
+    pub(super) bound: SocketAddr,
     advertised: Vec<SocketAddr>,
     /// The addresses that this node has announced.
-    addresses: Addresses,
+    pub(super) addresses: Addresses,
     look_at: Instant,
     /// Whether to try again to open local discovery, while the network does not support it.
     awaits_local: bool,
     /// Local discovery, if it is wanted and the network supports it.
     local: Option<LocalNetwork>,
-    has_multicast: bool,
+    /// Whether the sockets for IP multicast are open.
+    pub(super) has_multicast: bool,
     resolver: Resolver,
 }
 
@@ -80,24 +82,9 @@ impl MachineNetwork {
         })
     }
 
-    /// Returns the addresses at which this node can be reached.
-    pub(crate) fn addresses(&self) -> &Addresses {
-        &self.addresses
-    }
-
-    /// Returns the UDP socket's address.
-    pub(crate) fn bound(&self) -> SocketAddr {
-        self.bound
-    }
-
     /// Whether this node announces itself in the local network.
     pub(crate) fn is_discovering(&self) -> bool {
         self.local.is_some() || self.awaits_local
-    }
-
-    /// Whether the sockets for IP multicast are open.
-    pub(crate) fn has_multicast(&self) -> bool {
-        self.has_multicast
     }
 
     /// Returns when to check the machine's addresses next.

@@ -87,7 +87,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         print_status(&excess.to_string());
     }
     open_uploads(&data.uploads(), &mut restored.files);
-    let pages = serve_pages(args, network.bound().port(), &data, &restored, &mut settings, &driver)?;
+    let pages = serve_pages(args, network.bound.port(), &data, &restored, &mut settings, &driver)?;
     if let Some(directory) = &remembering {
         settings.save(directory);
         if args.background.is_none() {

@@ -42,7 +42,9 @@ use crate::model::invitation::most_useful;
 use crate::model::payload::group_codec;
 use crate::model::rows::{MessageRange, Receipt};
 use crate::model::times::Times;
-use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
+use crate::model::{
+    Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, PeopleNotice, Restored, SessionEvent,
+};
 use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
@@ -238,6 +240,11 @@ impl Core {
 
     pub(crate) fn notice(&mut self, re: Option<u64>, notice: Notice) {
         self.emit(SessionEvent::Notice { re, notice });
+    }
+
+    /// Reports a decision about people once a restart would not undo it.
+    pub(crate) fn report_change(&mut self, re: Option<u64>, notice: PeopleNotice) {
+        self.emit_when_stored(SessionEvent::Notice { re, notice: Notice::People(notice) });
     }
 
     /// Returns the next event, if its records are durable.

@@ -10,8 +10,7 @@ use super::Core;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Arrival, Chat, DisplayName, ErrorCode, JournalRecord, Names, Notice, PeopleNotice, Person, SessionEvent,
-    looks,
+    Arrival, Chat, DisplayName, ErrorCode, JournalRecord, Names, PeopleNotice, Person, SessionEvent, looks,
 };
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
@@ -138,10 +137,7 @@ impl Core {
         self.show_card(now);
         self.show_names();
         let is_ambiguous = self.people.names().get(&self.config.name) != name.as_ref();
-        self.emit_when_stored(SessionEvent::Notice {
-            re,
-            notice: Notice::People(PeopleNotice::Nick(name, is_ambiguous)),
-        });
+        self.report_change(re, PeopleNotice::Nick(name, is_ambiguous));
     }
 
     /// Blocks a user, or no longer.
@@ -178,8 +174,7 @@ impl Core {
             self.append(JournalRecord::Horizon { chat: Chat::User(user), sort_time: self.time_of_day(now) });
         }
         self.update_person(user, key, |person| person.is_blocked = is_on);
-        let notice = Notice::People(PeopleNotice::Blocked(user, is_on));
-        self.emit_when_stored(SessionEvent::Notice { re, notice });
+        self.report_change(re, PeopleNotice::Blocked(user, is_on));
     }
 
     /// Takes in new cards and new users. Returns whether there were any.

@@ -11,13 +11,6 @@ use super::Core;
 use crate::model::journal_record::KnownUser;
 use crate::model::{ErrorCode, JournalRecord, Notice, PeopleNotice};
 
-/// A user whose name has lost its mark, because the codes match.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct RenamedUser {
-    pub(crate) from: UserName,
-    pub(crate) to: UserName,
-}
-
 impl Core {
     /// Notices other users who appear under known names.
     ///
@@ -81,13 +74,9 @@ impl Core {
     }
 
     /// Shows the code that this user must compare with another one, or checks the code that the other one has read out.
+    /// Returns the name that has lost its mark, because the codes match.
     #[must_use]
-    pub(crate) fn verify(
-        &mut self,
-        re: Option<u64>,
-        user: UserName,
-        code: Option<&str>,
-    ) -> Option<RenamedUser> {
+    pub(crate) fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) -> Option<UserName> {
         self.meet_absent(user);
         let user = self.known_users.current_name(user);
         if user == self.config.name {
@@ -115,13 +104,13 @@ impl Core {
         self.trust(re, user, key)
     }
 
-    /// Gives a name without its mark to the user with this key, as verified.
+    /// Gives a name without its mark to the user with this key, as verified. Returns the former name, if it had a mark.
     #[must_use]
-    pub(crate) fn trust(&mut self, re: Option<u64>, user: UserName, key: UserKey) -> Option<RenamedUser> {
+    pub(crate) fn trust(&mut self, re: Option<u64>, user: UserName, key: UserKey) -> Option<UserName> {
         let name = user.unmarked();
         self.know_user(KnownUser { user: name, key, is_verified: true });
         self.notice(re, Notice::Verified { user: name });
-        (user != name).then_some(RenamedUser { from: user, to: name })
+        (user != name).then_some(user)
     }
 }
 

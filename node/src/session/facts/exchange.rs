@@ -14,7 +14,7 @@ use crate::model::charter::Charter;
 use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
 use crate::model::payload::note::Note;
 use crate::session::context::{Core, Effect};
-use crate::session::groups::{GroupState, Groups};
+use crate::session::groups::Groups;
 use crate::session::mail::Outbox;
 
 /// The number of notes that wait for a view.
@@ -22,10 +22,10 @@ const EARLY_MAX: usize = 32;
 
 /// The facts that a user has sent about the group with this id.
 #[derive(Clone, Debug)]
-pub(super) struct ReceivedFacts {
-    from: UserKey,
-    id: GroupId,
-    facts: Box<GroupFacts>,
+pub(crate) struct ReceivedFacts {
+    pub(crate) from: UserKey,
+    pub(crate) id: GroupId,
+    pub(crate) facts: Box<GroupFacts>,
 }
 
 impl KnownGroup {
@@ -42,10 +42,7 @@ impl KnownGroup {
 }
 
 fn present_id(core: &Core, groups: &Groups, group: GroupName) -> Option<GroupId> {
-    match groups.get(group) {
-        Some(&GroupState::Member { id, .. }) => Some(id),
-        _ => core.secrets.present_id(group),
-    }
+    groups.id(group).or(core.secrets.present_id(group))
 }
 
 impl Facts {
@@ -77,27 +74,22 @@ impl Facts {
             known.read_cards(core, group, &users);
             let entitled = if has_new_key { known.entitled() } else { BTreeSet::new() };
             known.told.retain(|node, _| core.endpoint.card(*node).is_some());
+            let mut readers = Vec::new();
             for user in users {
                 if let Some((node, key)) = reader(core, user)
                     && (is_member(node.incarnation) || entitled.contains(&key))
-                    && !known.told.contains_key(&node.incarnation)
-                    && core
-                        .endpoint
-                        .send_private(now, &node, known.note(core, now, group, id).encode())
-                        .is_ok()
                 {
-                    known.told.insert(node.incarnation, user);
+                    readers.push((user, node));
                 }
             }
-            let own: Vec<_> = core.devices.nodes.values().map(|own| own.node.clone()).collect();
-            for node in own {
-                if !known.told.contains_key(&node.incarnation)
-                    && core
-                        .endpoint
-                        .send_private(now, &node, known.note(core, now, group, id).encode())
-                        .is_ok()
-                {
-                    known.told.insert(node.incarnation, node.name);
+            readers.extend(core.devices.nodes.values().map(|own| (own.node.name, own.node.clone())));
+            for (user, node) in readers {
+                if known.told.contains_key(&node.incarnation) {
+                    continue;
+                }
+                let note = known.note(core, now, group, id);
+                if core.endpoint.send_private(now, &node, note.encode()).is_ok() {
+                    known.told.insert(node.incarnation, user);
                 }
             }
         }
@@ -139,20 +131,8 @@ impl Facts {
         }
     }
 
-    /// Handles the facts that the user with this key has sent.
-    pub(crate) fn handle_facts(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        from: UserKey,
-        (id, facts): (GroupId, Box<GroupFacts>),
-    ) {
-        self.receive(core, groups, now, ReceivedFacts { from, id, facts });
-    }
-
     /// A charter proves itself. All else counts only from a member of the view, and waits for that view.
-    pub(super) fn receive(
+    pub(crate) fn receive(
         &mut self,
         core: &mut Core,
         groups: &Groups,

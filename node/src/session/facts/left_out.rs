@@ -5,7 +5,7 @@ use decury::base::time::Instant;
 use decury::identity::UserKey;
 
 use super::{Facts, KnownGroup};
-use crate::model::{Notice, PeopleNotice, SessionEvent};
+use crate::model::{Notice, PeopleNotice};
 use crate::session::context::{Core, Effect};
 
 impl KnownGroup {
@@ -56,7 +56,6 @@ impl Facts {
         known.told.clear();
         known.save(core, group);
         core.push(Effect::ShareFacts);
-        let notice = Notice::People(PeopleNotice::LetIn(group, core.name_of(name, key)));
-        core.emit_when_stored(SessionEvent::Notice { re, notice });
+        core.report_change(re, PeopleNotice::LetIn(group, core.name_of(name, key)));
     }
 }

@@ -22,7 +22,7 @@ use crate::model::group_facts::StoredFacts;
 use crate::model::{JournalRecord, Restored, Title};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::groups::Groups;
-use exchange::ReceivedFacts;
+pub(crate) use exchange::ReceivedFacts;
 pub(crate) use removal::Request;
 
 /// The facts of all groups that this node is in, or returns to.

@@ -14,7 +14,7 @@ use crate::model::payload::note::Note;
 use crate::model::payload::parcel::ParcelContent;
 use crate::model::payload::private_codec;
 use crate::model::visit::HostTag;
-use crate::model::{ErrorCode, Notice, PeopleNotice, SessionEvent};
+use crate::model::{ErrorCode, PeopleNotice};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
 
@@ -25,11 +25,6 @@ pub(crate) struct Request {
     pub(crate) re: Option<u64>,
     pub(crate) group: GroupName,
     pub(crate) view: ViewInfo,
-}
-
-/// Reports a decision once a restart would not undo it.
-fn report(core: &mut Core, re: Option<u64>, notice: PeopleNotice) {
-    core.emit_when_stored(SessionEvent::Notice { re, notice: Notice::People(notice) });
 }
 
 /// Invites a user whose node cannot follow by itself.
@@ -145,7 +140,7 @@ impl Facts {
                 core.error(re, ErrorCode::NotAllowed, text);
             }
             Ok((charter, key)) if charter.may_remove(key) => {
-                report(core, re, PeopleNotice::Admin(group, user))
+                core.report_change(re, PeopleNotice::Admin(group, user))
             }
             Ok((mut charter, key)) => {
                 charter.decide(core.letters.user(), Decision::Admin(key, user.unmarked()));
@@ -191,10 +186,9 @@ impl Facts {
         let former = charter.removals().map(|(_, removal)| removal.left).collect();
         self.adopt(core, now, (re, group), charter);
         for visitor in visitors {
-            report(core, re, PeopleNotice::Removed(group, visitor));
+            core.report_change(re, PeopleNotice::Removed(group, visitor));
         }
-        report(
-            core,
+        core.report_change(
             re,
             PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()),
         );
@@ -259,7 +253,7 @@ impl Facts {
         for &user in &invited {
             invite(core, request, user);
         }
-        report(core, re, PeopleNotice::Secured(group, invited));
+        core.report_change(re, PeopleNotice::Secured(group, invited));
     }
 
     /// Handles that the user with this key claims to have removed this one from the group with this id.
@@ -271,7 +265,7 @@ impl Facts {
                 && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
                 && !std::mem::replace(&mut known.is_expelled, true)
             {
-                report(core, None, PeopleNotice::Expelled(group, core.config.name));
+                core.report_change(None, PeopleNotice::Expelled(group, core.config.name));
                 core.push(Effect::Expelled(group));
             }
         }
@@ -290,7 +284,7 @@ impl Facts {
         let own = known.stored.facts.charter.as_ref();
         let mut charter = own.cloned().unwrap_or_else(|| other.blank());
         if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
-            report(core, None, PeopleNotice::CharterFull(group));
+            core.report_change(None, PeopleNotice::CharterFull(group));
         }
         // A member of release 0.2.0 knows no hosts, and offers the new key to the visitor of a removed one.
         if core.host.is_some_and(|host| charter.gone().contains(&host)) && charter.key() != Some(key) {
@@ -315,7 +309,7 @@ impl Facts {
         }
         self.adopt(core, now, (None, group), charter);
         for visitor in visitors {
-            report(core, None, PeopleNotice::Removed(group, visitor));
+            core.report_change(None, PeopleNotice::Removed(group, visitor));
         }
     }
 
@@ -350,7 +344,7 @@ impl Facts {
         for (key, name) in
             charter.admins().filter(|(key, _)| charter.may_remove(*key) && !before.may_remove(*key))
         {
-            report(core, re, PeopleNotice::Admin(group, core.name_of(name, key)));
+            core.report_change(re, PeopleNotice::Admin(group, core.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
         core.change_key(now, group, key, order);
@@ -358,7 +352,7 @@ impl Facts {
         let mut unreported = charter.gone();
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
         for (_, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
-            report(core, re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
+            core.report_change(re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
         }
     }
 }

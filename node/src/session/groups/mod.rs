@@ -286,13 +286,12 @@ impl Groups {
 
     /// Reports other groups with the names of this node's groups.
     pub(crate) fn find_conflicts(&mut self, core: &mut Core) {
-        let members = self.states.iter().filter_map(|(&group, state)| match state {
-            &GroupState::Member { order, .. } => Some((group, order)),
-            _ => None,
-        });
-        let conflicts = members.filter(|&(group, _)| core.endpoint.conflicting_order(group).is_some());
-        for (group, order) in conflicts.collect::<Vec<_>>() {
-            self.report_conflict(core, group, order);
+        for group in select(&self.states, GroupState::is_member) {
+            if let Some(&GroupState::Member { order, .. }) = self.get(group)
+                && core.endpoint.conflicting_order(group).is_some()
+            {
+                self.report_conflict(core, group, order);
+            }
         }
     }
 

@@ -255,15 +255,9 @@ impl Reachability {
         let absent = self.absent.values().filter(move |absent| absent.groups.contains_key(&group));
         absent.filter_map(|absent| match absent.why {
             Some(AbsenceCause::Unreachable(obstacle) | AbsenceCause::CutOff(obstacle)) => {
-                let (name, obstacle) = (absent.name, Some(obstacle));
                 Some(MemberSummary {
-                    name,
-                    reached: Reached::No,
-                    has_multicast: false,
-                    rtt: None,
-                    obstacle,
-                    is_verified: false,
-                    host: None,
+                    obstacle: Some(obstacle),
+                    ..MemberSummary::new(absent.name, Reached::No)
                 })
             }
             Some(AbsenceCause::Silent) | None => None,

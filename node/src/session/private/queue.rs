@@ -190,10 +190,11 @@ impl PrivateQueues {
     }
 
     pub(super) fn unsent(&self) -> impl Iterator<Item = &PrivateMessage> {
-        self.queues
-            .values()
-            .flat_map(|queue| &queue.messages)
-            .filter(|message| message.status == KnownStatus::Nothing)
+        self.with_status(KnownStatus::Nothing)
+    }
+
+    fn with_status(&self, status: KnownStatus) -> impl Iterator<Item = &PrivateMessage> {
+        self.queues.values().flat_map(|queue| &queue.messages).filter(move |it| it.status == status)
     }
 
     pub(super) fn unlocated(&self) -> impl Iterator<Item = &PrivateMessage> {
@@ -428,10 +429,7 @@ impl PrivateQueues {
 
     /// Returns the messages whose last known status is that they were sent.
     pub(crate) fn unconfirmed(&self) -> impl Iterator<Item = &PrivateMessage> {
-        self.queues
-            .values()
-            .flat_map(|queue| &queue.messages)
-            .filter(|message| message.status == KnownStatus::Sent)
+        self.with_status(KnownStatus::Sent)
     }
 
     pub(crate) fn stage(&self, to: UserName) -> Option<QueueStage> {

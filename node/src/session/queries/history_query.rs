@@ -5,18 +5,12 @@ use std::collections::VecDeque;
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
 
-use crate::model::journal_record::{
-    ExportRequest, Exported, FoundMessage, HistoryExcess, HistoryQuery, HistoryResult, SearchQuery,
-    StoreTrouble,
-};
-use crate::model::{Chat, ErrorCode, HistoryPart, JournalRecord, Notice, SessionEvent, StoreTask};
+use crate::model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
+use crate::model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Part};
 
 /// The number of history requests under way. At this limit, the session accepts no input.
 const QUERIES_MAX: usize = 2;
-
-/// The number of messages that a search returns.
-const SEARCH_MAX: usize = 50;
 
 /// An unanswered history request or search.
 #[derive(Clone, Debug)]
@@ -46,39 +40,12 @@ impl HistoryQueries {
         self.queries.len() < QUERIES_MAX && !self.is_exporting
     }
 
-    /// Requests earlier messages from the store. Call this only if there is room.
-    pub(crate) fn query(
-        &mut self,
-        core: &mut Core,
-        re: Option<u64>,
-        chats: Vec<Chat>,
-        last: usize,
-        part: HistoryPart,
-    ) {
-        self.queries.push_back(PendingQuery { re, chats: chats.clone() });
-        core.journal.request(StoreTask::Query(HistoryQuery {
-            chats,
-            last,
-            part,
-            hidden: core.people.blocked(),
-        }));
-    }
-
-    /// Requests the messages with these words from the store. Call this only if there is room.
-    pub(crate) fn search(&mut self, core: &mut Core, re: Option<u64>, words: Vec<String>) {
-        self.queries.push_back(PendingQuery { re, chats: Vec::new() });
-        core.journal.request(StoreTask::Search(SearchQuery {
-            words,
-            last: SEARCH_MAX,
-            hidden: core.people.blocked(),
-        }));
-    }
-
-    /// Writes the messages of a conversation to a file. Call this only if there is room.
-    pub(crate) fn export(&mut self, core: &mut Core, re: Option<u64>, request: ExportRequest) {
-        self.is_exporting = true;
-        self.queries.push_back(PendingQuery { re, chats: vec![request.chat] });
-        core.journal.request(StoreTask::Export(request));
+    /// Passes a query, a search or an export to the store. Call this only if there is room.
+    pub(crate) fn ask(&mut self, core: &mut Core, re: Option<u64>, task: StoreTask) {
+        self.is_exporting |= matches!(task, StoreTask::Export(_));
+        let chats = if let StoreTask::Query(query) = &task { query.chats.clone() } else { Vec::new() };
+        self.queries.push_back(PendingQuery { re, chats });
+        core.journal.request(task);
     }
 
     /// Reports the result of an export.

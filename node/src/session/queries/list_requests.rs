@@ -147,15 +147,8 @@ pub(crate) fn own_members(
     };
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
     let reached = Reached::Via(core.config.name);
-    let through_device = |name| MemberSummary {
-        name,
-        reached,
-        has_multicast: false,
-        rtt: None,
-        obstacle: None,
-        is_verified: users.is_verified(name),
-        host: None,
-    };
+    let through_device =
+        |name| MemberSummary { is_verified: users.is_verified(name), ..MemberSummary::new(name, reached) };
     for other in core.names_elsewhere(group).into_iter().map(through_device).chain(absent) {
         if members.iter().all(|member| member.name != other.name) {
             members.push(other);
@@ -180,15 +173,7 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
     let summary = |name| {
         let is_me = name == core.config.name;
         let (reached, rtt) = if is_me { (Reached::Me, None) } else { core.endpoint.reached(name) };
-        MemberSummary {
-            name,
-            reached,
-            has_multicast: false,
-            rtt,
-            obstacle: None,
-            is_verified: false,
-            host: None,
-        }
+        MemberSummary { rtt, ..MemberSummary::new(name, reached) }
     };
     let members = names.into_iter().map(summary).collect();
     core.emit(SessionEvent::Members { re, group, members, away: Vec::new() });

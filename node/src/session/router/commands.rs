@@ -7,16 +7,19 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
-use crate::model::journal_record::{ExportFormat, ExportRequest};
+use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use crate::model::payload::group_codec;
 use crate::model::{
     AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef,
-    Notice, PeopleNotice, Response, SessionEvent,
+    Notice, PeopleNotice, Response, SessionEvent, StoreTask,
 };
 use crate::session::Session;
 use crate::session::account::tracker_token;
 use crate::session::context::{Effect, Part};
 use crate::session::queries::list_requests::UserSearch;
+
+/// The number of messages that a search returns.
+const SEARCH_MAX: usize = 50;
 
 impl Command {
     /// Whether the lines after this one are meant for another group than those before it.
@@ -306,7 +309,8 @@ impl Session {
         if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
             return self.postpone(re, Command::History { chats, last, part });
         }
-        self.history.query(&mut self.core, re, chats, last, part);
+        let query = HistoryQuery { chats, last, part, hidden: self.core.people.blocked() };
+        self.history.ask(&mut self.core, re, StoreTask::Query(query));
     }
 
     /// Searches all conversations for messages with these words.
@@ -317,7 +321,8 @@ impl Session {
         if is_behind || !self.history.has_room() {
             return self.postpone(re, Command::Find { words });
         }
-        self.history.search(&mut self.core, re, words);
+        let query = SearchQuery { words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
+        self.history.ask(&mut self.core, re, StoreTask::Search(query));
     }
 
     /// Exports a conversation, by default the current one.
@@ -338,7 +343,8 @@ impl Session {
         }
         let names = self.core.people.names().clone();
         let hidden = self.core.people.blocked();
-        self.history.export(&mut self.core, re, ExportRequest { chat, format, names, hidden, path });
+        let request = ExportRequest { chat, format, names, hidden, path };
+        self.history.ask(&mut self.core, re, StoreTask::Export(request));
     }
 
     /// Whether a message that the user typed for this conversation is not in its history yet.
@@ -353,12 +359,14 @@ impl Session {
 
     /// Verifies a user, and passes a new name on.
     fn verify(&mut self, now: Instant, re: Option<u64>, user: UserName, code: Option<&str>) {
-        if let Some(renamed) = self.core.verify(re, user, code) {
-            self.rename(now, renamed.from, renamed.to);
+        if let Some(marked) = self.core.verify(re, user, code) {
+            self.rename(now, marked);
         }
     }
 
-    pub(super) fn rename(&mut self, now: Instant, from: UserName, to: UserName) {
+    /// Passes on that a name has lost its mark.
+    pub(super) fn rename(&mut self, now: Instant, from: UserName) {
+        let to = from.unmarked();
         self.private.rename(from, to);
         self.groups.show_renamed(&mut self.core, to);
         self.inbox.rewind(&mut self.core, now);

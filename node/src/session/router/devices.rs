@@ -70,8 +70,8 @@ impl Session {
                 core.set_blocked(now, None, core.name_of(name, key), key, is_on)
             }
             Choice::Verified(name, key) => {
-                if let Some(renamed) = core.trust(None, core.name_of(name, key), key) {
-                    self.rename(now, renamed.from, renamed.to);
+                if let Some(marked) = core.trust(None, core.name_of(name, key), key) {
+                    self.rename(now, marked);
                 }
             }
             Choice::Nick(name) => core.set_nick(now, None, name),

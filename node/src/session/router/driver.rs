@@ -94,7 +94,7 @@ impl Session {
             StoreReply::Receipts(receipts) => self.progress.handle_receipts(core, receipts),
             StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, now, group, stored),
             StoreReply::Served(node, number, answer) => {
-                self.sync.handle_served(core, &self.groups, now, (node, number), *answer);
+                self.sync.source.handle_served(core, &self.groups, now, (node, number), *answer);
             }
             StoreReply::Compared(number, difference) => {
                 self.sync.handle_compared(number, difference.map(|it| *it))

@@ -102,7 +102,7 @@ impl Session {
             }
             Event::PrivateWritable { to } => {
                 self.private.look_again(core, now, |other, _| other == to);
-                self.sync.handle_writable(core, now);
+                self.sync.source.send(core, now);
                 core.push(Effect::ShareFacts);
             }
         }

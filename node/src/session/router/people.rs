@@ -14,7 +14,7 @@ use crate::model::{
 };
 use crate::session::Session;
 use crate::session::context::Part as _;
-use crate::session::facts::Request;
+use crate::session::facts::{ReceivedFacts, Request};
 
 impl Session {
     /// Returns what people are called now.
@@ -146,7 +146,9 @@ impl Session {
                 core.note_name(from, key, Stamp { micros: core.time_of_day(now), name: Some(name) });
             }
             Note::Name(_) => {}
-            Note::Facts(id, facts) => self.facts.handle_facts(core, &self.groups, now, key, (id, facts)),
+            Note::Facts(id, facts) => {
+                self.facts.receive(core, &self.groups, now, ReceivedFacts { from: key, id, facts })
+            }
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }
     }

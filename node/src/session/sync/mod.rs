@@ -17,7 +17,7 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
 use crate::model::journal_record::KNOWN_USERS_MAX;
-use crate::model::payload::sync::{Answer, News, Query, Scope, SyncNote};
+use crate::model::payload::sync::{News, Query, Scope, SyncNote};
 use crate::model::sync::Difference;
 use crate::model::{Accepted, Chat, JournalRecord, Notice, Origin};
 use crate::session::context::{Core, Effect, Part, SessionPhase};
@@ -52,7 +52,7 @@ pub(crate) struct StoreSync {
     asked: u32,
     /// The conversations whose sort times are compared once they are quiet.
     unsure: BTreeMap<Chat, (Instant, u64)>,
-    source: Source,
+    pub(crate) source: Source,
 }
 
 impl StoreSync {
@@ -243,21 +243,6 @@ impl StoreSync {
         }
     }
 
-    pub(crate) fn handle_writable(&mut self, core: &mut Core, now: Instant) {
-        self.source.send(core, now);
-    }
-
-    pub(crate) fn handle_served(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        query: (Incarnation, u32),
-        answer: Answer,
-    ) {
-        self.source.handle_served(core, groups, now, query, answer);
-    }
-
     pub(crate) fn handle_compared(&mut self, number: u32, difference: Option<Difference>) {
         if let Some(pull) = self.pulls.values_mut().find(|pull| pull.compares(number)) {
             pull.handle_difference(difference);
@@ -267,10 +252,10 @@ impl StoreSync {
     /// Counts the earlier messages that the store has added.
     pub(crate) fn handle_added(&mut self, core: &mut Core, now: Instant, chat: Chat, count: usize) {
         let pulls = self.pulls.values().filter(|pull| pull.peer().0 == chat);
-        if let Some(pull) = pulls.max_by_key(|pull| pull.recorded())
+        if let Some(pull) = pulls.max_by_key(|pull| pull.recorded)
             && let Some(peer) = self.peers.get_mut(&pull.peer())
         {
-            peer.tally.add(core, now, (chat, peer.node.name), count, pull.expected());
+            peer.tally.add(core, now, (chat, peer.node.name), count, pull.expected);
         }
     }
 
@@ -298,7 +283,7 @@ impl StoreSync {
     /// Returns whether the pull from this node has done anything.
     fn continue_pull(&mut self, core: &mut Core, groups: &Groups, now: Instant, node: Incarnation) -> bool {
         let Some(pull) = self.pulls.get_mut(&node) else { return false };
-        let (id, news) = (pull.peer(), pull.news());
+        let (id, news) = (pull.peer(), pull.news);
         let is_awaited = || self.peers.values().any(Peer::is_due);
         let must_yield =
             self.peers.get(&id).and_then(|peer| peer.pulled_at).is_some_and(|at| now.since(at) > TURN)
@@ -312,7 +297,7 @@ impl StoreSync {
             for &(_, floor) in lowered.iter().filter(|(key, _)| *key == peer.key) {
                 schedule(&mut peer.news, now, News::since(floor));
             }
-            if let Some(from) = pull.changed_from().filter(|_| turn.is_last() && *peer_id != id) {
+            if let Some(from) = pull.changed_from.filter(|_| turn.is_last() && *peer_id != id) {
                 // Below its floor, a member may ask for withdrawals. That is part of a whole comparison.
                 let floor = id.0.group().and_then(|group| core.rosters.get(group, peer.key)?.floor);
                 let is_below = floor.is_some_and(|floor| from < floor);

@@ -117,7 +117,7 @@ pub(super) struct Pull {
     scope: Scope,
     source: Correspondent,
     key: UserKey,
-    news: News,
+    pub(super) news: News,
     stage: Stage,
     /// The next one last.
     steps: Vec<Step>,
@@ -126,13 +126,13 @@ pub(super) struct Pull {
     wish: Wish,
     /// What waits to be stored, and the number of records up to the page before.
     page: Option<Page>,
-    recorded: u64,
+    pub(super) recorded: u64,
     /// The size that answers should have.
     bytes: u32,
     /// The number of messages that the source seems to have in addition.
-    expected: u32,
+    pub(super) expected: u32,
     /// The lowest sort time at which this store has changed.
-    changed_from: Option<u64>,
+    pub(super) changed_from: Option<u64>,
     /// The users whose floors the source has lowered.
     lowered: Vec<(UserKey, u64)>,
     /// Whether it leaves messages that the group does not know to the next view change, and whether it has met any.
@@ -188,25 +188,8 @@ impl Pull {
         (self.chat, self.source.incarnation)
     }
 
-    pub(super) fn news(&self) -> News {
-        self.news
-    }
-
-    pub(super) fn expected(&self) -> u32 {
-        self.expected
-    }
-
-    pub(super) fn changed_from(&self) -> Option<u64> {
-        self.changed_from
-    }
-
     pub(super) fn take_lowered(&mut self) -> Vec<(UserKey, u64)> {
         std::mem::take(&mut self.lowered)
-    }
-
-    /// Returns the number of records up to its last page.
-    pub(super) fn recorded(&self) -> u64 {
-        self.recorded
     }
 
     /// Whether the source has been silent for so long that it may be gone.

@@ -18,7 +18,7 @@ use crate::session::groups::Groups;
 
 /// The open queries of other nodes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Source {
+pub(crate) struct Source {
     askers: BTreeMap<Incarnation, Asker>,
 }
 
@@ -131,7 +131,7 @@ impl Source {
         self.send(core, now);
     }
 
-    pub(super) fn handle_served(
+    pub(crate) fn handle_served(
         &mut self,
         core: &mut Core,
         groups: &Groups,
@@ -161,7 +161,7 @@ impl Source {
     }
 
     /// Sends as many pieces as the endpoint has room for.
-    pub(super) fn send(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn send(&mut self, core: &mut Core, now: Instant) {
         self.askers.retain(|_, asker| asker.send(core, now));
     }
 
