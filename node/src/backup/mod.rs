@@ -25,7 +25,7 @@ use thiserror::Error;
 
 use crate::identity::file::cipher;
 use crate::identity::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
-use crate::store::data_dir::default_path;
+use crate::store::data_dir::lasting_path;
 use crate::store::snapshot::SnapshotError;
 use crate::store::{FORMAT, STORE_FILE};
 use interruption::Interruption;
@@ -225,9 +225,5 @@ fn move_profile(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn directory(data: Option<&Path>, name: UserName) -> Result<PathBuf, BackupError> {
-    match data {
-        Some(path) if data_dir::is_memory(path) => Err(BackupError::Memory),
-        Some(path) => Ok(path.to_owned()),
-        None => Ok(default_path(name)?),
-    }
+    lasting_path(data, name)?.ok_or(BackupError::Memory)
 }

@@ -17,7 +17,7 @@ use decury_cli::{pipe, private_file};
 use thiserror::Error;
 
 use crate::status::print_status;
-use crate::store::data_dir::default_path;
+use crate::store::data_dir::lasting_path;
 use crate::store::snapshot::{self, SnapshotError};
 use crate::store::{STORE_FILE, exchange_user};
 use file::{BadIdentityFile, IdentityFile, SealedIdentity};
@@ -105,11 +105,7 @@ pub fn run(
     ask: &Ask,
     out: &mut impl Write,
 ) -> Result<(), IdentityError> {
-    let path = match data {
-        Some(path) if path.as_os_str() == ":memory:" => return Err(IdentityError::Memory),
-        Some(path) => path.to_owned(),
-        None => default_path(name)?,
-    };
+    let path = lasting_path(data, name)?.ok_or(IdentityError::Memory)?;
     let store = path.join(STORE_FILE);
     if !matches!(command, IdentityCommand::Import { .. }) && !store.exists() {
         return Err(IdentityError::Missing(name, store));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::{self, DataError};
+use decury_cli::data_dir::DataError;
 use decury_cli::platform::{desktop, terminal};
 use decury_cli::{pipe, small_text};
 use thiserror::Error;
@@ -19,7 +19,7 @@ use crate::local::{Call, Task, launch};
 use crate::model::Program;
 use crate::status::print_status;
 use crate::store::STORE_FILE;
-use crate::store::data_dir::default_path;
+use crate::store::data_dir::lasting_path;
 use crate::ui::tui::display;
 use crate::web::CERTIFICATE_FILE_MAX;
 
@@ -247,11 +247,7 @@ fn call(args: &NodeArgs, task: Task) -> Call {
 }
 
 fn directory(args: &NodeArgs, name: UserName) -> Result<PathBuf, TaskError> {
-    match &args.data {
-        Some(path) if data_dir::is_memory(path) => Err(TaskError::Memory),
-        Some(path) => Ok(path.clone()),
-        None => Ok(default_path(name)?),
-    }
+    lasting_path(args.data.as_deref(), name)?.ok_or(TaskError::Memory)
 }
 
 /// Returns the command that starts this program as a node in the background.

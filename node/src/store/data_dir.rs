@@ -16,6 +16,15 @@ pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
     Ok(find(&state_dir()?.join("decury"), &directory_name(name)))
 }
 
+/// Returns the directory that `--data` names, or else the default one. Data in memory has none.
+pub(crate) fn lasting_path(data: Option<&Path>, name: UserName) -> Result<Option<PathBuf>, DataError> {
+    match data {
+        Some(path) if data_dir::is_memory(path) => Ok(None),
+        Some(path) => Ok(Some(path.to_owned())),
+        None => default_path(name).map(Some),
+    }
+}
+
 /// Returns an error if this process may not look into a user's directory. `data` is the value of `--data`.
 pub(crate) fn check_access(data: Option<&Path>, name: UserName) -> Result<(), DataError> {
     let Some(directory) = data.map(Path::to_owned).or_else(|| default_path(name).ok()) else { return Ok(()) };
