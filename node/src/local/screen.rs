@@ -33,11 +33,11 @@ pub(super) fn run(
     let mut drawn = Instant::now();
     let mut draw_at = drawn;
     loop {
-        let keys_due = screen.poll_timeout().map(|due| Instant::now() + due.since(clock.now()));
+        let keys_due = screen.keyboard.poll_timeout().map(|due| Instant::now() + due.since(clock.now()));
         let pause = match connection.next(Some(keys_due.map_or(draw_at, |due| due.min(draw_at)))) {
             Ok(Arrival::Deadline) => None,
             Ok(Arrival::Input(Input::Keys(bytes))) => {
-                screen.handle_keys(clock.now(), &bytes);
+                screen.keyboard.handle_bytes(clock.now(), &bytes);
                 Some(Duration::ZERO)
             }
             Ok(Arrival::Input(Input::Size(columns, rows))) => {
@@ -69,7 +69,7 @@ pub(super) fn run(
             draw_at = draw_at.min(drawn + pause);
             continue;
         }
-        screen.handle_timeout(clock.now());
+        screen.keyboard.handle_timeout(clock.now());
         for effect in screen.draw(unix_micros())? {
             match effect {
                 Effect::Line(line) => connection.submit(line.re.unwrap_or_default(), line.command),

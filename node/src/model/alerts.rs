@@ -5,13 +5,15 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use strum::AsRefStr;
 use thiserror::Error;
 
 use super::chat::Chat;
 
 /// The messages of others for which the bell rings.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, AsRefStr)]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Alerts {
     /// None.
     Off,
@@ -49,21 +51,11 @@ impl AlertRules {
 
 impl fmt::Display for AlertRules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "notifications: {}", self.usual.word())?;
+        write!(f, "notifications: {}", self.usual.as_ref())?;
         for (chat, alerts) in &self.exceptions {
-            write!(f, "; {}: {}", String::from(*chat), alerts.word())?;
+            write!(f, "; {}: {}", String::from(*chat), alerts.as_ref())?;
         }
         f.write_str(". To change that, type !notify off|mentions|all [GROUP|@USER]")
-    }
-}
-
-impl Alerts {
-    fn word(self) -> &'static str {
-        match self {
-            Alerts::Off => "off",
-            Alerts::Mentions => "mentions",
-            Alerts::All => "all",
-        }
     }
 }
 
@@ -77,7 +69,7 @@ impl FromStr for Alerts {
 
     fn from_str(word: &str) -> Result<Alerts, BadAlerts> {
         let mut all = [Alerts::Off, Alerts::Mentions, Alerts::All].into_iter();
-        all.find(|alerts| word.eq_ignore_ascii_case(alerts.word())).ok_or(BadAlerts)
+        all.find(|alerts| word.eq_ignore_ascii_case(alerts.as_ref())).ok_or(BadAlerts)
     }
 }
 

@@ -8,6 +8,7 @@ use decury::endpoint::{Cause, HeldMessage, Reached, Spread, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
+use strum::IntoStaticStr;
 
 use super::amendment::Change;
 use super::arrival::Arrival;
@@ -24,7 +25,8 @@ use super::short_text::{DisplayName, Title};
 use super::text::Text;
 
 /// An event that a session reports. `re` is the number of the input line that it answers.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum SessionEvent {
     /// The session accepts input from now on.
     Ready {

@@ -20,6 +20,11 @@ impl Chat {
     pub fn group(self) -> Option<GroupName> {
         if let Chat::Group(group) = self { Some(group) } else { None }
     }
+
+    /// Returns the other user, if the conversation is private.
+    pub fn user(self) -> Option<UserName> {
+        if let Chat::User(user) = self { Some(user) } else { None }
+    }
 }
 
 impl From<Chat> for String {

@@ -62,11 +62,8 @@ impl Drawing<'_> {
         let conversations = self.conversations();
         let mut users = BTreeSet::from([present.me]);
         users.extend(reported.nearby_users.iter().chain(&present.blocked));
-        for chat in conversations.iter().map(|it| it.chat).chain(window.map(|it| it.position.chat)) {
-            if let Chat::User(user) = chat {
-                users.insert(user);
-            }
-        }
+        let chats = conversations.iter().map(|it| it.chat).chain(window.map(|it| it.position.chat));
+        users.extend(chats.filter_map(Chat::user));
         for group in conversations.iter().flat_map(|it| &it.group) {
             users.extend(
                 group.members.iter().chain(&group.absent).chain(group.away.iter().map(|(user, _)| user)),

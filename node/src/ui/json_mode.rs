@@ -6,7 +6,6 @@ mod object;
 
 use std::io::{self, Write};
 
-use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, Reached, VectorClock};
 use decury_tracker::protocol::figures::Readable;
 use serde::{Serialize, Serializer};
@@ -35,7 +34,7 @@ impl<W: Write> JsonMode<W> {
     pub fn show_stored(&mut self, chat: Chat, message: &HistoryEntry) -> io::Result<()> {
         Object::line(&mut self.0, |object| {
             object.field("event", if chat.group().is_some() { "message" } else { "private" });
-            object.optional("group", group_of(chat)).optional("with", user_of(chat));
+            object.optional("group", chat.group()).optional("with", chat.user());
             past(object, message);
         })
     }
@@ -61,42 +60,24 @@ impl<W: Write> FrontEnd for JsonMode<W> {
 
 fn kind(event: &SessionEvent) -> &'static str {
     match event {
-        SessionEvent::Ready { .. } => "ready",
-        SessionEvent::Joined { .. } => "joined",
-        SessionEvent::Nearby { .. } => "nearby",
-        SessionEvent::View { .. } => "view",
-        SessionEvent::Left { .. } => "left",
-        SessionEvent::Current { .. } | SessionEvent::Talking { .. } => "current",
-        SessionEvent::Sent { .. } | SessionEvent::PrivateSent { .. } => "sent",
-        SessionEvent::Stored { .. } | SessionEvent::Receipt { .. } => "receipt",
+        SessionEvent::Talking { .. } => "current",
+        SessionEvent::PrivateSent { .. } => "sent",
+        SessionEvent::Stored { .. } => "receipt",
         SessionEvent::Message(arrival) if arrival.origin.is_synced() => "backfill",
         SessionEvent::Message(arrival) if arrival.is_private() => "private",
-        SessionEvent::Message(_) => "message",
-        SessionEvent::Read { .. } => "read",
         SessionEvent::Amended { change: Change::React(_), .. } => "reaction",
         SessionEvent::Amended { change: Change::Edit(_), .. } => "edited",
         SessionEvent::Amended { change: Change::Unsend, .. } => "unsent",
         SessionEvent::Named { .. } => "name",
         SessionEvent::Titled { .. } => "topic",
-        SessionEvent::Door { .. } => "door",
         SessionEvent::Entrance { group: Some(_), .. } => "visitors",
         SessionEvent::Entrance { group: None, .. } => "link",
-        SessionEvent::File { .. } => "file",
-        SessionEvent::Files { .. } => "files",
-        SessionEvent::Groups { .. } => "groups",
-        SessionEvent::Users { .. } => "users",
-        SessionEvent::Members { .. } => "members",
-        SessionEvent::Held { .. } => "held",
-        SessionEvent::Info { .. } => "info",
-        SessionEvent::Progress { .. } => "progress",
-        SessionEvent::Invite { .. } => "invite",
-        SessionEvent::History { .. } | SessionEvent::Found { .. } => "history",
+        SessionEvent::Found { .. } => "history",
         SessionEvent::Faults { .. } => "fault",
-        SessionEvent::Help { .. } => "help",
-        SessionEvent::Notice { .. } => "notice",
-        SessionEvent::Error { .. } | SessionEvent::Refused { .. } => "error",
+        SessionEvent::Refused { .. } => "error",
         SessionEvent::Figures { .. } => "stats",
-        SessionEvent::Bye { .. } => "bye",
+        // All others have the name of their variant.
+        _ => event.into(),
     }
 }
 
@@ -135,17 +116,17 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         }
         SessionEvent::Message(arrival) => message(object, arrival),
         SessionEvent::Read { chat, id, .. } => {
-            object.optional("group", group_of(*chat)).string("id", id).optional("with", user_of(*chat));
+            object.optional("group", chat.group()).string("id", id).optional("with", chat.user());
         }
         SessionEvent::Amended { chat, id, from, change, .. } => {
             if let Change::React(emoji) = change {
                 object.field("emoji", emoji.as_ref().map_or("", Emoji::as_str));
             }
-            object.field("from", from).optional("group", group_of(*chat)).string("id", id);
+            object.field("from", from).optional("group", chat.group()).string("id", id);
             if let Change::Edit(text) = change {
                 object.field("text", Text::plain(text.clone()).safe());
             }
-            object.optional("with", user_of(*chat));
+            object.optional("with", chat.user());
         }
         // Programs rely on a `display_name` to be unmistakable.
         SessionEvent::Named { user, name: Some(name) } if name.is_look_alike() => {
@@ -193,11 +174,11 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         }
         SessionEvent::Invite { text, .. } => _ = object.field("text", text).field("qr", qr_code::rows(text)),
         SessionEvent::History { chat, messages, .. } => {
-            object.optional("group", group_of(*chat)).optional("with", user_of(*chat));
+            object.optional("group", chat.group()).optional("with", chat.user());
             object.list("messages", messages, past);
         }
         SessionEvent::Found { messages, .. } => object.list("messages", messages, |object, found| {
-            object.optional("group", group_of(found.chat)).optional("with", user_of(found.chat));
+            object.optional("group", found.chat.group()).optional("with", found.chat.user());
             past(object, &found.message);
         }),
         SessionEvent::Faults { rules, .. } => {
@@ -227,18 +208,10 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
     }
 }
 
-fn group_of(chat: Chat) -> Option<GroupName> {
-    if let Chat::Group(group) = chat { Some(group) } else { None }
-}
-
-fn user_of(chat: Chat) -> Option<UserName> {
-    if let Chat::User(user) = chat { Some(user) } else { None }
-}
-
 fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
     let &Arrival { chat, to, order, ref message, origin, again } = arrival;
-    let with = user_of(chat).filter(|_| origin.is_synced());
-    object.flag("again", again).optional("group", group_of(chat)).optional("with", with);
+    let with = chat.user().filter(|_| origin.is_synced());
+    object.flag("again", again).optional("group", chat.group()).optional("with", with);
     object.field("from", message.from).optional("to", to).string("id", message.id);
     content(object, &message.text);
     if arrival.is_private() {

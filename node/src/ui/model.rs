@@ -41,7 +41,7 @@ pub struct SharedModel {
 }
 
 /// A group that this node is in.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ModelGroup {
     /// The members by rank, this node's user included.
     pub members: Vec<UserName>,
@@ -207,15 +207,9 @@ impl Model {
         if members.len() > 1 {
             self.pending.remove(&group);
         }
-        let mut former = Remembered::default();
-        let mut silent = BTreeSet::new();
-        if let Some(before) = self.groups.remove(&group) {
-            former = before.former;
-            former.remember(before.members);
-            silent = before.silent;
-            silent.retain(|name| members.contains(name));
-        }
-        self.groups.insert(group, ModelGroup { members, former, silent });
+        let known = self.groups.entry(group).or_default();
+        known.silent.retain(|name| members.contains(name));
+        known.former.remember(std::mem::replace(&mut known.members, members));
     }
 
     fn answer(&mut self, re: Option<u64>) {

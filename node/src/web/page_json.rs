@@ -7,9 +7,9 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::page_lines::LineMeaning;
-use super::routing::PageLine;
 use super::snapshot::Snapshot;
 use crate::model::journal_record::HistoryEntry;
+use crate::model::line_number::LineNumber;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
 use crate::model::rows::Key;
@@ -73,14 +73,14 @@ pub(super) fn over(at: u64, number: u64) -> Vec<u8> {
 
 /// Returns the line that says what a typed line means. The node's answer follows it.
 pub(super) fn understood(at: u64, re: u64, meaning: &LineMeaning) -> Vec<u8> {
-    let line = line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning.as_str() }));
+    let line = line_of(&json!({ "event": "understood", "at": at, "re": re, "as": <&str>::from(meaning) }));
     let LineMeaning::Text(text) = meaning else { return line };
     with_fields(line, [("text".to_owned(), json!(text))].into_iter().chain(parts(text)).collect())
 }
 
 /// The same for a line with an id. `first` is the attempt that was executed.
-pub(super) fn understood_once(at: u64, re: u64, meaning: &str, first: PageLine, mark: u64) -> Vec<u8> {
-    let key = Key::Typed(first.number());
+pub(super) fn understood_once(at: u64, re: u64, meaning: &str, first: LineNumber, mark: u64) -> Vec<u8> {
+    let key = Key::Typed(first.join());
     line_of(&json!({ "event": "understood", "at": at, "re": re, "as": meaning, "key": key, "mark": mark }))
 }
 

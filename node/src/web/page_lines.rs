@@ -7,6 +7,7 @@ use std::io;
 use std::path::PathBuf;
 
 use serde::Deserialize;
+use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
 use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand};
@@ -24,7 +25,8 @@ pub(super) struct PagePlaces<'a> {
 }
 
 /// The meaning of a typed line, which the page learns ahead of the node's answer.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub(super) enum LineMeaning {
     /// A message with this text for the open conversation.
     Text(String),
@@ -32,16 +34,6 @@ pub(super) enum LineMeaning {
     Change,
     /// Any other command, or a refusal.
     Command,
-}
-
-impl LineMeaning {
-    pub(super) fn as_str(&self) -> &'static str {
-        match self {
-            LineMeaning::Text(_) => "text",
-            LineMeaning::Change => "change",
-            LineMeaning::Command => "command",
-        }
-    }
 }
 
 /// A message in JSON. It has one of `typed`, `offer`, `fetch` and `read`.

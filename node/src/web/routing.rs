@@ -12,15 +12,6 @@ pub(super) const LAST_PAGE: u64 = *PAGES.end();
 /// The number of a line that the server itself gives a session. No front end gets its errors.
 pub(super) const OWN_LINE: u64 = u64::MAX;
 
-/// A line that was typed in a page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct PageLine {
-    /// The page's number, starting at 1.
-    pub(super) page: u64,
-    /// The line's number, starting at 1.
-    pub(super) line: u64,
-}
-
 /// An event on its way to the pages.
 #[derive(Debug)]
 pub(super) struct PageEvent {
@@ -29,30 +20,19 @@ pub(super) struct PageEvent {
     /// The event, without the number of a line.
     pub(super) event: SessionEvent,
     /// The line that it answers, if a page has typed it.
-    pub(super) answers: Option<PageLine>,
+    pub(super) answers: Option<LineNumber>,
     /// Whether only that page gets it.
     pub(super) is_answer: bool,
     /// Whether a line in any front end has caused it.
     pub(super) is_typed: bool,
 }
 
-impl PageLine {
-    /// Returns the number that stands for this line inside the node.
-    pub(super) fn number(self) -> u64 {
-        LineNumber { front_end: self.page, line: self.line }.join()
-    }
-
-    fn from_number(number: u64) -> Option<PageLine> {
-        let LineNumber { front_end: page, line } = LineNumber::split(number);
-        (page > 0).then_some(PageLine { page, line })
-    }
-}
-
 /// Splits an event into what the node's own front end gets, and what pages get.
 pub(super) fn split(at: u64, mut event: SessionEvent) -> (Option<SessionEvent>, Option<PageEvent>) {
     let is_answer = event.is_answer();
     let number = event.re_mut().and_then(Option::take);
-    let (answers, is_typed) = (number.and_then(PageLine::from_number), number.is_some());
+    let answers = number.map(LineNumber::split).filter(|line| line.front_end > 0);
+    let is_typed = number.is_some();
     if is_answer && answers.is_some() {
         return (None, Some(PageEvent { at, event, answers, is_answer, is_typed }));
     }

@@ -30,9 +30,10 @@ use super::page_json;
 use super::page_lines::Envelope;
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
-use super::routing::{self, PageEvent, PageLine};
+use super::routing::{self, PageEvent};
 use super::site::gzip;
 use super::snapshot::Snapshot;
+use crate::model::line_number::LineNumber;
 use crate::model::{InputLine, SessionEvent};
 use crate::timeline::{Request, ScreenId, Update};
 use http::Browser;
@@ -121,9 +122,9 @@ struct Page {
 }
 
 impl Page {
-    fn next_line(&mut self) -> PageLine {
+    fn next_line(&mut self) -> LineNumber {
         self.typed += 1;
-        PageLine { page: self.number, line: self.typed }
+        LineNumber { front_end: self.number, line: self.typed }
     }
 
     /// Puts the unsent lines into one message.
@@ -197,7 +198,7 @@ impl PageServer {
                 page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
             }
             let mut has_asked = false;
-            for asker in askers.iter().filter(|asker| asker.page == page.number) {
+            for asker in askers.iter().filter(|asker| asker.front_end == page.number) {
                 page.unsent.extend(page_json::answering(line.as_deref().unwrap_or_default(), asker.line));
                 has_asked = true;
             }

@@ -67,10 +67,7 @@ impl SortTimes {
 
     /// Returns the users with whom there are private messages.
     pub(crate) fn correspondents(&self) -> impl Iterator<Item = UserName> {
-        self.chats.iter().filter_map(|(&chat, times)| match chat {
-            Chat::User(user) if times.highest > 0 => Some(user),
-            _ => None,
-        })
+        self.chats.iter().filter(|(_, times)| times.highest > 0).filter_map(|(chat, _)| chat.user())
     }
 
     pub(super) fn begin_view(&mut self, group: GroupName) {

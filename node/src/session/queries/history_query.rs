@@ -73,10 +73,7 @@ impl HistoryQueries {
         is_member: impl Fn(GroupName) -> bool,
     ) {
         let Some(PendingQuery { re, chats }) = self.queries.pop_front() else { return };
-        let is_mine = |chat: &Chat| match chat {
-            Chat::Group(group) => is_member(*group),
-            Chat::User(_) => false,
-        };
+        let is_mine = |chat: &Chat| chat.group().is_some_and(&is_member);
         match answer {
             Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, messages }),
             Ok(None) => match chats.iter().copied().find(is_mine) {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io;
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 
 use super::keyboard::Keyboard;
 use super::picture::Picture;
@@ -32,7 +31,7 @@ pub(crate) enum Effect {
 #[derive(Debug)]
 pub(crate) struct AttachedScreen {
     app: App,
-    keyboard: Keyboard,
+    pub(crate) keyboard: Keyboard,
     size: (u16, u16),
     update: Option<Update>,
     /// What the terminal shows, if that is known.
@@ -61,18 +60,6 @@ impl AttachedScreen {
         if let Some(note) = note {
             self.app.notices.add(at, note);
         }
-    }
-
-    pub(crate) fn handle_keys(&mut self, now: Instant, bytes: &[u8]) {
-        self.keyboard.handle_bytes(now, bytes);
-    }
-
-    pub(crate) fn handle_timeout(&mut self, now: Instant) {
-        self.keyboard.handle_timeout(now);
-    }
-
-    pub(crate) fn poll_timeout(&self) -> Option<Instant> {
-        self.keyboard.poll_timeout()
     }
 
     /// Handles that the terminal has this size and no picture, also after a suspension.

@@ -51,9 +51,7 @@ impl<'a> Log<'a> {
         let mut users = BTreeSet::from_iter(state.model.me());
         users.extend(viewport.items.iter().filter_map(Item::message).map(|message| message.author));
         users.extend(state.group().into_iter().flat_map(|group| &group.members));
-        if let Some(Chat::User(user)) = state.open {
-            users.insert(user);
-        }
+        users.extend(state.open.and_then(Chat::user));
         let longest = users.into_iter().map(|user| width(&state.name(user))).max().unwrap_or(0);
         Log { state, viewport, columns, height: height.into(), names: longest.min(columns / 6).min(16) }
     }

@@ -6,8 +6,8 @@
 use std::collections::VecDeque;
 
 use super::PAGES_MAX;
+use crate::model::line_number::LineNumber;
 use crate::web::page_lines::LineId;
-use crate::web::routing::PageLine;
 
 pub(super) const ENTRIES_MAX: usize = 4_096;
 /// A longer answer to a query is not kept, and the query runs again.
@@ -25,13 +25,13 @@ pub(super) struct Entry {
     /// `None` if the line may run again.
     id: Option<LineId>,
     /// The attempt that was executed.
-    pub(super) line: PageLine,
+    pub(super) line: LineNumber,
     /// What it means, if a person has typed it.
     pub(super) meaning: Option<&'static str>,
     /// The first event that has answered it, as a line without `re`.
     pub(super) answer: Option<Vec<u8>>,
     /// The latest other attempts, which wait for that.
-    repeats: Vec<PageLine>,
+    repeats: Vec<LineNumber>,
 }
 
 #[derive(Debug)]
@@ -56,7 +56,7 @@ impl Ledger {
     }
 
     /// Looks a line up. A repeat of an unanswered one will get its answer.
-    pub(super) fn attempt(&mut self, id: &LineId, mark: Option<u64>, line: PageLine) -> Attempt<'_> {
+    pub(super) fn attempt(&mut self, id: &LineId, mark: Option<u64>, line: LineNumber) -> Attempt<'_> {
         let is_covered = mark.is_none_or(|mark| (self.first..=self.mark()).contains(&mark));
         let Some(entry) = self.entries.iter_mut().rfind(|entry| entry.id.as_ref() == Some(id)) else {
             return if is_covered { Attempt::First } else { Attempt::Unsure };
@@ -70,7 +70,7 @@ impl Ledger {
         Attempt::Repeat(entry)
     }
 
-    pub(super) fn record(&mut self, id: LineId, line: PageLine, meaning: Option<&'static str>) {
+    pub(super) fn record(&mut self, id: LineId, line: LineNumber, meaning: Option<&'static str>) {
         if self.entries.len() == ENTRIES_MAX {
             self.entries.pop_front();
             self.first += 1;
@@ -79,7 +79,7 @@ impl Ledger {
     }
 
     /// Notes an answer to a line. Returns the repeats that have waited for it.
-    pub(super) fn answer(&mut self, line: PageLine, answer: &[u8], is_query: bool) -> Vec<PageLine> {
+    pub(super) fn answer(&mut self, line: LineNumber, answer: &[u8], is_query: bool) -> Vec<LineNumber> {
         let entry = self.entries.iter_mut().rfind(|entry| entry.line == line);
         let Some(entry) = entry.filter(|entry| entry.answer.is_none() && !answer.is_empty()) else {
             return Vec::new();

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use crate::model::line_number::LineNumber;
 use crate::model::{FileReport, FileState, SessionEvent};
-use crate::web::routing::PageLine;
 use crate::web::snapshot::Snapshot;
 
 /// The largest file that a visitor sends or gets.
@@ -64,13 +64,13 @@ impl Quota {
         self.held.remove(path).unwrap_or(0)
     }
 
-    pub(super) fn request(&mut self, line: PageLine, size: u64) {
-        self.requested.insert(line.number(), size);
+    pub(super) fn request(&mut self, line: LineNumber, size: u64) {
+        self.requested.insert(line.join(), size);
     }
 
-    pub(super) fn handle_event(&mut self, event: &SessionEvent, answers: Option<PageLine>) {
+    pub(super) fn handle_event(&mut self, event: &SessionEvent, answers: Option<LineNumber>) {
         if let Some(line) = answers {
-            self.requested.remove(&line.number());
+            self.requested.remove(&line.join());
         }
         if let SessionEvent::File { file, .. } = event
             && file.state == FileState::Cancelled

@@ -10,11 +10,12 @@ use serde_json::Value;
 use super::Page;
 use super::ledger::{Attempt, Ledger};
 use super::quota::Quota;
+use crate::model::line_number::LineNumber;
 use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use crate::timeline::{Request, ScreenId};
 use crate::web::page_files::{ABSENT, PageFileTask, PageUploads};
-use crate::web::page_lines::{self, LineId, LineMeaning, PagePlaces};
-use crate::web::routing::{OWN_LINE, PageLine};
+use crate::web::page_lines::{self, LineId, PagePlaces};
+use crate::web::routing::OWN_LINE;
 use crate::web::snapshot::Snapshot;
 use crate::web::transfer::{Action, Resource, Transfer};
 use crate::web::{page_json, visitor_rules};
@@ -130,7 +131,7 @@ impl Seat {
                 let Some((command, meaning)) = page_lines::read(text, places, self.snapshot.names()) else {
                     return;
                 };
-                let meaning = meaning.as_ref().map(LineMeaning::as_str);
+                let meaning = meaning.as_ref().map(Into::into);
                 self.ledger.record(id, line, meaning);
                 self.execute(line, command);
                 (line, meaning, None)
@@ -144,13 +145,13 @@ impl Seat {
         }
     }
 
-    fn execute(&mut self, line: PageLine, command: Command) {
+    fn execute(&mut self, line: LineNumber, command: Command) {
         let command = self.allow(line, command);
-        self.lines.push_back(InputLine { re: Some(line.number()), command });
+        self.lines.push_back(InputLine { re: Some(line.join()), command });
     }
 
     /// Returns a command if this user may give it, and otherwise its refusal.
-    fn allow(&mut self, line: PageLine, command: Command) -> Command {
+    fn allow(&mut self, line: LineNumber, command: Command) -> Command {
         let Some(groups) = &self.groups else { return command };
         let command = visitor_rules::command(groups, command);
         match self.reserve(line, &command) {
@@ -160,7 +161,7 @@ impl Seat {
     }
 
     /// Sets aside the room that a visitor's command needs on the disk.
-    fn reserve(&mut self, line: PageLine, command: &Command) -> Result<(), &'static str> {
+    fn reserve(&mut self, line: LineNumber, command: &Command) -> Result<(), &'static str> {
         match command {
             Command::AcceptFile { number, .. } => {
                 let number = number.ok_or("name the file by its number; !files lists them")?;

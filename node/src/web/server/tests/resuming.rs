@@ -165,7 +165,7 @@ fn after_a_restart_a_repeated_line_is_unsure() {
 fn a_full_ledger_admits_what_it_has_forgotten() {
     let mut ledger = Ledger::new(100);
     let id = |number: usize| LineId(number.to_string());
-    let line = PageLine { page: 1, line: 1 };
+    let line = LineNumber { front_end: 1, line: 1 };
     for number in 0..=ENTRIES_MAX {
         ledger.record(id(number), line, None);
     }
