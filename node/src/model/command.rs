@@ -15,19 +15,9 @@ use super::fault_rule::FaultRule;
 use super::host_name::HostName;
 use super::invitation::Invitation;
 use super::journal_record::{ExportFormat, HistoryPart};
+use super::message_ref::MessageRef;
 use super::name_pattern::Pattern;
 use super::short_text::{DisplayName, Title};
-
-/// A message that a user names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageRef {
-    /// The message with this id.
-    Id(MessageId),
-    /// The latest message of this user in the group, which is the current one if the command names none.
-    LatestOf(UserName),
-    /// The latest message of anyone there.
-    Last,
-}
 
 /// One line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]

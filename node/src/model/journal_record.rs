@@ -18,14 +18,14 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
 use super::amendment::Original;
-use super::arrival::{Accepted, Origin};
 use super::chat::Chat;
 use super::choice::DatedChoice;
-use super::command::MessageRef;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::group_facts::StoredFacts;
 use super::host_name::HostName;
+use super::message_ref::MessageRef;
+use super::origin::{Accepted, Origin};
 use super::payload::parcel::{Parcel, ParcelId};
 use super::payload::sync::Listed;
 use super::person::Person;
@@ -452,9 +452,8 @@ pub struct Restored {
     pub read: BTreeMap<Chat, MessageId>,
     /// The offered files, the oldest first.
     pub files: Vec<FileReport>,
-    /// For members who were away, the messages that their mailboxes may lack, in the order of arrival. Those that sync has
-    /// brought have their sort times.
-    pub backlogs: BTreeMap<(GroupName, UserName), Vec<(MessageId, Option<u64>)>>,
+    /// For members who were away, the messages that their mailboxes may lack.
+    pub backlogs: BTreeMap<(GroupName, UserName), StoredBacklog>,
     /// What is known about people.
     pub people: Vec<Person>,
     /// What is known about the groups that this node had not left.
@@ -481,6 +480,9 @@ pub struct UnshownMessages {
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
     pub messages: Vec<(HistoryEntry, Origin)>,
 }
+
+/// Messages in the order of arrival. Those that sync has brought have their sort times.
+pub type StoredBacklog = Vec<(MessageId, Option<u64>)>;
 
 /// A group that this node had not left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -25,9 +25,11 @@ pub mod journal_record;
 pub(crate) mod line_number;
 pub mod markup;
 pub mod mentions;
+mod message_ref;
 mod name_pattern;
 mod notice;
 pub(crate) mod obstacle;
+mod origin;
 pub mod payload;
 mod people_notice;
 mod person;
@@ -51,11 +53,9 @@ pub use account_notice::AccountNotice;
 pub use alerts::{AlertRules, Alerts, BadAlerts};
 pub use amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
-pub use arrival::{Accepted, Arrival, LiveDelivery, Origin};
+pub use arrival::Arrival;
 pub use chat::Chat;
-pub use command::{
-    Command, DeviceCommand, FaultChange, InputLine, Management, MessageRef, PeopleCommand, Response,
-};
+pub use command::{Command, DeviceCommand, FaultChange, InputLine, Management, PeopleCommand, Response};
 pub use device_notice::DeviceNotice;
 pub use error_code::ErrorCode;
 pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
@@ -67,9 +67,11 @@ pub use invitation::{
     BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
 };
 pub use journal_record::{HistoryPart, JournalRecord, Restored};
+pub use message_ref::MessageRef;
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;
 pub use obstacle::Obstacle;
+pub use origin::{Accepted, LiveDelivery, Origin};
 pub use people_notice::PeopleNotice;
 pub use person::{Names, Person};
 pub use program::Program;

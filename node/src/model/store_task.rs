@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 
-use super::arrival::Origin;
 use super::chat::Chat;
 use super::journal_record::{
     ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord,
     LookedUp, Lookup, SearchQuery, StoreTrouble,
 };
+use super::origin::Origin;
 use super::payload::sync::Answer;
 use super::review::Review;
 use super::row_query::{RowAnswer, RowQuery};

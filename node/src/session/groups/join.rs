@@ -335,7 +335,7 @@ impl Groups {
     pub(crate) fn handle_sleep(&mut self, slept: Duration) {
         for state in self.states.values_mut() {
             if let GroupState::Joining { until, .. } = state {
-                *until = *until + slept;
+                *until += slept;
             }
         }
     }

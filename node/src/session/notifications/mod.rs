@@ -157,12 +157,14 @@ impl Notifications {
 
     /// Asks the store about the batches that are complete.
     pub(crate) fn look(&mut self, core: &mut Core, now: Instant, is_syncing: impl Fn(Chat) -> bool) {
-        for (chat, mut batch) in Vec::from_iter(self.waiting.extract_if(.., |_, batch| batch.due <= now)) {
-            if batch.has_late && is_syncing(chat) && now < batch.since + GATHER_MAX {
+        for (chat, mut batch) in std::mem::take(&mut self.waiting) {
+            if batch.due <= now && batch.has_late && is_syncing(chat) && now < batch.since + GATHER_MAX {
                 batch.due = now + GATHER_FOR;
-                self.waiting.insert(chat, batch);
-            } else {
+            }
+            if batch.due <= now {
                 core.journal.request(StoreTask::Unread(chat, batch.messages, core.people.blocked()));
+            } else {
+                self.waiting.insert(chat, batch);
             }
         }
     }

@@ -100,12 +100,10 @@ impl Holdings {
             author.ranges = ranges.map(|range| (range, author.ranges.contains(&(range, true)))).collect();
             author.again = Some((now, PAUSE));
         }
-        for (_, key) in self
-            .untold
-            .extract_if(.., |&(its, key)| its == group && !core.rosters.is_here(group, key))
-            .collect::<Vec<_>>()
-        {
-            if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
+        for (its, key) in std::mem::take(&mut self.untold) {
+            if its != group || core.rosters.is_here(group, key) {
+                self.untold.insert((its, key));
+            } else if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
                 && let Some(ranges) = stored.remove(&core.name_of(entry.name, key))
             {
                 let holding = Holding {
