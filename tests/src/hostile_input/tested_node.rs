@@ -21,7 +21,7 @@ use super::name;
 /// What an empty store restores.
 static FIRST_START: LazyLock<Restored> = LazyLock::new(|| {
     let user = UserSecret::from_bytes(&[1; 32]);
-    Database::in_memory(name("ann"), u64::MAX, &user).expect("an empty database").1
+    Database::in_memory(name("ann"), u64::MAX, &user).unwrap_or_else(|error| unreachable!("{error}")).1
 });
 
 /// Datagrams and events that one input may cause.
