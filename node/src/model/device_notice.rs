@@ -59,7 +59,7 @@ impl DeviceNotice {
             }
             DeviceNotice::Withdrawn => "no code of !device works any more".to_owned(),
             DeviceNotice::Met => "your other computer is in reach, and both stay in step".to_owned(),
-            DeviceNotice::SignedIn => "your other computer now uses the tracker for both".to_owned(),
+            DeviceNotice::SignedIn => "your other computer now uses the tracker; private messages that you write here reach no mailbox until it quits".to_owned(),
             DeviceNotice::Gone => "your other computer is out of reach".to_owned(),
             DeviceNotice::Following(group, users) => {
                 format!("you are in #{group} through your other computer, with {}", listed(users, names))

@@ -210,8 +210,8 @@ impl Devices {
         core.push(Effect::ShareSubscribers);
     }
 
-    /// Notes that what was sent to another computer may not have arrived.
-    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core) {
+    /// Tells the other computers everything again, because they may lack some of it.
+    pub(crate) fn tell_anew(&mut self, core: &mut Core) {
         self.links.clear();
         core.push(Effect::ShareFacts);
     }

@@ -202,8 +202,10 @@ impl Part for Notifications {
         }
     }
 
-    fn give_up(&mut self, _: &mut Core, _: Instant) {
+    /// The next run would not know of the messages that wait.
+    fn give_up(&mut self, core: &mut Core, now: Instant) {
         self.rules = None;
-        self.waiting.clear();
+        self.waiting.values_mut().for_each(|batch| batch.due = now);
+        self.look(core, now, |_| false);
     }
 }

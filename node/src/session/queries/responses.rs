@@ -88,15 +88,13 @@ fn not_found(core: &Core, message: MessageRef) -> String {
 }
 
 fn is_private(message: MessageRef) -> String {
-    match message {
-        MessageRef::LatestOf(user) => {
-            format!(
-                "the latest message of {user} is private; answer with !p {user}, or name the group, as in !re #lobby {user}"
-            )
-        }
-        _ => "the latest message is private; answer with !p USER, or name the group, as in !re #lobby last"
-            .to_owned(),
-    }
+    let (whose, user, named) = match message {
+        MessageRef::LatestOf(user) => (format!(" of {user}"), user.to_string(), user.to_string()),
+        _ => (String::new(), "USER".to_owned(), "last".to_owned()),
+    };
+    format!(
+        "the latest message{whose} is private; answer with !p {user}, or name the group: !re #GROUP {named}"
+    )
 }
 
 fn refusal(core: &Core, original: &Original, response: &Response) -> Option<(ErrorCode, String)> {

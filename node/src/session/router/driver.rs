@@ -21,6 +21,9 @@ impl Session {
         let due = Wakeup::earliest(self.poll_timeout(), self.poll_stream_timeout());
         if let Some(slept) = due.map(|due| now.since(due.at)).filter(|slept| *slept >= shortest) {
             self.groups.handle_sleep(slept);
+            // The others may have given this node up meanwhile, and it would not notice.
+            self.devices.tell_anew(&mut self.core);
+            self.sync.compare_anew(now);
             self.sleep.wake_up(&mut self.core, now, slept, self.groups.joined());
         }
     }

@@ -96,7 +96,7 @@ impl Session {
                 self.facts.handle_unconfirmed(core, to);
                 self.carrier.handle_unconfirmed(core, to);
                 if to == core.config.name {
-                    self.devices.handle_unconfirmed(core);
+                    self.devices.tell_anew(core);
                 }
                 self.private.handle_unconfirmed(core, now, to);
             }

@@ -83,6 +83,13 @@ impl StoreSync {
         }
     }
 
+    /// Compares all conversations with their peers again.
+    pub(crate) fn compare_anew(&mut self, now: Instant) {
+        for peer in self.peers.values_mut().filter(|peer| peer.pulled_at.is_some()) {
+            schedule(&mut peer.pull, now + PAUSE, News::since(0));
+        }
+    }
+
     /// Schedules the news that follows from messages, and from reading them. A pull passes on its own.
     pub(crate) fn handle_record(
         &mut self,

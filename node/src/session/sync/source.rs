@@ -90,7 +90,13 @@ impl Asker {
             let note = SyncNote::Piece(self.number, piece, rest.is_empty());
             match core.endpoint.send_private(now, &self.node, note.encode()) {
                 Ok(_) => self.unsent = rest,
-                Err(error) => return error == SendError::Busy,
+                // A conversation with one node of a user ends that with another, so retries would end each other for ever.
+                Err(SendError::Busy) => {
+                    let is_preferred = |node: Correspondent| node.incarnation == self.node.incarnation;
+                    return self.scope.is_own()
+                        || core.endpoint.find(self.node.name).is_none_or(is_preferred);
+                }
+                Err(SendError::Size | SendError::NotAMember) => return false,
             }
         }
         self.is_reading

@@ -211,3 +211,33 @@ fn a_lid_that_closes_while_the_node_returns_to_a_group_does_not_end_that() {
     world.pass(10 * SECOND);
     assert!(matches!(world.answer(ann, "hello"), SessionEvent::Sent { .. }));
 }
+
+#[test]
+fn a_node_that_ends_at_once_still_notifies_of_what_it_has_fetched() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    write(&mut world, ANN, ["bob, hello"]);
+    world.peers = vec![address(ANN)];
+    let bob = world.restart(BOB);
+    boot(&mut world, bob, None);
+    listen(&mut world, bob);
+    world.wait(bob, |event| matches!(event, SessionEvent::Message(_)));
+    stop(&mut world, bob);
+    assert_eq!(notifications(&mut world, bob), ["ann in #camp | bob, hello"]);
+}
+
+#[test]
+fn two_computers_that_wake_one_after_the_other_are_in_step_again() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    [BOB, CID].into_iter().for_each(|node| stop(&mut world, node));
+    world.nodes[ANN].asleep = true;
+    world.nodes[laptop].asleep = true;
+    world.pass(3_600 * SECOND);
+    world.nodes[laptop].asleep = false;
+    world.pass(120 * SECOND);
+    write(&mut world, laptop, ["meanwhile"]);
+    world.nodes[ANN].asleep = false;
+    world.pass(60 * SECOND);
+    assert_eq!(stored(&mut world, ANN, "#camp"), ["meanwhile"]);
+}

@@ -137,7 +137,7 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
     }
     for one in &stores {
         for other in stores.iter().filter(|other| other.host != one.host) {
-            same_group(setup, diary, one, other)?;
+            same_group(setup, diary, one, other, members.contains(&FOUNDER))?;
             // The other user's name differs on both sides, except between one user's computers.
             let chats = match one.name == other.name {
                 true => setup.hosts().map(|host| [Chat::User(setup.name(host)); 2]).collect(),
@@ -155,13 +155,19 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
 }
 
 /// Checks that the other member has all that it may read of one's messages, in the same order.
-fn same_group(setup: &Setup, diary: &Diary, one: &Store<'_>, other: &Store<'_>) -> Verdict {
+fn same_group(
+    setup: &Setup,
+    diary: &Diary,
+    one: &Store<'_>,
+    other: &Store<'_>,
+    has_founder: bool,
+) -> Verdict {
     let (floor, own_floor) = (one.floor_of(setup, other), other.floor_of(setup, one));
     for (id, &time) in &one.times {
-        // Without a wrong clock, the evenings say what both may read, whatever floors they have recorded.
+        // Without a wrong clock, the evenings say what both may read, once the founder has told them who joined when.
         let is_later =
             diary.written.get(id).is_some_and(|written| written.evening > one.joined.max(other.joined));
-        if time < floor && (!is_later || setup.has_wrong_clock()) {
+        if time < floor && (!is_later || !has_founder || setup.has_wrong_clock()) {
             continue;
         }
         let Some(&theirs) = other.times.get(id) else {

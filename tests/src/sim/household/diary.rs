@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use decury::base::id::{MessageId, ViewId};
+use decury::base::limits::STORE_MESSAGES;
 use decury_node::model::{
     Arrival, Change, Chat, Notice, Origin, PeopleNotice, SessionEvent, Text, journal_record::HistoryEntry,
 };
@@ -60,6 +61,8 @@ pub(super) struct User {
     pub(super) desktop: Desktop,
     /// The messages of this run in the order of arrival, and the ones among them that the user has read here.
     arrived: Vec<(Chat, MessageId)>,
+    /// Whether it has ever reported a gap.
+    has_gap: bool,
     read_here: BTreeSet<MessageId>,
     /// The highest sort time that the user has read in each conversation on this computer.
     read_up_to: BTreeMap<Chat, u64>,
@@ -174,7 +177,10 @@ impl Diary {
                 user.is_handed_over |= user.last_private == Some(*id);
             }
             &SessionEvent::Read { chat, id, .. } => user.note_read(chat, id),
-            SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => self.count("reported gaps"),
+            SessionEvent::Notice { notice: Notice::HistoryGap { .. }, .. } => {
+                user.has_gap = true;
+                self.count("reported gaps");
+            }
             &SessionEvent::Amended { chat, id, change: Change::Unsend, .. } => {
                 _ = user.withdrawn.insert((chat, id))
             }
@@ -193,6 +199,12 @@ impl Diary {
     fn note_arrival(&mut self, setup: &Setup, host: HostId, arrival: &Arrival) -> Verdict {
         let &Arrival { chat, origin, message: HistoryEntry { id, from, ref text, .. }, .. } = arrival;
         let user = &mut self.users[host.0];
+        let is_forgotten = user.has_gap && setup.store < STORE_MESSAGES && user.caught_up.contains(&id);
+        if is_forgotten && origin == Origin::CaughtUp {
+            user.desktop.note_message(setup.name(host), chat, id, from, text);
+            self.count("excused: repeated after a gap and an overflow");
+            return Ok(());
+        }
         user.arrived.push((chat, id));
         user.desktop.note_message(setup.name(host), chat, id, from, text);
         match origin {

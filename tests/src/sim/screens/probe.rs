@@ -4,6 +4,7 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
+use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury_node::model::rows::{Key, Position, Receipt, Unread};
 use decury_node::model::{Chat, Restored, StoreTask};
@@ -47,12 +48,13 @@ impl Probe {
         }
         // The next run would send the lines that wait, and so store more than this one has.
         let restored = Restored { unsent: Vec::new(), ..self.disk.restart() };
+        let groups = Vec::from_iter(restored.groups.iter().map(|place| place.group));
         self.session = Session::new(config.clone(), restored, self.now);
         let restarted = self.open(&positions)?;
         for (before, after) in fresh.iter().zip(&restarted) {
             ledger.check(config.name, before)?;
             same("screens survive a restart", &stored_items(before), &stored_items(after))?;
-            same("screens survive a restart", &unread(before), &unread(after))?;
+            same("screens survive a restart", &unread(before, &groups), &unread(after, &groups))?;
         }
         Ok(())
     }
@@ -119,8 +121,11 @@ fn stored_items(scene: &Scene) -> Vec<Item> {
     items
 }
 
-fn unread(scene: &Scene) -> Vec<(Chat, Unread)> {
-    scene.conversations.iter().filter(|it| it.unread.count > 0).map(|it| (it.chat, it.unread)).collect()
+/// Returns the unread messages in private and in these groups. Others are listed only until the node has left them.
+fn unread(scene: &Scene, groups: &[GroupName]) -> Vec<(Chat, Unread)> {
+    let lasting =
+        scene.conversations.iter().filter(|it| it.chat.group().is_none_or(|group| groups.contains(&group)));
+    lasting.filter(|it| it.unread.count > 0).map(|it| (it.chat, it.unread)).collect()
 }
 
 fn same<T: PartialEq + Debug>(promise: &'static str, old: &[T], new: &[T]) -> Verdict {
