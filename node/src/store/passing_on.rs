@@ -57,18 +57,11 @@ impl Talk<'_> {
     pub(super) fn arrived_from(self, first: MessageId) -> Result<Vec<(MessageId, Option<u64>)>, Error> {
         let (incarnation, joined, count) = id_columns(first);
         let is_known = "SELECT 1 FROM known WHERE talk = ? AND incarnation = ? AND joined = ? AND count >= ?";
+        let row = params![self.number, incarnation, joined, count];
         let start = match self.find(first)? {
             Some((number, _)) => number,
             // The history has outgrown its limit since, so all that is left of it came later.
-            None if self.db.prepare(is_known)?.exists(params![
-                self.number,
-                incarnation,
-                joined,
-                count
-            ])? =>
-            {
-                0
-            }
+            None if self.db.prepare(is_known)?.exists(row)? => 0,
             // A crash came before the message was saved.
             None => return Ok(Vec::new()),
         };
