@@ -12,6 +12,7 @@ use decury::order::Order;
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
+use super::people::{come_back, start, stop};
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
 use crate::model::payload::{group_codec, private_codec};
@@ -505,19 +506,25 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
 #[test]
 #[ignore = "long: scripts/release-check"]
 fn a_subscription_beyond_the_limit_displaces_the_member_who_is_away_longest_until_that_one_is_back() {
-    let mut world = with_subscription(&["ann", "zoe"], "fifo");
-    let mut last = 1;
-    for number in 0..ROSTER_ENTRIES {
-        quit(&mut world, last);
-        world.kill(last);
-        last = world.add(&format!("user{number}"), true);
-        world.wait(last, |event| matches!(event, SessionEvent::Ready { .. }));
-        world.join(last, "!j lobby");
-        keep(&mut world, last, true);
+    let mut world = SessionWorld::deserted();
+    world.is_sealed = true;
+    world.has_accounts = true;
+    world.start_tracker();
+    let names = ["ann".to_owned(), "zoe".to_owned()]
+        .into_iter()
+        .chain((0..ROSTER_ENTRIES).map(|number| format!("user{number}")));
+    for name in names {
+        let node = start(&mut world, &name, None);
+        if node > 1 {
+            stop(&mut world, node - 1);
+        }
+        world.pass(SECOND);
+        world.join(node, "!j lobby");
+        keep(&mut world, node, true);
     }
     world.wait(0, |event| is_notice(event, "keep_full"));
     assert_eq!(subscribers(&world).iter().filter(|user| user.starts_with("user")).count(), ROSTER_ENTRIES);
-    returns(&mut world, 1);
+    come_back(&mut world, 1, None);
     let after = subscribers(&world);
     assert!(after.contains(&"zoe".to_owned()) && !after.contains(&"user0".to_owned()), "{after:?}");
 }
