@@ -1,6 +1,7 @@
 //! The members of each group: who is expected back, from where on each may read, and who has a mailbox.
 //!
-//! This is the only table of members. The time of day only orders its entries; it decides no right and no expiry.
+//! This is the only table of members. The time of day only orders its entries; it decides no expiry, and a
+//! floor only if the store cannot.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -195,9 +196,9 @@ impl Core {
 
     /// Begins a group's next view, or notes that this node is in none.
     pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
-        // The last view may have ended before this node had caught up in it.
-        self.settle_roster(now, group);
         let (today, me) = (self.time_of_day(now), self.me);
+        // If the last view has ended before this node had caught up in it, the store may lack years.
+        self.settle_roster(now, group, today);
         let members = view.iter().flat_map(|view| &view.members);
         let others: Vec<_> =
             members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member))).collect();
@@ -248,12 +249,12 @@ impl Core {
             self.rosters.view(*group).is_some_and(is_open) && self.endpoint.is_caught_up(*group)
         };
         for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
-            self.settle_roster(now, group);
+            self.settle_roster(now, group, 0);
         }
     }
 
-    fn settle_roster(&mut self, now: Instant, group: GroupName) {
-        let (today, floor) = (self.time_of_day(now), self.sort_times.above_past(group));
+    fn settle_roster(&mut self, now: Instant, group: GroupName, lowest: u64) {
+        let (today, floor) = (self.time_of_day(now), self.sort_times.above_past(group).max(lowest));
         let Some(GroupRoster { view: Some(view), is_rejoined, .. }) = self.rosters.0.get_mut(&group) else {
             return;
         };

@@ -101,7 +101,8 @@ impl Holdings {
             author.again = Some((now, PAUSE));
         }
         for (its, key) in std::mem::take(&mut self.untold) {
-            if its != group || core.rosters.is_here(group, key) {
+            // Another report is due if messages have come while the store was reading.
+            if its != group || core.rosters.is_here(group, key) || self.due.contains_key(&group) {
                 self.untold.insert((its, key));
             } else if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
                 && let Some(ranges) = stored.remove(&core.name_of(entry.name, key))
