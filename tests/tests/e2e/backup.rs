@@ -64,7 +64,8 @@ fn a_restore_replaces_nothing_in_silence_and_a_damaged_file_changes_nothing() {
     ann.data = world.data("untouched");
     let whole = fs::read(world.data("open")).unwrap();
     let mut changed = whole.clone();
-    changed[whole.len() / 2] ^= 1;
+    // A single bit may only choose another copy of the same bytes, and so damage nothing.
+    changed[whole.len() / 2..][..32].iter_mut().for_each(|byte| *byte ^= 0x55);
     for damaged in [&changed[..], &whole[..whole.len() - 1], &whole[..whole.len() / 2], b"", b"a letter"] {
         fs::write(world.data("damaged"), damaged).unwrap();
         assert!(ann.fails(&["restore", "damaged"], 1).contains("nothing was changed"));

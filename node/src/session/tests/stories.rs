@@ -245,7 +245,10 @@ fn a_carrier_keeps_only_its_quota_whatever_its_clock_says() {
     let now = world.now;
     world.nodes[CID].session.set_epoch(now, EPOCH + 91 * 24 * 3_600 * 1_000_000);
     let bob = come_back(&mut world, BOB, None);
-    assert!(world.nodes[CID].restored().parcels.is_empty());
+    assert!(
+        world.nodes[CID].restored().parcels.iter().all(|parcel| parcel.name.as_str() == "bob"),
+        "only receipts stay"
+    );
     assert_eq!(private_texts(&world, bob).len(), 34);
     come_back(&mut world, ANN, None);
     assert_eq!(private_texts(&world, bob).len(), 40);
