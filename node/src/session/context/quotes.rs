@@ -32,6 +32,9 @@ impl Core {
     pub(super) fn lacking_quote(&self, event: &SessionEvent) -> Option<(Chat, MessageId)> {
         let SessionEvent::Message(Arrival { chat, message, origin, .. }) = event else { return None };
         let is_wanted = self.resolves_quotes && *origin != Origin::Synced { is_fresh: false };
-        Some((*chat, message.text.reply_to().filter(|_| is_wanted && message.text.quote.is_none())?))
+        if !is_wanted || message.text.quote.is_some() {
+            return None;
+        }
+        Some((*chat, message.text.reply_to()?))
     }
 }

@@ -40,7 +40,10 @@ impl Core {
     pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
         let (before, name) = (self.subscription(group, user), user.unmarked());
         let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
-        let Some(Subscription { key, .. }) = wish.or(before).filter(|_| wish != before) else { return false };
+        if wish == before {
+            return false;
+        }
+        let Some(Subscription { key, .. }) = wish.or(before) else { return false };
         let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(name, 0));
         if entry.name != name
             || self.name_of(name, key) != user

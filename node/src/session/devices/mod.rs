@@ -162,7 +162,8 @@ impl Devices {
                 );
             }
             JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
-                if let Some(id) = groups.id(group).filter(|_| core.devices.contains(range.sender.incarnation))
+                if core.devices.contains(range.sender.incarnation)
+                    && let Some(id) = groups.id(group)
                 {
                     self.share(core, groups, now, &DeviceNote::Delivered(id, user, range));
                 }

@@ -134,7 +134,8 @@ impl Files {
         };
         // Old offers must not push out recent ones.
         let has_room = origin != Origin::Synced { is_fresh: false } || self.known.has_room();
-        if let Some(offer) = message.text.offer().filter(|_| has_room)
+        if has_room
+            && let Some(offer) = message.text.offer()
             && !self.withdrawn.contains(&(chat, message.id))
         {
             self.handle_offer(

@@ -67,8 +67,10 @@ impl Keeper {
         group: GroupName,
         theirs: &[(UserName, Subscription)],
     ) {
-        let ended = core.subscribers(group).into_keys().filter(|_| theirs.len() < SUBSCRIPTIONS_MAX);
-        let mut changes: BTreeMap<_, _> = ended.map(|user| (user, None)).collect();
+        let mut changes = BTreeMap::new();
+        if theirs.len() < SUBSCRIPTIONS_MAX {
+            changes.extend(core.subscribers(group).into_keys().map(|user| (user, None)));
+        }
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
             changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));
         }

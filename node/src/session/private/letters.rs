@@ -49,7 +49,10 @@ impl PrivateMessages {
     pub(crate) fn handle_carried(&mut self, core: &mut Core, to: UserName, id: MessageId, by: UserName) {
         let Some(is_news) = self.queues.note_carried(to, id) else { return };
         core.record_fate(to, id, Receipt::Stored);
-        let Some(message) = self.queues.find(to, id).filter(|_| is_news) else { return };
+        if !is_news {
+            return;
+        }
+        let Some(message) = self.queues.find(to, id) else { return };
         let text = private_codec::text(id, message.text.clone());
         core.emit(SessionEvent::Stored { id, to, text, carrier: Some(by) });
         if self.queues.is_last(to, id) {

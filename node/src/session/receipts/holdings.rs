@@ -130,7 +130,7 @@ impl Holdings {
             }
             let is_told =
                 author.ranges.iter().all(|(_, is_known)| *is_known) && !self.due.contains_key(&group);
-            if let Some(certificate) = core.endpoint.certificate(from).filter(|_| is_told) {
+            if is_told && let Some(certificate) = core.endpoint.certificate(from) {
                 self.untold.remove(&(group, certificate.user));
             }
             self.handle_timeout(core, now);

@@ -304,7 +304,10 @@ impl StoreSync {
             for &(_, floor) in lowered.iter().filter(|(key, _)| *key == peer.key) {
                 schedule(&mut peer.news, now, News::since(floor));
             }
-            if let Some(from) = pull.changed_from.filter(|_| turn.is_last() && *peer_id != id) {
+            if turn.is_last()
+                && *peer_id != id
+                && let Some(from) = pull.changed_from
+            {
                 // Below its floor, a member may ask for withdrawals. That is part of a whole comparison.
                 let floor = id.0.group().and_then(|group| core.rosters.get(group, peer.key)?.floor);
                 let is_below = floor.is_some_and(|floor| from < floor);
