@@ -6,7 +6,7 @@ use decury::base::id::UserName;
 use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
-use decury::io::{random_bytes, random_u64};
+use decury::io::{Driver, random_bytes, random_u64};
 
 use super::error::RunError;
 use super::network::MachineNetwork;
@@ -31,8 +31,15 @@ pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection
     }
 }
 
+/// Returns the time of day at which the driver's clock was zero.
+pub(super) fn epoch(driver: &Driver) -> u64 {
+    let now = driver.now();
+    driver.clock().unix_micros(now).saturating_sub(now.as_micros())
+}
+
 /// Adds what depends on this computer.
 pub(super) fn session_config(
+    driver: &Driver,
     args: &NodeArgs,
     name: UserName,
     is_kept: bool,
@@ -50,6 +57,7 @@ pub(super) fn session_config(
         discover: network.is_discovering(),
         multicast: network.has_multicast,
         seed: random_u64()?,
+        epoch: Some(epoch(driver)),
         input_can_wait: !io::stdin().is_terminal(),
         ..config_of_options(args, name, Protection::Sealed(Box::new(keys)))
     })

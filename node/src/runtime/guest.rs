@@ -69,7 +69,7 @@ pub(super) fn run(
     let (store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, driver.waker())?;
     let args = options(host, &guest.invitations);
     let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
-    let mut config = session_config(&args, name, is_kept, &restored, &network, &[])?;
+    let mut config = session_config(&driver, &args, name, is_kept, &restored, &network, &[])?;
     config.input_can_wait = false;
     let uploads = guest.home.join(UPLOADS);
     open_uploads(&uploads, &mut restored.files);

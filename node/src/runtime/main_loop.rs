@@ -88,8 +88,7 @@ impl MainLoop {
             if self.store.has_failed() {
                 return Err(RunError::StoreEnded);
             }
-            // The system may have set the time of day.
-            self.session.set_epoch(now, self.driver.clock().unix_micros(now).saturating_sub(now.as_micros()));
+            self.session.set_epoch(now, super::config::epoch(&self.driver));
             self.driver.receive(&mut self.session);
             self.network.receive(&mut self.driver, &mut self.session);
             let now = self.driver.now();

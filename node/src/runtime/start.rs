@@ -68,7 +68,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let waker = driver.waker();
     let signals = Signals::catch(move || waker.wake())?;
 
-    let config = session_config(args, name, data.path().is_some(), &restored, &network, &trackers)?;
+    let config = session_config(&driver, args, name, data.path().is_some(), &restored, &network, &trackers)?;
     let mut first = first_requests(args, &restored);
     // The sign-in precedes the invitation's request.
     restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));

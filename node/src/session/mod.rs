@@ -181,6 +181,7 @@ impl Session {
         let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
         let devices = Devices::new(&restored, now);
         let mut core = Core::new(config, &mut restored, now);
+        core.show_card(now);
         core.refresh_people(now);
         core.restore_labels(&mut restored);
         restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
@@ -290,9 +291,7 @@ impl Session {
         self.settle(now);
     }
 
-    /// Sets the time of day at which the session's clock was zero, in microseconds since 1970.
-    ///
-    /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
+    /// Corrects [`SessionConfig::epoch`], because the system may have set the time of day.
     pub fn set_epoch(&mut self, now: Instant, epoch: u64) {
         self.core.set_epoch(now, epoch);
     }

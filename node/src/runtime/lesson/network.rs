@@ -71,11 +71,11 @@ impl Node {
             peers: (0..index).map(|peer| address(peer).into()).collect(),
             suspect_after: SUSPECT_AFTER,
             seed: index as u64,
+            epoch: Some(EPOCH),
             input_can_wait: false,
             ..SessionConfig::new(name, Protection::Sealed(Box::new(keys)))
         };
-        let mut session = Session::new(config, restored, now);
-        session.set_epoch(now, EPOCH);
+        let session = Session::new(config, restored, now);
         Ok(Node { session, store, shown: 0, members: Vec::new(), waiting: Vec::new() })
     }
 

@@ -51,6 +51,10 @@ pub struct SessionConfig {
     pub limits: PeerLimits,
     /// The seed of all random back-offs.
     pub seed: u64,
+    /// The time of day at which the session's clock was zero, in microseconds since 1970.
+    ///
+    /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
+    pub epoch: Option<u64>,
     /// The injected faults in force from the start.
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
@@ -79,6 +83,7 @@ impl SessionConfig {
             multicast: false,
             limits: PeerLimits::default(),
             seed: 0,
+            epoch: None,
             faults: Vec::new(),
             input_can_wait: true,
         }

@@ -26,8 +26,6 @@ pub(crate) struct People {
     nodes: BTreeSet<Incarnation>,
     /// Whether the last three may be out of date.
     pub(super) is_stale: bool,
-    /// The time of day at which this node's clock was zero, in microseconds since 1970.
-    epoch: Option<u64>,
 }
 
 impl People {
@@ -60,19 +58,19 @@ impl Core {
 
     /// Returns the time in microseconds since 1970, or 0 if it is unknown.
     pub(crate) fn time_of_day(&self, now: Instant) -> u64 {
-        self.people.epoch.map_or(0, |epoch| epoch.saturating_add(now.as_micros()))
+        self.config.epoch.map_or(0, |epoch| epoch.saturating_add(now.as_micros()))
     }
 
     pub(crate) fn set_epoch(&mut self, now: Instant, epoch: u64) {
-        if self.people.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
-            self.people.epoch = Some(epoch);
+        if self.config.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
+            self.config.epoch = Some(epoch);
             self.show_card(now);
         }
     }
 
     /// Sends the card to the members of all groups, ahead of this node's next messages.
     pub(crate) fn show_card(&mut self, now: Instant) {
-        if let Some(micros) = self.people.epoch {
+        if let Some(micros) = self.config.epoch {
             let card = self.own_card(&Stamp { micros, name: self.own_name().cloned() });
             self.endpoint.set_card(now, card);
         }

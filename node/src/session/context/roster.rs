@@ -197,8 +197,8 @@ impl Core {
     /// Begins a group's next view, or notes that this node is in none.
     pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
         let (today, me) = (self.time_of_day(now), self.me);
-        // If the last view has ended before this node had caught up in it, the store may lack years.
-        self.settle_roster(now, group, today);
+        // The last view may have ended before this node had caught up in it.
+        self.settle_by_clock(now, group);
         let members = view.iter().flat_map(|view| &view.members);
         let others: Vec<_> =
             members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member))).collect();
@@ -251,6 +251,11 @@ impl Core {
         for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
             self.settle_roster(now, group, 0);
         }
+    }
+
+    /// Gives floors although the store may lack years, and so cannot say who has joined when. Other members lower them.
+    pub(crate) fn settle_by_clock(&mut self, now: Instant, group: GroupName) {
+        self.settle_roster(now, group, self.time_of_day(now));
     }
 
     fn settle_roster(&mut self, now: Instant, group: GroupName, lowest: u64) {

@@ -70,8 +70,9 @@ impl KnownGroup {
         self.prune_details();
         self.publish(core, group);
         core.append(JournalRecord::Facts { group, facts: Box::new(self.stored.clone()) });
+        // Also a computer that sleeps now must get the change.
+        self.told.retain(|_, user| *user != core.config.name);
         if !core.devices.is_empty() {
-            self.told.retain(|node, _| !core.devices.contains(*node));
             core.push(Effect::ShareFacts);
         }
     }

@@ -79,6 +79,7 @@ impl Session {
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => {
                 core.notice(None, Notice::HistoryGap { group });
+                core.settle_by_clock(now, group);
                 self.sync.pull_again(now, Chat::Group(group), 0);
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
@@ -186,6 +187,7 @@ impl Session {
                 self.inbox.rewind(core, now);
             }
             core.push(Effect::RetryLines);
+            core.push(Effect::ShareSubscribers);
             self.subscribe_by_default(now);
         }
     }

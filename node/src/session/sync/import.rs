@@ -114,10 +114,15 @@ impl Page {
         page
     }
 
-    /// Drops the messages that the group does not know. Returns whether there were any.
-    pub(super) fn drop_unknown(&mut self, core: &Core) -> bool {
+    /// Drops the messages that a later pull must bring. Returns whether there were any.
+    pub(super) fn drop_early(&mut self, core: &Core, scope: Scope, defers_unknown: bool) -> bool {
         let (Some(group), before) = (self.chat.group(), self.messages.len()) else { return false };
-        self.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
+        if defers_unknown {
+            self.messages.retain(|(message, _)| core.endpoint.has_delivered(group, message.id));
+        } else if scope.is_own() {
+            // Another computer of the user is in another view, and cannot leave out the messages of this one.
+            self.messages.retain(|(message, _)| core.endpoint.is_past(group, message.id));
+        }
         self.messages.len() < before
     }
 
@@ -136,7 +141,7 @@ impl Page {
             core.append(JournalRecord::Moved(chat, self.moved));
             return Some(lowest);
         }
-        let known = chat.group().map(|group| (group, self.claim(core, group, scope)));
+        let known = chat.group().map(|group| (group, self.claim(core, group)));
         let lowest = self.messages.first()?.1.sort_time;
         let own =
             self.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
@@ -157,11 +162,10 @@ impl Page {
     /// Returns each sender's last message that the group does not know. It must not deliver these later.
     ///
     /// That also ends catching up on the sender's earlier ones. So amendments, of which a second copy is harmless, do not count.
-    fn claim(&mut self, core: &Core, group: GroupName, scope: Scope) -> Vec<MessageId> {
+    fn claim(&mut self, core: &Core, group: GroupName) -> Vec<MessageId> {
         let is_known = |id| core.endpoint.has_delivered(group, id);
         // Otherwise the source could take the place of a present member's next message.
-        // Another computer of the user is in another view, and cannot leave out those of this one.
-        self.messages.retain(|(it, _)| (it.proven && !scope.is_own()) || core.endpoint.is_past(group, it.id));
+        self.messages.retain(|(it, _)| it.proven || core.endpoint.is_past(group, it.id));
         let mut last = BTreeMap::new();
         let is_line = |message: &StoredMessage| group_codec::is_line(&message.payload);
         for (message, _) in self.messages.iter().filter(|(it, _)| is_line(it) && !is_known(it.id)) {

@@ -206,8 +206,8 @@ fn withdrawals(author: &Store<'_>, other: &Store<'_>, chat: Chat, there: Chat) -
 
 /// Checks that each message follows what its author had read, and the position before it.
 ///
-/// A receiver that lacks a cause goes by the author's clock, and these are minutes apart. If that receiver does not sync,
-/// others get its lower times only for the messages that they have from it. One that lacks the author's clock uses its own.
+/// A receiver that lacks a cause goes by the author's clock, and these are minutes apart. Until the others have synced with that
+/// receiver, they have its lower times only for the messages that came from it. One that lacks the author's clock uses its own.
 fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'_>) -> Verdict {
     let floor = stores
         .iter()
@@ -215,12 +215,14 @@ fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'
         .map(|other| other.floor_of(setup, store))
         .max();
     let was_everywhere = |cause, effect| diary.all_had.get(effect).is_some_and(|had| had.contains(cause));
-    let outdated = setup.outdated.and_then(|host| diary.users[host.0].disk.as_ref());
-    let unsynced = outdated.map(|disk| times(disk, Chat::Group(setup.group))).unwrap_or_default();
+    let unsynced = setup.hosts().filter(|host| stores.iter().all(|store| store.host != *host));
+    let unsynced = unsynced.filter_map(|host| diary.users[host.0].disk.as_ref());
+    let unsynced: Vec<_> = unsynced.map(|disk| times(disk, Chat::Group(setup.group))).collect();
     for (cause, effect) in diary.causes.iter().filter(|(cause, effect)| was_everywhere(cause, effect)) {
         if let Some((&before, &after)) = store.times.get(cause).zip(store.times.get(effect)) {
-            let is_unsynced = unsynced.get(effect) == Some(&after)
-                && unsynced.get(cause).is_some_and(|lower| *lower < after);
+            let is_unsynced = unsynced.iter().any(|times| {
+                times.get(effect) == Some(&after) && times.get(cause).is_some_and(|lower| *lower < after)
+            });
             require(
                 before < after || Some(after) < floor || is_unsynced || diary.untimed.contains(cause),
                 "causal order",

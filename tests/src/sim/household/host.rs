@@ -77,7 +77,8 @@ impl MemberHost {
             boot = boot.for_user_of(setup.owner(host), setup.name(host));
         }
         let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
-        let config = config(&boot, &setup);
+        let epoch = Duration::from_secs((EPOCH + setup.clocks[host.0]).unsigned_abs());
+        let config = SessionConfig { epoch: Some(epoch.as_micros() as u64), ..config(&boot, &setup) };
         let screens = Screens::new(&config, diary.borrow().ledger.clone());
         let restored = disk.restart();
         let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
@@ -85,8 +86,6 @@ impl MemberHost {
         if setup.outdated == Some(host) {
             session.limit_capabilities(WITHOUT_SYNC);
         }
-        let epoch = Duration::from_secs((EPOCH + setup.clocks[host.0]).unsigned_abs());
-        session.set_epoch(boot.now, epoch.as_micros() as u64);
         session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
         session.notify(AlertRules::default());
         diary.borrow_mut().begin_run(host, disk.clone(), is_new);
