@@ -8,6 +8,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::version::OtherVersion;
 use decury::order::Order;
+use derive_more::From;
 use strum::IntoStaticStr;
 
 use super::account_notice::AccountNotice;
@@ -21,7 +22,7 @@ use super::people_notice::PeopleNotice;
 use super::sync::SyncProgress;
 
 /// A notice for the user.
-#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
+#[derive(Clone, Debug, PartialEq, Eq, From, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Notice {
     /// A member has stopped responding.
@@ -234,10 +235,13 @@ pub enum Notice {
         user: UserName,
     },
     /// Something about the user's account at the tracker.
+    #[from]
     Account(AccountNotice),
     /// Something about a person.
+    #[from]
     People(PeopleNotice),
     /// Something about another computer of the user.
+    #[from]
     Device(DeviceNotice),
     /// A member carries private messages to a user who is away.
     Carried {

@@ -71,12 +71,12 @@ pub(super) fn run(
     let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
     let mut config = session_config(&driver, &args, name, is_kept, &restored, &network, &[])?;
     config.input_can_wait = false;
+    config.host = Some(host_key);
     let uploads = guest.home.join(UPLOADS);
     open_uploads(&uploads, &mut restored.files);
     pages.start(&restored);
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0 };
-    let mut session = Session::new(config, restored, driver.now());
-    session.confine(host_key);
+    let session = Session::new(config, restored, driver.now());
     let files = UserFiles::start(driver.waker(), uploads)?;
     let mut node = MainLoop { driver, network, session, store, files };
     node.run(&mut visitor)?;

@@ -68,7 +68,8 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let waker = driver.waker();
     let signals = Signals::catch(move || waker.wake())?;
 
-    let config = session_config(&driver, args, name, data.path().is_some(), &restored, &network, &trackers)?;
+    let mut config =
+        session_config(&driver, args, name, data.path().is_some(), &restored, &network, &trackers)?;
     let mut first = first_requests(args, &restored);
     // The sign-in precedes the invitation's request.
     restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
@@ -116,13 +117,9 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
     let files = UserFiles::start(driver.waker(), data.uploads())?;
+    config.alerts = notifies.then_some(alerts);
+    config.resolves_quotes = ui == Ui::Line;
     let mut session = Session::new(config, restored, driver.now());
-    if notifies {
-        session.notify(alerts);
-    }
-    if ui == Ui::Line {
-        session.resolve_quotes();
-    }
     let has_lost_reader = Arc::new(AtomicBool::new(false));
     // Any other node ends with its input, or has a person at it.
     if args.stay && args.background.is_none() {

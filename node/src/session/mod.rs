@@ -42,7 +42,6 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
-use decury::identity::UserKey;
 
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
@@ -54,11 +53,11 @@ use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
 use account::tracker_adoption::TrackerAdoption;
 use carrier::Carrier;
-use context::{Core, Part, SessionPhase};
+use context::{Core, JoinIntent, Part, SessionPhase};
 use devices::{Devices, Pairing};
 use facts::Facts;
 use files::Files;
-use groups::{Groups, JoinIntent};
+use groups::Groups;
 use keeper::Keeper;
 use keeper::group_mail::GroupMail;
 use keeper::keep_check::KeepChecks;
@@ -181,16 +180,16 @@ impl Session {
         let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
         let devices = Devices::new(&restored, now);
         let mut core = Core::new(config, &mut restored, now);
-        core.show_card(now);
-        core.refresh_people(now);
+        core.show_card();
+        core.refresh_people();
         core.restore_labels(&mut restored);
         restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
         let mut session = Session {
-            nearby: Nearby::new(&core, now),
+            nearby: Nearby::new(&core),
             facts: Facts::new(&mut core, &mut restored),
             responses: Responses::default(),
             groups: Groups::new(core.config.name, &restored),
-            keeper: Keeper::new(&core, &restored, now),
+            keeper: Keeper::new(&core, &restored),
             notifications: Notifications::new(&core),
             core,
             devices,
@@ -224,23 +223,23 @@ impl Session {
             pairing: Pairing::default(),
         };
         session.lookups.start(&session.core.config, now);
-        session.set_trackers(now);
-        session.peers.start(&mut session.core, now);
+        session.set_trackers();
+        session.peers.start(&mut session.core);
         for (&group, addresses) in &restored.pending {
-            session.peers.look_for_inviter(&mut session.core, now, group, None, addresses);
+            session.peers.look_for_inviter(&mut session.core, group, None, addresses);
         }
-        AddressBook::look_for_known(&mut session.core, now, &restored);
+        AddressBook::look_for_known(&mut session.core, &restored);
         TrackerAdoption::expire(&mut session.core, &restored);
-        session.restore(now, restored);
+        session.restore(restored);
         if session.core.config.trackers.is_empty() {
             session.start(None);
         }
-        session.settle(now);
+        session.settle();
         session
     }
 
     /// Returns to the groups of a former session.
-    fn restore(&mut self, now: Instant, mut restored: Restored) {
+    fn restore(&mut self, mut restored: Restored) {
         // The endpoint remembers a limited number of groups, so those that this node returns to come first.
         let mut former = restored.former;
         let returning = restored.groups.iter().filter_map(|place| former.remove_entry(&place.group));
@@ -251,16 +250,16 @@ impl Session {
         for journal_record::StoredGroup { group, order, key } in restored.groups {
             self.core.secrets.set(group, key, order);
             self.core.push(context::Effect::Rekeyed(group));
-            self.groups.join(&mut self.core, now, group, JoinIntent::new(None, Some(order)));
+            self.groups.join(&mut self.core, group, JoinIntent::new(None, Some(order)));
         }
         for journal_record::UnsentLine { chat, order, key, .. } in restored.unsent {
             self.core.push(context::Effect::RetryLines);
-            if let Some(group) = chat.group().filter(|group| self.groups.get(*group).is_none()) {
+            if let Some(group) = chat.group().filter(|group| self.core.groups.get(*group).is_none()) {
                 self.core.secrets.set(group, key, order.unwrap_or_default());
-                self.groups.join(&mut self.core, now, group, JoinIntent::new(None, order));
+                self.groups.join(&mut self.core, group, JoinIntent::new(None, order));
             }
         }
-        self.groups.restore_current(restored.current);
+        self.groups.restore_current(&self.core, restored.current);
     }
 
     /// Returns a name with a port for the driver to resolve. The result goes to [`Session::handle_lookup`].
@@ -270,16 +269,17 @@ impl Session {
 
     /// Handles the result of a lookup: addresses, or the reason for the failure.
     pub fn handle_lookup(&mut self, now: Instant, name: &str, found: Result<Vec<SocketAddr>, String>) {
-        if let Some(peers) = self.lookups.handle_result(&mut self.core, now, name, found) {
-            self.peers.look_for(&mut self.core, now, &peers);
-            self.set_trackers(now);
+        self.core.now = now;
+        if let Some(peers) = self.lookups.handle_result(&mut self.core, name, found) {
+            self.peers.look_for(&mut self.core, &peers);
+            self.set_trackers();
         }
-        self.settle(now);
+        self.settle();
     }
 
     /// Passes the known addresses of the trackers to the tracker client.
-    fn set_trackers(&mut self, now: Instant) {
-        self.core.tracker.set_trackers(now, self.lookups.trackers(&self.core.config));
+    fn set_trackers(&mut self) {
+        self.core.tracker.set_trackers(self.core.now, self.lookups.trackers(&self.core.config));
     }
 
     /// Handles a change of this machine's addresses: informs peers and the tracker.
@@ -287,30 +287,26 @@ impl Session {
     /// `lost` is the address that the UDP socket was bound to, if that is gone and the socket is now bound to all
     /// addresses.
     pub fn handle_addresses(&mut self, now: Instant, addresses: Addresses, lost: Option<SocketAddr>) {
-        self.addresses.handle_change(&mut self.core, now, addresses, lost);
-        self.settle(now);
+        self.core.now = now;
+        self.addresses.handle_change(&mut self.core, addresses, lost);
+        self.settle();
     }
 
     /// Corrects [`SessionConfig::epoch`], because the system may have set the time of day.
     pub fn set_epoch(&mut self, now: Instant, epoch: u64) {
-        self.core.set_epoch(now, epoch);
+        self.core.now = now;
+        self.core.set_epoch(epoch);
     }
 
     /// Fetches the small files of groups into a cache, for members who come later. Call this first.
     pub fn set_file_cache(&mut self, now: Instant, contents: CacheContents) {
-        self.files.set_cache(&mut self.core, now, contents);
-    }
-
-    /// Makes the user a visitor of the user with this key. Call this first.
-    ///
-    /// A visitor exchanges private messages only with members of its group, and is removed together with its host.
-    pub fn confine(&mut self, host: UserKey) {
-        self.core.host = Some(host);
+        self.core.now = now;
+        self.files.set_cache(&mut self.core, contents);
     }
 
     /// Returns an invitation to a group that this node is in.
     pub fn invitation(&self, group: GroupName) -> Option<Invitation> {
-        self.groups.view(&self.core, group).map(|view| self.core.invitation(group, view.order))
+        self.core.view(group).map(|view| self.core.invitation(group, view.order))
     }
 
     /// Tells the peers how many bytes the socket's receive buffer holds.
@@ -325,17 +321,19 @@ impl Session {
 
     /// Returns the next announcement for the local network, if one is due.
     pub fn poll_announcement(&mut self, now: Instant) -> Option<Vec<u8>> {
+        self.core.now = now;
         self.core.endpoint.poll_announcement(now)
     }
 
     /// Handles an announcement from the local network.
     pub fn handle_announcement(&mut self, now: Instant, from: SocketAddr, bytes: &[u8]) {
+        self.core.now = now;
         if !self.core.phase.has_ended() {
             self.core.endpoint.handle_announcement(now, from, bytes);
-            self.nearby.handle_announcement(&mut self.core, now, from, bytes);
-            self.foreign_traffic.check(&mut self.core, now);
+            self.nearby.handle_announcement(&mut self.core, from, bytes);
+            self.foreign_traffic.check(&mut self.core);
         }
-        self.settle(now);
+        self.settle();
     }
 
     /// Whether [`Session::submit`] may be called now. Any other call may change this.
@@ -366,15 +364,16 @@ impl Session {
     /// Deliveries wait for this call. If it is not made, their senders have to wait as well. Once the event has reached
     /// the user, [`Session::handle_shown`] must be called.
     pub fn poll_event(&mut self, now: Instant) -> Option<SessionEvent> {
-        let mut event = self.next_event(now)?;
+        self.core.now = now;
+        let mut event = self.next_event()?;
         self.core.add_names(&mut event);
-        self.files.note_offer(&mut self.core, now, &event);
+        self.files.note_offer(&mut self.core, &event);
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);
-        self.notifications.report(&self.core, now, &event);
-        self.refresh_screens(now);
-        self.follow_records(now);
+        self.notifications.report(&self.core, &event);
+        self.refresh_screens();
+        self.follow_records();
         Some(event)
     }
 
@@ -412,16 +411,18 @@ impl Session {
 
     /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds.
     pub fn finish(&mut self, now: Instant) {
+        self.core.now = now;
         self.core.phase.finish(now);
-        self.settle(now);
+        self.settle();
     }
 
     /// Leaves all groups at once, and ends within five seconds.
     pub fn quit(&mut self, now: Instant) {
+        self.core.now = now;
         if let Some(end) = self.core.phase.leave_by(now) {
-            self.leave_all(now, end);
+            self.leave_all(end);
         }
-        self.settle(now);
+        self.settle();
     }
 
     /// Whether the session is leaving its groups, or has ended.

@@ -49,18 +49,18 @@ const SESSION: [(&str, &[&str]); 15] = [
     ("context", &[]),
     ("account", &["context"]),
     ("carrier", &["context"]),
-    ("devices", &["context", "groups"]),
+    ("devices", &["context"]),
     ("files", &["context"]),
     ("groups", &["context"]),
     ("mail", &["context"]),
     ("network", &["context"]),
     ("notifications", &["context"]),
     ("private", &["context", "mail"]),
-    ("facts", &["context", "mail", "groups"]),
-    ("keeper", &["context", "mail", "groups"]),
+    ("facts", &["context", "mail"]),
+    ("keeper", &["context", "mail"]),
     ("receipts", &["context", "keeper"]),
-    ("sync", &["context", "groups"]),
-    ("queries", &["context", "groups", "keeper"]),
+    ("sync", &["context"]),
+    ("queries", &["context", "keeper"]),
 ];
 
 #[test]

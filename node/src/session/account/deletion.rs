@@ -1,10 +1,9 @@
 //! Deletes the user's account at the tracker.
 
 use decury::base::id::UserName;
-use decury::base::time::Instant;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::model::{AccountNotice, ErrorCode, Notice};
+use crate::model::{AccountNotice, ErrorCode};
 use crate::session::context::{Asker, Core, Part};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -31,9 +30,9 @@ impl AccountDeletion {
             let text = format!("you are {user}, and can only delete your own account");
             core.error(re, ErrorCode::BadCommand, text);
         } else if !is_confirmed {
-            core.notice(re, Notice::Account(AccountNotice::DeletionAsked { user }));
+            core.notice(re, AccountNotice::DeletionAsked { user });
         } else if self.pending.is_some() {
-            core.error(re, ErrorCode::Busy, "the deletion of your account is already under way".to_owned());
+            core.error(re, ErrorCode::Busy, "the deletion of your account is already under way");
         } else {
             self.pending = Some(DeletionRequest { re, is_deferred: true });
         }
@@ -45,24 +44,19 @@ impl AccountDeletion {
     }
 
     /// Sends the request to the tracker.
-    pub(crate) fn send(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn send(&mut self, core: &mut Core) {
         self.pending = self.pending.map(|request| DeletionRequest { is_deferred: false, ..request });
-        core.ask(now, Asker::Deletion, TrackerQuestion::DeleteAccount);
+        core.ask(Asker::Deletion, TrackerQuestion::DeleteAccount);
     }
 
     /// Handles the tracker's answer. The session ends with the account.
-    pub(crate) fn handle_answer(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        result: Result<Reply, QuestionFailure>,
-    ) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, result: Result<Reply, QuestionFailure>) {
         let Some(DeletionRequest { re, .. }) = self.pending.take() else { return };
         let user = core.config.name;
         match result {
             Ok(_) => {
-                core.notice(re, Notice::Account(AccountNotice::Deleted { user }));
-                core.phase.finish(now);
+                core.notice(re, AccountNotice::Deleted { user });
+                core.phase.finish(core.now);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::NoAccount)) => {
                 let text = format!("{user} has no account at this tracker");
@@ -70,7 +64,7 @@ impl AccountDeletion {
             }
             Err(QuestionFailure::Unavailable) => {
                 let text = "no tracker has confirmed that your account is deleted; try again later";
-                core.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
+                core.error(re, ErrorCode::TrackerUnavailable, text);
             }
             Err(failure) => {
                 let text = format!("your account is not deleted: {failure}");
@@ -87,7 +81,7 @@ impl Part for AccountDeletion {
     }
 
     /// Answers a pending request with an error, because the session ends.
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         match self.pending.take() {
             Some(DeletionRequest { re, is_deferred: true }) if core.is_signed_in() => core.abandoned(re),
             Some(DeletionRequest { re, .. }) => core.unanswered(re),

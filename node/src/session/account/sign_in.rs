@@ -10,8 +10,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use super::tracker_token;
 use crate::model::account_notice::name_taken;
 use crate::model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
-use crate::session::context::Core;
-use crate::session::context::Ending;
+use crate::session::context::{Core, Ending};
 
 /// Time for a sign-in over a slow link, from the tracker's first bytes.
 const ENDS_WITHIN: Duration = Duration::from_secs(3);
@@ -19,20 +18,16 @@ const ENDS_WITHIN: Duration = Duration::from_secs(3);
 /// The result of the sign-ins in this run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SignInStatus {
-    signed_in_before: bool,
+    pub(crate) signed_in_before: bool,
     has_heard_tracker: bool,
 }
 
 impl SignInStatus {
     /// Gives a tracker that has begun to answer time to name the members, before groups are entered without it.
-    pub(crate) fn handle_bytes(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_bytes(&mut self, core: &mut Core) {
         if !std::mem::replace(&mut self.has_heard_tracker, true) {
-            core.sign_in_due = now + ENDS_WITHIN;
+            core.sign_in_due = core.now + ENDS_WITHIN;
         }
-    }
-
-    pub(crate) fn handle_signed_in(&mut self) {
-        self.signed_in_before = true;
     }
 
     /// Reports a refusal. Returns the reason to end if it concerns the first sign-in.
@@ -52,7 +47,7 @@ impl SignInStatus {
             match refusal {
                 TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
                 TrackerRefusal::SignedInElsewhere if !core.devices.is_empty() => {
-                    core.notice(None, Notice::Device(DeviceNotice::SignedIn));
+                    core.notice(None, DeviceNotice::SignedIn);
                 }
                 TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
                 refusal => {

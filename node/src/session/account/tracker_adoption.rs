@@ -3,11 +3,8 @@
 //! That happens only if the user has chosen no tracker and is in no group yet. So an invitation cannot take a node away
 //! from the tracker of its groups.
 
-use decury::base::time::Instant;
-
 use crate::model::{Invitation, JournalRecord, Restored};
-use crate::session::context::Core;
-use crate::session::context::TrackerChoice;
+use crate::session::context::{Core, TrackerChoice};
 
 /// The state of the adoption in this run.
 #[derive(Clone, Debug, Default)]
@@ -28,12 +25,12 @@ impl TrackerAdoption {
     }
 
     /// Handles the invitation to this node's first group.
-    pub(crate) fn begin(&mut self, core: &mut Core, now: Instant, invitation: &Invitation) {
+    pub(crate) fn begin(&mut self, core: &mut Core, invitation: &Invitation) {
         let (TrackerChoice::Open, Some(address)) = (core.config.tracker_choice, invitation.tracker) else {
             return;
         };
         core.config.trackers = vec![address.into()];
-        core.tracker.move_to(now, address, invitation.tracker_key);
+        core.tracker.move_to(core.now, address, invitation.tracker_key);
         core.append(JournalRecord::TrackerAdopted(Some(address)));
         *self = TrackerAdoption { is_pending: !core.is_signed_in(), is_refused: false };
     }

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use thiserror::Error;
@@ -120,21 +119,21 @@ impl Carrier {
     }
 
     /// Sends all that the nodes in reach should get, as far as the endpoint has room.
-    pub(crate) fn look(&mut self, core: &mut Core, now: Instant, waiting: &[Waiting<'_>]) {
+    pub(crate) fn look(&mut self, core: &mut Core, waiting: &[Waiting<'_>]) {
         self.contacts.retain(|node, _| core.is_capable(*node));
-        if core.host.is_some() || core.phase.is_over() {
+        if core.config.host.is_some() || core.phase.is_over() {
             return;
         }
         for key in self.bag.receivers() {
             if let Some(node) = node_of(core, key) {
-                self.deliver(core, now, &node, key);
+                self.deliver(core, &node, key);
             }
         }
         if self.bag.from(core.me).next().is_some() {
             let members: BTreeSet<UserKey> = core.endpoint.certificates().map(|its| its.user).collect();
             for key in members {
                 if let Some(node) = node_of(core, key).filter(|_| core.rosters.lists(key)) {
-                    self.entrust_own(core, now, &node, key);
+                    self.entrust_own(core, &node, key);
                 }
             }
         }
@@ -142,27 +141,27 @@ impl Carrier {
             let Some(to) = core.known_users.key(*user) else { continue };
             for key in core.rosters.companions(to) {
                 if let Some(node) = node_of(core, key) {
-                    self.entrust_messages(core, now, &node, (*user, to), messages);
+                    self.entrust_messages(core, &node, (*user, to), messages);
                 }
             }
         }
     }
 
-    fn deliver(&mut self, core: &mut Core, now: Instant, node: &Correspondent, key: UserKey) {
+    fn deliver(&mut self, core: &mut Core, node: &Correspondent, key: UserKey) {
         let contact = contact(&mut self.contacts, node);
         let under_way: BTreeSet<ParcelId> = contact.delivering.values().copied().collect();
         for parcel in self.bag.to(key).filter(|parcel| !under_way.contains(&parcel.id())) {
             let note = CarrierNote::Deliver(parcel.clone());
-            let Ok(id) = core.endpoint.send_private(now, node, note.encode()) else { return };
+            let Ok(id) = core.send_private(node, note.encode()) else { return };
             contact.delivering.insert(id, parcel.id());
         }
     }
 
-    fn entrust_own(&mut self, core: &mut Core, now: Instant, node: &Correspondent, key: UserKey) {
+    fn entrust_own(&mut self, core: &mut Core, node: &Correspondent, key: UserKey) {
         let contact = contact(&mut self.contacts, node);
         for parcel in self.bag.from(core.me).filter(|parcel| parcel.to != key) {
             if !contact.entrusted.contains(&parcel.id())
-                && core.endpoint.send_private(now, node, CarrierNote::Hold(parcel.clone()).encode()).is_ok()
+                && core.send_private(node, CarrierNote::Hold(parcel.clone()).encode()).is_ok()
             {
                 contact.entrusted.insert(parcel.id());
             }
@@ -172,7 +171,6 @@ impl Carrier {
     fn entrust_messages(
         &mut self,
         core: &mut Core,
-        now: Instant,
         node: &Correspondent,
         (user, to): (UserName, UserKey),
         messages: &[(MessageId, &Bytes)],
@@ -185,7 +183,7 @@ impl Carrier {
             let Some(parcel) = seal(core, user, to, &content) else { return };
             let parcel_id = parcel.id();
             // No later message may overtake one that is too long for a parcel.
-            if core.endpoint.send_private(now, node, CarrierNote::Hold(parcel).encode()).is_err() {
+            if core.send_private(node, CarrierNote::Hold(parcel).encode()).is_err() {
                 return;
             }
             contact.last.insert(user, id);
@@ -200,12 +198,11 @@ impl Carrier {
     pub(crate) fn handle_note(
         &mut self,
         core: &mut Core,
-        now: Instant,
         node: Correspondent,
         key: UserKey,
         note: CarrierNote,
     ) {
-        let is_member = core.rosters.lists(key) && core.host.is_none();
+        let is_member = core.rosters.lists(key) && core.config.host.is_none();
         let answer = match note {
             CarrierNote::Hold(parcel) => {
                 let id = parcel.id();
@@ -230,7 +227,7 @@ impl Carrier {
                 }
                 return;
             }
-            CarrierNote::Deliver(parcel) => match open(core, now, &parcel, is_member) {
+            CarrierNote::Deliver(parcel) => match open(core, &parcel, is_member) {
                 Ok(Some(receipt)) => CarrierNote::Hold(receipt),
                 Ok(None) => return,
                 Err(why) => return log::info!("dropped a parcel from {}: {why}", parcel.name),
@@ -239,15 +236,15 @@ impl Carrier {
         if self.answers.len() < ANSWERS_MAX {
             self.answers.push_back((core.journal.records(), node, answer));
         }
-        self.handle_stored(core, now);
+        self.handle_stored(core);
     }
 
     /// Sends the answers whose records are durable.
-    pub(crate) fn handle_stored(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_stored(&mut self, core: &mut Core) {
         while self.answers.front().is_some_and(|(records, ..)| core.journal.is_stored(*records))
             && let Some((_, node, note)) = self.answers.pop_front()
         {
-            _ = core.endpoint.send_private(now, &node, note.encode());
+            _ = core.send_private(&node, note.encode());
         }
     }
 
@@ -274,12 +271,7 @@ impl Carrier {
 }
 
 /// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
-fn open(
-    core: &mut Core,
-    now: Instant,
-    parcel: &Parcel,
-    is_from_member: bool,
-) -> Result<Option<Parcel>, Unopened> {
+fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option<Parcel>, Unopened> {
     let (from, key) = (core.name_of(parcel.name, parcel.from), parcel.from);
     let opened = core.letters.open(from, key, core.config.name, parcel.letter()).ok_or(Unopened::Seal)?;
     match ParcelContent::decode(&opened).ok_or(Unopened::Malformed)? {
@@ -289,7 +281,7 @@ fn open(
         }
         ParcelContent::Message { id, text, .. } => {
             core.note_key(parcel.name, key);
-            core.accept_private(now, Origin::Stored, from, id, text);
+            core.accept_private(Origin::Stored, from, id, text);
             return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
         }
         ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),

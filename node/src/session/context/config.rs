@@ -7,10 +7,11 @@ use decury::base::address::Addresses;
 use decury::base::id::UserName;
 use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
+use decury::identity::UserKey;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
-use crate::model::{FaultRule, HostName};
+use crate::model::{AlertRules, FaultRule, HostName};
 
 /// A session's configuration.
 #[derive(Clone, Debug)]
@@ -55,6 +56,12 @@ pub struct SessionConfig {
     ///
     /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
     pub epoch: Option<u64>,
+    /// The host, if the user is a visitor. A visitor writes only to members of its group, and is removed with its host.
+    pub host: Option<UserKey>,
+    /// The rules for notifications, if this node shows any. `!notify` changes them.
+    pub alerts: Option<AlertRules>,
+    /// Whether the event of each reply waits until the store has found the message that it answers.
+    pub resolves_quotes: bool,
     /// The injected faults in force from the start.
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
@@ -84,6 +91,9 @@ impl SessionConfig {
             limits: PeerLimits::default(),
             seed: 0,
             epoch: None,
+            host: None,
+            alerts: None,
+            resolves_quotes: false,
             faults: Vec::new(),
             input_can_wait: true,
         }

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 
 use super::Core;
@@ -46,7 +45,6 @@ impl Core {
     /// Takes in messages. Only sync brings several, and knows their times. Returns whether any has passed the checks.
     pub(crate) fn accept(
         &mut self,
-        now: Instant,
         chat: Chat,
         mut origin: Origin,
         mut messages: Vec<(StoredMessage, Times)>,
@@ -57,7 +55,7 @@ impl Core {
             return false;
         }
         for (message, times) in &mut messages {
-            *times = self.place(now, chat, origin, message, *times);
+            *times = self.place(chat, origin, message, *times);
             if let Chat::Group(group) = chat {
                 self.note_delivered(group, message.id);
                 if let Origin::Live(delivery) = &mut origin {
@@ -69,7 +67,7 @@ impl Core {
             self.offer_to_newcomers(chat, &messages);
             (None, self.people.blocked())
         } else {
-            (self.line_of(now, chat, origin, &messages[0]), Vec::new())
+            (self.line_of(chat, origin, &messages[0]), Vec::new())
         };
         self.append(JournalRecord::Accepted(Accepted { chat, origin, messages, hidden }));
         if let Some(line) = line {
@@ -81,14 +79,13 @@ impl Core {
     /// Does the same for a private message from this user.
     pub(crate) fn accept_private(
         &mut self,
-        now: Instant,
         origin: Origin,
         from: UserName,
         id: MessageId,
         text: Bytes,
     ) -> bool {
         let message = StoredMessage::direct(id, from, text);
-        self.accept(now, Chat::User(from), origin, vec![(message, Times::default())])
+        self.accept(Chat::User(from), origin, vec![(message, Times::default())])
     }
 
     /// Whether a message is stored. A group has dropped its duplicates, and other members need a blocked user's messages.
@@ -102,7 +99,7 @@ impl Core {
             Origin::Stored => None,
             Origin::Live(_) | Origin::CaughtUp | Origin::Written | Origin::Synced { .. } => return true,
         };
-        let is_visitor = self.host.is_some();
+        let is_visitor = self.config.host.is_some();
         if !self.intake.private.insert(from, id, conversation)
             || (is_visitor && self.known_users.key(from).is_none())
         {
@@ -120,7 +117,6 @@ impl Core {
     /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.
     fn line_of(
         &self,
-        now: Instant,
         chat: Chat,
         origin: Origin,
         (message, times): &(StoredMessage, Times),
@@ -131,7 +127,7 @@ impl Core {
             return None;
         }
         let text = payload::text(chat, payload).written(times.written);
-        let at = self.time_of_day(now);
+        let at = self.time_of_day();
         Some(HistoryEntry {
             id,
             from,

@@ -7,11 +7,11 @@
 //! While the store cannot save anything, the user knows it and events no longer wait. A private message is then shown,
 //! but not confirmed: its sender keeps it until it is durable here.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
-use decury::base::id::{GroupName, MessageId};
+use decury::base::id::MessageId;
 
-use crate::model::{Accepted, JournalRecord, Restored, StoreTask, payload};
+use crate::model::{Accepted, JournalRecord, StoreTask, payload};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
 #[derive(Clone, Debug, Default)]
@@ -27,8 +27,6 @@ pub(crate) struct Journal {
     released: u64,
     /// The number of records up to the last one that may amend a message.
     amended: u64,
-    /// The groups that this node returns to after a restart.
-    groups: BTreeSet<GroupName>,
     /// Private messages to accept, each with the number of records that must be durable before.
     unaccepted: VecDeque<(u64, MessageId)>,
 }
@@ -39,10 +37,6 @@ fn may_amend(Accepted { chat, origin, messages, .. }: &Accepted) -> bool {
 }
 
 impl Journal {
-    pub(crate) fn new(restored: &Restored) -> Journal {
-        Journal { groups: restored.groups.iter().map(|place| place.group).collect(), ..Journal::default() }
-    }
-
     /// Returns the next task for the store.
     pub(crate) fn poll_task(&mut self) -> Option<StoreTask> {
         self.seen.pop_front().or_else(|| self.new.pop_front())
@@ -60,11 +54,8 @@ impl Journal {
     /// Passes a record to the store.
     pub(super) fn append(&mut self, record: JournalRecord) {
         self.records += 1;
-        match &record {
-            JournalRecord::Joined { group, .. } => _ = self.groups.insert(*group),
-            JournalRecord::Left { group } => _ = self.groups.remove(group),
-            JournalRecord::Accepted(accepted) if may_amend(accepted) => self.amended = self.records,
-            _ => {}
+        if matches!(&record, JournalRecord::Accepted(accepted) if may_amend(accepted)) {
+            self.amended = self.records;
         }
         self.new.push_back(StoreTask::Append(record));
     }
@@ -104,11 +95,6 @@ impl Journal {
     /// Stops to hold back the events that wait for this many records.
     pub(crate) fn release(&mut self, records: u64) {
         self.released = self.released.max(records.min(self.records));
-    }
-
-    /// Whether this node returns to the group after a restart.
-    pub(crate) fn returns_to(&self, group: GroupName) -> bool {
-        self.groups.contains(&group)
     }
 
     /// Queues a private message until all records so far are durable. It can then be accepted.

@@ -33,13 +33,12 @@ impl Core {
     /// Returns the times of a message that comes in now. `told` are those that sync has brought.
     pub(super) fn place(
         &mut self,
-        now: Instant,
         chat: Chat,
         origin: Origin,
         message: &StoredMessage,
         told: Times,
     ) -> Times {
-        let today = self.time_of_day(now);
+        let today = self.time_of_day();
         match (chat, origin) {
             (_, Origin::Synced { .. }) => {
                 self.sort_times.note_past(chat, told.sort_time.unwrap_or(0));

@@ -8,13 +8,9 @@ use crate::model::{Subscription, Ticket};
 
 /// The keys for letters in both directions.
 #[derive(Clone, Debug)]
-pub(crate) struct LetterKeys(UserSecret);
+pub(crate) struct LetterKeys(pub(super) UserSecret);
 
 impl LetterKeys {
-    pub(crate) fn new(user: UserSecret) -> LetterKeys {
-        LetterKeys(user)
-    }
-
     /// Returns the user's secret key, to sign with.
     pub(crate) fn user(&self) -> &UserSecret {
         &self.0

@@ -5,6 +5,7 @@
 mod config;
 mod duplicates;
 mod figures;
+mod group_states;
 mod intake;
 mod journal;
 mod known_users;
@@ -28,11 +29,15 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::address::Addresses;
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
+use decury::base::member::NodeContact;
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
-use decury::endpoint::{self, Endpoint, FoundGroup, Protection, StoredMessage, ViewInfo};
+use decury::endpoint::{
+    self, Correspondent, Endpoint, FoundGroup, Protection, SendError, StoredMessage, ViewInfo,
+};
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
@@ -49,6 +54,7 @@ use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use figures::RunStatistics;
+pub(crate) use group_states::{GroupState, JoinIntent, Leave, select};
 use journal::Journal;
 use known_users::KnownUsers;
 use letter_keys::LetterKeys;
@@ -57,6 +63,7 @@ pub(crate) use part::{Answer, Asker, Effect, Label, Part, Whereabouts};
 pub use phase::Ending;
 pub(crate) use phase::SessionPhase;
 use secret_groups::SecretGroups;
+pub(crate) use shared_errors::Refusal;
 
 /// Time for the first sign-in, after which the session starts without a tracker.
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(2);
@@ -66,10 +73,13 @@ const SEEN_MAX: usize = 4_096;
 /// The things that all parts of a session use.
 #[derive(Clone, Debug)]
 pub(crate) struct Core {
+    /// The time of the present call into the session.
+    pub(crate) now: Instant,
     pub(crate) config: SessionConfig,
     pub(crate) endpoint: Endpoint,
     pub(crate) tracker: TrackerClient,
     pub(crate) phase: SessionPhase,
+    pub(crate) groups: group_states::GroupStates,
     pub(crate) journal: Journal,
     pub(crate) timeline: Timeline,
     pub(crate) known_users: KnownUsers,
@@ -82,8 +92,6 @@ pub(crate) struct Core {
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
-    /// The host, if the user is a visitor. A visitor only has to do with the members of one group.
-    pub(crate) host: Option<UserKey>,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
     pub(crate) is_attended: bool,
     /// Whether the tracker comes from an earlier run, so that the user has not asked this one to depend on it.
@@ -94,7 +102,6 @@ pub(crate) struct Core {
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
-    resolves_quotes: bool,
     effects: VecDeque<Effect>,
     /// The asker of each pending question to the tracker, by its number.
     askers: BTreeMap<u32, Asker>,
@@ -154,6 +161,7 @@ impl Core {
             TrackerChoice::Fixed | TrackerChoice::Shared => false,
         };
         Core {
+            now,
             is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
@@ -164,17 +172,16 @@ impl Core {
             people: people::People::new(std::mem::take(&mut restored.people)),
             rosters: roster::Rosters::new(restored),
             sort_times: sort_times::SortTimes::new(&restored.highest),
-            host: None,
+            groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),
             config,
             endpoint,
             tracker,
             phase: SessionPhase::Starting { until: now + SIGN_IN_WITHIN },
-            journal: Journal::new(restored),
+            journal: Journal::default(),
             timeline: Timeline::new(&restored.files),
-            resolves_quotes: false,
             me: restored.user.key(),
-            letters: LetterKeys::new(restored.user.clone()),
+            letters: LetterKeys(restored.user.clone()),
             figures: RunStatistics::new(now),
             events: VecDeque::new(),
             effects: VecDeque::new(),
@@ -194,10 +201,28 @@ impl Core {
     }
 
     /// Asks the tracker. An [`Answer`] with the returned number reaches the asker within a few seconds.
-    pub(crate) fn ask(&mut self, now: Instant, asker: Asker, question: TrackerQuestion) -> u32 {
-        let number = self.tracker.ask(now, question);
+    pub(crate) fn ask(&mut self, asker: Asker, question: TrackerQuestion) -> u32 {
+        let number = self.tracker.ask(self.now, question);
         self.askers.insert(number, asker);
         number
+    }
+
+    /// Sends a payload to a node, reliably and in order.
+    pub(crate) fn send_private(
+        &mut self,
+        to: &Correspondent,
+        payload: Bytes,
+    ) -> Result<MessageId, SendError> {
+        self.endpoint.send_private(self.now, to, payload)
+    }
+
+    /// Sends a datagram to a node whose address is known. It may be lost.
+    pub(crate) fn send_datagram(&mut self, incarnation: Incarnation, payload: Bytes) {
+        self.endpoint.send_datagram(
+            self.now,
+            &NodeContact { incarnation, addresses: Addresses::new() },
+            payload,
+        );
     }
 
     /// Returns the part that waits for the answer with this number, if one does.
@@ -234,12 +259,12 @@ impl Core {
         self.events.insert(place, (0, event));
     }
 
-    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
-        self.emit(SessionEvent::Error { re, code, id: None, text });
+    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<String>) {
+        self.emit(SessionEvent::Error { re, code, id: None, text: text.into() });
     }
 
-    pub(crate) fn notice(&mut self, re: Option<u64>, notice: Notice) {
-        self.emit(SessionEvent::Notice { re, notice });
+    pub(crate) fn notice(&mut self, re: Option<u64>, notice: impl Into<Notice>) {
+        self.emit(SessionEvent::Notice { re, notice: notice.into() });
     }
 
     /// Reports a decision about people once a restart would not undo it.
@@ -274,20 +299,20 @@ impl Core {
     }
 
     /// Returns the statistics of this run.
-    pub(crate) fn figures(&self, now: Instant) -> Box<Figures> {
-        Box::new(self.figures.figures(now, &self.endpoint))
+    pub(crate) fn figures(&self) -> Box<Figures> {
+        Box::new(self.figures.figures(self.now, &self.endpoint))
     }
 
     /// Signs out, and ends the session with its last event.
-    pub(crate) fn end(&mut self, now: Instant, ending: Ending) {
-        let figures = self.figures(now);
+    pub(crate) fn end(&mut self, ending: Ending) {
+        let figures = self.figures();
         let mut reported = (*figures).clone();
         reported.groups =
             figures.groups.iter().filter(|(group, _)| !self.secrets.had(*group)).copied().collect();
-        self.tracker.report_run(now, reported);
-        self.tracker.sign_out(now);
+        self.tracker.report_run(self.now, reported);
+        self.tracker.sign_out(self.now);
         self.emit(SessionEvent::Bye { figures, why: None });
-        self.phase.end(now, ending);
+        self.phase.end(self.now, ending);
     }
 
     /// Passes a record to the store.
@@ -311,6 +336,12 @@ impl Core {
     /// The same for a private message.
     pub(crate) fn record_fate(&mut self, to: UserName, id: MessageId, receipt: Receipt) {
         self.record_receipt(Chat::User(to), to, MessageRange::of(id), receipt);
+    }
+
+    /// Records that a private message is not sent again.
+    pub(crate) fn give_up_private(&mut self, to: UserName, id: MessageId) {
+        self.record_fate(to, id, Receipt::Failed);
+        self.append(JournalRecord::Settled { id });
     }
 
     pub(crate) fn mark_read(&mut self, re: Option<u64>, chat: Chat, id: MessageId) {
@@ -356,24 +387,17 @@ impl Core {
     }
 
     /// Records that a private message will arrive, now or later.
-    pub(crate) fn record_sent(
-        &mut self,
-        now: Instant,
-        re: Option<u64>,
-        to: UserName,
-        id: MessageId,
-        text: Bytes,
-    ) {
+    pub(crate) fn record_sent(&mut self, re: Option<u64>, to: UserName, id: MessageId, text: Bytes) {
         self.figures.sent(None);
         let message = StoredMessage::direct(id, self.config.name, text);
-        self.accept(now, Chat::User(to), Origin::Written, vec![(message, Times::default())]);
+        self.accept(Chat::User(to), Origin::Written, vec![(message, Times::default())]);
         self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
     }
 
     /// Confirms the private payloads whose records are durable.
-    pub(crate) fn confirm_stored(&mut self, now: Instant) {
+    pub(crate) fn confirm_stored(&mut self) {
         while let Some(id) = self.journal.poll_accepted() {
-            self.endpoint.accept_private(now, id);
+            self.endpoint.accept_private(self.now, id);
         }
     }
 
@@ -382,14 +406,13 @@ impl Core {
     /// Own messages don't count, since most are delivered at once and would hide the latency of the others.
     pub(crate) fn note_received(
         &mut self,
-        now: Instant,
         group: Option<GroupName>,
         id: MessageId,
         sent_at: Option<Instant>,
     ) {
         let sent_at = sent_at.filter(|_| id.sender.incarnation != self.endpoint.incarnation());
-        let latency = sent_at.and_then(|at| self.endpoint.latency(now, id.sender.incarnation, at));
-        self.figures.received(now, group, latency);
+        let latency = sent_at.and_then(|at| self.endpoint.latency(self.now, id.sender.incarnation, at));
+        self.figures.received(self.now, group, latency);
     }
 
     /// Remembers that a user was online.
@@ -445,15 +468,15 @@ impl Core {
     }
 
     /// Asks the tracker for the members of a group that this node joins.
-    pub(crate) fn ask_to_join(&mut self, now: Instant, group: GroupName, order: Option<Order>) {
+    pub(crate) fn ask_to_join(&mut self, group: GroupName, order: Option<Order>) {
         let group = self.secrets.tracked(group);
-        self.ask(now, Asker::Groups, TrackerQuestion::Join { group, order });
+        self.ask(Asker::Groups, TrackerQuestion::Join { group, order });
     }
 
     /// Informs the tracker that this node is not in a group.
-    pub(crate) fn ask_to_leave(&mut self, now: Instant, group: GroupName) {
+    pub(crate) fn ask_to_leave(&mut self, group: GroupName) {
         let group = self.secrets.tracked(group);
-        self.tracker.ask(now, TrackerQuestion::Leave { group });
+        self.tracker.ask(self.now, TrackerQuestion::Leave { group });
     }
 
     /// Whether the session is waiting for a tracker, and peers cannot answer in its place.

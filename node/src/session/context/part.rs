@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
@@ -26,7 +25,7 @@ pub(crate) trait Part {
     }
 
     /// Does what is due. The deadline may be another part's.
-    fn handle_timeout(&mut self, _: &mut Core, _: Instant) {}
+    fn handle_timeout(&mut self, _: &mut Core) {}
 
     /// Whether the session could end without cutting anything short.
     fn is_idle(&self, _: &Core) -> bool {
@@ -34,7 +33,7 @@ pub(crate) trait Part {
     }
 
     /// Ends pending work because the session ends. Every input line gets its answer.
-    fn give_up(&mut self, _: &mut Core, _: Instant) {}
+    fn give_up(&mut self, _: &mut Core) {}
 }
 
 /// News from one part for others. `router/effects.rs` shows where each one goes.

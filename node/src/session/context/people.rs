@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 
 use super::Core;
@@ -57,22 +56,22 @@ impl Core {
     }
 
     /// Returns the time in microseconds since 1970, or 0 if it is unknown.
-    pub(crate) fn time_of_day(&self, now: Instant) -> u64 {
-        self.config.epoch.map_or(0, |epoch| epoch.saturating_add(now.as_micros()))
+    pub(crate) fn time_of_day(&self) -> u64 {
+        self.config.epoch.map_or(0, |epoch| epoch.saturating_add(self.now.as_micros()))
     }
 
-    pub(crate) fn set_epoch(&mut self, now: Instant, epoch: u64) {
+    pub(crate) fn set_epoch(&mut self, epoch: u64) {
         if self.config.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
             self.config.epoch = Some(epoch);
-            self.show_card(now);
+            self.show_card();
         }
     }
 
     /// Sends the card to the members of all groups, ahead of this node's next messages.
-    pub(crate) fn show_card(&mut self, now: Instant) {
+    pub(crate) fn show_card(&mut self) {
         if let Some(micros) = self.config.epoch {
             let card = self.own_card(&Stamp { micros, name: self.own_name().cloned() });
-            self.endpoint.set_card(now, card);
+            self.endpoint.set_card(self.now, card);
         }
     }
 
@@ -130,16 +129,16 @@ impl Core {
     }
 
     /// Sets the display name of this node's user.
-    pub(crate) fn set_nick(&mut self, now: Instant, re: Option<u64>, name: Option<DisplayName>) {
+    pub(crate) fn set_nick(&mut self, re: Option<u64>, name: Option<DisplayName>) {
         self.update_person(self.config.name, self.me, |me| me.display_name.clone_from(&name));
-        self.show_card(now);
+        self.show_card();
         self.show_names();
         let is_ambiguous = self.people.names().get(&self.config.name) != name.as_ref();
         self.report_change(re, PeopleNotice::Nick(name, is_ambiguous));
     }
 
     /// Blocks a user, or no longer.
-    pub(crate) fn block(&mut self, now: Instant, re: Option<u64>, user: UserName, is_on: bool) {
+    pub(crate) fn block(&mut self, re: Option<u64>, user: UserName, is_on: bool) {
         self.meet_absent(user);
         let user = self.known_users.current_name(user);
         let persons = self.people.persons.values().map(|person| (person.name, person.key));
@@ -154,29 +153,22 @@ impl Core {
                 self.error(re, ErrorCode::BadCommand, format!("you are {user}, and can only block others"))
             }
             None => self.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
-            Some(key) => self.set_blocked(now, re, user, key, is_on),
+            Some(key) => self.set_blocked(re, user, key, is_on),
         }
     }
 
     /// Does the same for the user with this key.
-    pub(crate) fn set_blocked(
-        &mut self,
-        now: Instant,
-        re: Option<u64>,
-        user: UserName,
-        key: UserKey,
-        is_on: bool,
-    ) {
+    pub(crate) fn set_blocked(&mut self, re: Option<u64>, user: UserName, key: UserKey, is_on: bool) {
         // What the user has written during the block must not come by sync.
         if !is_on && self.is_blocked(user, Some(key)) {
-            self.append(JournalRecord::Horizon { chat: Chat::User(user), sort_time: self.time_of_day(now) });
+            self.append(JournalRecord::Horizon { chat: Chat::User(user), sort_time: self.time_of_day() });
         }
         self.update_person(user, key, |person| person.is_blocked = is_on);
         self.report_change(re, PeopleNotice::Blocked(user, is_on));
     }
 
     /// Takes in new cards and new users. Returns whether there were any.
-    pub(crate) fn refresh_people(&mut self, now: Instant) -> bool {
+    pub(crate) fn refresh_people(&mut self) -> bool {
         while let Some(node) = self.endpoint.poll_card() {
             // A user's former node stays a peer for a while, and its card must not count again.
             let user = |node| self.endpoint.certificate(node).map(|its| its.user);
@@ -195,7 +187,7 @@ impl Core {
                 && self.known_users.key(self.name_of(its.name, its.user)) == Some(its.user)
                 && its.user != self.me
             {
-                let named_at = self.time_of_day(now);
+                let named_at = self.time_of_day();
                 self.update_person(its.name, its.user, |person| {
                     (person.display_name, person.named_at, person.has_card) = (card.name, named_at, true);
                 });

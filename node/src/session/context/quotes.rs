@@ -7,13 +7,6 @@ use crate::model::rows::{Key, Quote};
 use crate::model::{Arrival, Chat, Origin, SessionEvent, StoreTask};
 
 impl Core {
-    pub(crate) fn resolve_quotes(&mut self) {
-        self.resolves_quotes = true;
-        for (_, event) in self.events.clone() {
-            self.ask_for_quote(&event);
-        }
-    }
-
     pub(super) fn ask_for_quote(&mut self, event: &SessionEvent) {
         if let Some((chat, id)) = self.lacking_quote(event) {
             self.journal.request(StoreTask::Quote(chat, id, self.people.blocked()));
@@ -31,7 +24,7 @@ impl Core {
 
     pub(super) fn lacking_quote(&self, event: &SessionEvent) -> Option<(Chat, MessageId)> {
         let SessionEvent::Message(Arrival { chat, message, origin, .. }) = event else { return None };
-        let is_wanted = self.resolves_quotes && *origin != Origin::Synced { is_fresh: false };
+        let is_wanted = self.config.resolves_quotes && *origin != Origin::Synced { is_fresh: false };
         if !is_wanted || message.text.quote.is_some() {
             return None;
         }

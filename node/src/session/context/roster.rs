@@ -16,7 +16,7 @@ use super::sort_times::SortTimes;
 use super::{Core, Effect};
 use crate::model::journal_record::StoredGroup;
 use crate::model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
-use crate::model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
+use crate::model::{AccountNotice, Chat, JournalRecord, Restored, Ticket};
 
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
@@ -147,6 +147,11 @@ impl Rosters {
 }
 
 impl Core {
+    /// Whether this node returns to the group after a restart.
+    pub(crate) fn returns_to(&self, group: GroupName) -> bool {
+        self.rosters.0.contains_key(&group)
+    }
+
     /// Changes, adds or removes an entry. A full table takes a new one only in the place of one with a lower rank.
     pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) {
         debug_assert!(key != self.me);
@@ -173,7 +178,7 @@ impl Core {
             self.set_entry(group, key, None);
             if entry.ticket.is_some() {
                 let user = self.name_of(entry.name, key);
-                self.notice(None, Notice::Account(AccountNotice::KeepFull { group, user }));
+                self.notice(None, AccountNotice::KeepFull { group, user });
             }
         }
         true
@@ -195,10 +200,10 @@ impl Core {
     }
 
     /// Begins a group's next view, or notes that this node is in none.
-    pub(crate) fn enrol_view(&mut self, now: Instant, group: GroupName, view: Option<&ViewInfo>) {
-        let (today, me) = (self.time_of_day(now), self.me);
+    pub(crate) fn enrol_view(&mut self, group: GroupName, view: Option<&ViewInfo>) {
+        let (today, me) = (self.time_of_day(), self.me);
         // The last view may have ended before this node had caught up in it.
-        self.settle_by_clock(now, group);
+        self.settle_by_clock(group);
         let members = view.iter().flat_map(|view| &view.members);
         let others: Vec<_> =
             members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member))).collect();
@@ -206,7 +211,7 @@ impl Core {
         let users: BTreeMap<UserKey, MemberId> =
             others.iter().map(|(key, member)| (*key, member.id)).collect();
         let (mut before, seen_at) =
-            known.view.take().map_or((BTreeMap::new(), now), |view| (view.users, view.seen_at));
+            known.view.take().map_or((BTreeMap::new(), self.now), |view| (view.users, view.seen_at));
         known.view = view.map(|view| CurrentView { id: view.id, users, is_settled: false, seen_at });
         for (key, member) in others {
             if before.remove(&key) != Some(member.id) {
@@ -243,29 +248,29 @@ impl Core {
     }
 
     /// Gives floors to the users of the views in which this node has caught up, and notes from time to time who is here.
-    pub(crate) fn settle_rosters(&mut self, now: Instant) {
+    pub(crate) fn settle_rosters(&mut self) {
         let is_due = |group: &GroupName| {
-            let is_open = |view: &CurrentView| !view.is_settled || now.since(view.seen_at) >= SEEN_EVERY;
+            let is_open = |view: &CurrentView| !view.is_settled || self.now.since(view.seen_at) >= SEEN_EVERY;
             self.rosters.view(*group).is_some_and(is_open) && self.endpoint.is_caught_up(*group)
         };
         for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
-            self.settle_roster(now, group, 0);
+            self.settle_roster(group, 0);
         }
     }
 
     /// Gives floors although the store may lack years, and so cannot say who has joined when. Other members lower them.
-    pub(crate) fn settle_by_clock(&mut self, now: Instant, group: GroupName) {
-        self.settle_roster(now, group, self.time_of_day(now));
+    pub(crate) fn settle_by_clock(&mut self, group: GroupName) {
+        self.settle_roster(group, self.time_of_day());
     }
 
-    fn settle_roster(&mut self, now: Instant, group: GroupName, lowest: u64) {
-        let (today, floor) = (self.time_of_day(now), self.sort_times.above_past(group).max(lowest));
+    fn settle_roster(&mut self, group: GroupName, lowest: u64) {
+        let (today, floor) = (self.time_of_day(), self.sort_times.above_past(group).max(lowest));
         let Some(GroupRoster { view: Some(view), is_rejoined, .. }) = self.rosters.0.get_mut(&group) else {
             return;
         };
-        let is_stale = now.since(view.seen_at) >= SEEN_EVERY;
+        let is_stale = self.now.since(view.seen_at) >= SEEN_EVERY;
         if is_stale {
-            view.seen_at = now;
+            view.seen_at = self.now;
         }
         view.is_settled = true;
         let users: Vec<UserKey> = view.users.keys().copied().collect();
@@ -288,12 +293,11 @@ impl Core {
     /// The member could hand over all that it may read itself, so it can lower floors down to its own.
     pub(crate) fn merge_roster(
         &mut self,
-        now: Instant,
         group: GroupName,
         member: UserKey,
         theirs: &[(UserKey, RosterEntry)],
     ) -> Vec<(UserKey, u64)> {
-        let (today, mut lowered) = (self.time_of_day(now), Vec::new());
+        let (today, mut lowered) = (self.time_of_day(), Vec::new());
         let floor =
             if member == self.me { Some(0) } else { self.rosters.get(group, member).and_then(|it| it.floor) };
         let Some(limit) = floor else { return lowered };
@@ -347,21 +351,17 @@ impl Core {
     }
 
     /// Returns the members who are with none of the user's computers, by name.
-    pub(crate) fn away(&self, now: Instant, group: GroupName) -> Vec<AwayMember> {
-        self.absent(now, group, &self.company_elsewhere(group).collect())
+    pub(crate) fn away(&self, group: GroupName) -> Vec<AwayMember> {
+        self.absent(group, &self.company_elsewhere(group).collect())
     }
 
     /// Returns the members who are not in this node's view, by name.
-    pub(crate) fn outside_view(
-        &self,
-        now: Instant,
-        group: GroupName,
-    ) -> impl Iterator<Item = UserName> + use<> {
-        self.absent(now, group, &BTreeSet::new()).into_iter().map(|member| member.name)
+    pub(crate) fn outside_view(&self, group: GroupName) -> impl Iterator<Item = UserName> + use<> {
+        self.absent(group, &BTreeSet::new()).into_iter().map(|member| member.name)
     }
 
-    fn absent(&self, now: Instant, group: GroupName, except: &BTreeSet<UserKey>) -> Vec<AwayMember> {
-        let today = self.time_of_day(now);
+    fn absent(&self, group: GroupName, except: &BTreeSet<UserKey>) -> Vec<AwayMember> {
+        let today = self.time_of_day();
         let mut away = Vec::new();
         for (key, entry) in self.rosters.entries(group) {
             let is_here = self.rosters.is_here(group, key) || except.contains(&key);

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName};
-use decury::base::time::Instant;
 use decury::endpoint::Protection;
 use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
@@ -30,16 +29,11 @@ pub(crate) struct SecretGroups {
 
 impl Core {
     /// Gives a group a new key. Following it precedes all other effects, so that nothing more is sent under the old one.
-    pub(crate) fn change_key(&mut self, now: Instant, group: GroupName, key: GroupKey, order: Order) {
-        self.ask_to_leave(now, group);
+    pub(crate) fn change_key(&mut self, group: GroupName, key: GroupKey, order: Order) {
+        self.ask_to_leave(group);
         self.secrets.set(group, Some(key), order);
         self.append(JournalRecord::Rekeyed { group, key });
         self.effects.push_front(Effect::Follow(group, order));
-    }
-
-    /// Whether the endpoint's view of a group still belongs to the old key.
-    pub(crate) fn is_changing_key(&self, group: GroupName) -> bool {
-        self.effects.iter().any(|effect| matches!(effect, Effect::Follow(its, _) if *its == group))
     }
 }
 

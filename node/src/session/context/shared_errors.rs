@@ -6,12 +6,10 @@ use decury::order::Order;
 use super::Core;
 use crate::model::{ErrorCode, Notice};
 
-impl Core {
-    /// Rejects a line for a group that does not exist.
-    pub(crate) fn no_such_group(&mut self, re: Option<u64>, group: GroupName) {
-        self.not_inside(re, group, false, false);
-    }
+/// The code and the text with which a line is refused.
+pub(crate) type Refusal = (ErrorCode, String);
 
+impl Core {
     /// Rejects a line for a group that only members can use.
     pub(crate) fn not_a_member(&mut self, re: Option<u64>, group: GroupName) {
         self.not_inside(re, group, true, false);
@@ -55,12 +53,12 @@ impl Core {
 
     /// Answers a line that the end of the session interrupts.
     pub(crate) fn abandoned(&mut self, re: Option<u64>) {
-        self.error(re, ErrorCode::Abandoned, "cancelled, because you quit before it finished".to_owned());
+        self.error(re, ErrorCode::Abandoned, "cancelled, because you quit before it finished");
     }
 
     /// Answers a line that waited for a tracker until the end of the session.
     pub(crate) fn unanswered(&mut self, re: Option<u64>) {
         let text = "cancelled, because you quit before a tracker answered";
-        self.error(re, ErrorCode::TrackerUnavailable, text.to_owned());
+        self.error(re, ErrorCode::TrackerUnavailable, text);
     }
 }

@@ -6,7 +6,7 @@ use decury::base::id::{GroupName, UserName};
 
 use super::Core;
 use crate::model::roster::RosterEntry;
-use crate::model::{AccountNotice, JournalRecord, Notice, Subscription, Ticket};
+use crate::model::{AccountNotice, JournalRecord, Subscription, Ticket};
 
 impl Core {
     /// Returns a user's subscription, which may be that of this node's user.
@@ -59,7 +59,7 @@ impl Core {
             known.ticket = entry.ticket;
             self.append(JournalRecord::Roster { group, key, entry: wish.map(|_| entry) });
             if before.is_some() != wish.is_some() {
-                self.notice(None, Notice::Account(AccountNotice::Keep { group, is_on: wish.is_some() }));
+                self.notice(None, AccountNotice::Keep { group, is_on: wish.is_some() });
             }
         }
         true

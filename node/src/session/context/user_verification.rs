@@ -42,7 +42,7 @@ impl Core {
             }
             None => {
                 if self.known_users.note_refused(user) {
-                    self.notice(None, Notice::People(PeopleNotice::KeysFull(user)));
+                    self.notice(None, PeopleNotice::KeysFull(user));
                 }
             }
             Some(known) if known.key != key && self.known_users.insert_other(other, key) => {

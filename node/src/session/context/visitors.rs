@@ -10,7 +10,7 @@ use crate::model::visit::HostTag;
 impl Core {
     /// Encodes this node's card. A visitor's names the host.
     pub(super) fn own_card(&self, stamp: &Stamp) -> Bytes {
-        match self.host {
+        match self.config.host {
             Some(host) => HostTag::of(host).add_to_card(&stamp.encode()),
             None => stamp.encode(),
         }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 
 use crate::model::choice::{Choice, DatedChoice};
@@ -83,12 +82,12 @@ impl Choices {
     }
 
     /// Dates the decision behind a record, if there is one.
-    pub(crate) fn handle_record(&mut self, core: &mut Core, now: Instant, record: &JournalRecord) {
+    pub(crate) fn handle_record(&mut self, core: &mut Core, record: &JournalRecord) {
         match *record {
             JournalRecord::Joined { group, order, key } if self.holds(&Choice::Group(group, None)) => {
-                self.choose(core, now, Choice::Group(group, Some((order, key))));
+                self.choose(core, Choice::Group(group, Some((order, key))));
             }
-            JournalRecord::Left { group } => self.choose(core, now, Choice::Group(group, None)),
+            JournalRecord::Left { group } => self.choose(core, Choice::Group(group, None)),
             // A new key must not undo a departure on another computer.
             JournalRecord::Rekeyed { group, key } => {
                 if let Some(&DatedChoice { at, choice: Choice::Group(_, Some((order, _))) }) =
@@ -98,10 +97,10 @@ impl Choices {
                     self.record(core, DatedChoice { at: at.saturating_add(1), choice });
                 }
             }
-            JournalRecord::Person(ref person) => self.choose(core, now, of_person(core.me, person)),
+            JournalRecord::Person(ref person) => self.choose(core, of_person(core.me, person)),
             JournalRecord::UserKeyKnown(ref known) => {
                 if let Some(choice) = of_known(known) {
-                    self.choose(core, now, choice);
+                    self.choose(core, choice);
                 }
             }
             _ => {}
@@ -109,7 +108,7 @@ impl Choices {
     }
 
     /// Notes what holds from now on.
-    pub(crate) fn choose(&mut self, core: &mut Core, now: Instant, choice: Choice) {
+    pub(crate) fn choose(&mut self, core: &mut Core, choice: Choice) {
         if self.holds(&choice) {
             return;
         }
@@ -122,7 +121,7 @@ impl Choices {
                 self.expected.insert(subject, expected);
                 before
             }
-            _ => core.time_of_day(now).max(before.saturating_add(1)),
+            _ => core.time_of_day().max(before.saturating_add(1)),
         };
         self.record(core, DatedChoice { at, choice });
     }

@@ -17,9 +17,8 @@ use crate::model::choice::DatedChoice;
 use crate::model::payload::device::{CHOICES_MAX, DeviceNote, Status};
 use crate::model::rows::Receipt;
 use crate::model::subscription::SUBSCRIPTIONS_MAX;
-use crate::model::{Chat, DeviceNotice, JournalRecord, Notice, Restored};
+use crate::model::{Chat, DeviceNotice, JournalRecord, Restored};
 use crate::session::context::{Core, Effect, OwnNode};
-use crate::session::groups::Groups;
 use choices::Choices;
 pub(crate) use pairing::Pairing;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
@@ -57,14 +56,14 @@ impl Link {
 }
 
 /// Returns the other users in this node's view of a group.
-fn company(core: &Core, groups: &Groups, group: GroupName) -> Option<Vec<UserKey>> {
-    let keys = groups.view(core, group)?.members.into_iter().filter_map(|member| member.key);
+fn company(core: &Core, group: GroupName) -> Option<Vec<UserKey>> {
+    let keys = core.view(group)?.members.into_iter().filter_map(|member| member.key);
     Some(BTreeSet::from_iter(keys.filter(|key| *key != core.me)).into_iter().collect())
 }
 
-fn status(core: &Core, groups: &Groups) -> Status {
-    let place = |group| Some((groups.id(group)?, company(core, groups, group)?.into_iter().collect()));
-    Status { started: core.devices.started, groups: groups.joined().filter_map(place).collect() }
+fn status(core: &Core) -> Status {
+    let place = |group| Some((core.groups.id(group)?, company(core, group)?.into_iter().collect()));
+    Status { started: core.devices.started, groups: core.groups.joined().filter_map(place).collect() }
 }
 
 impl Devices {
@@ -79,11 +78,11 @@ impl Devices {
     }
 
     /// Notes which computers have come or gone, and tells them what has changed here.
-    pub(crate) fn look(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
-        if core.host.is_some() || core.phase.is_over() {
+    pub(crate) fn look(&mut self, core: &mut Core) {
+        if core.config.host.is_some() || core.phase.is_over() {
             return;
         }
-        core.endpoint.watch_own_nodes(now, core.me);
+        core.endpoint.watch_own_nodes(core.now, core.me);
         let mut former = std::mem::take(&mut core.devices.nodes);
         let was_alone = former.is_empty();
         let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
@@ -94,47 +93,44 @@ impl Devices {
         }
         self.links.retain(|node, _| core.devices.contains(*node));
         if was_alone != core.devices.is_empty() {
-            core.devices.started = core.time_of_day(self.started);
-            core.notice(None, Notice::Device(if was_alone { DeviceNotice::Met } else { DeviceNotice::Gone }));
+            core.devices.started =
+                core.time_of_day().saturating_sub(core.now.since(self.started).as_micros() as u64);
+            core.notice(None, if was_alone { DeviceNotice::Met } else { DeviceNotice::Gone });
             self.given_up.clear();
         }
-        self.send(core, groups, now);
-        self.follow(core, groups);
+        self.send(core);
+        self.follow(core);
     }
 
-    fn send(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+    fn send(&mut self, core: &mut Core) {
         for (node, link) in &mut self.links {
             let Some(to) = core.devices.nodes.get(node).map(|own| own.node.clone()) else { continue };
             // With the status, the other node enters a group without asking for the user's place.
-            let status = status(core, groups);
+            let status = status(core);
             if link.told.as_ref() != Some(&status)
-                && core.endpoint.send_private(now, &to, DeviceNote::Status(status.clone()).encode()).is_ok()
+                && core.send_private(&to, DeviceNote::Status(status.clone()).encode()).is_ok()
             {
                 link.told = Some(status);
             }
-            while link
-                .unsent
-                .front()
-                .is_some_and(|note| core.endpoint.send_private(now, &to, note.encode()).is_ok())
-            {
+            while link.unsent.front().is_some_and(|note| core.send_private(&to, note.encode()).is_ok()) {
                 link.unsent.pop_front();
             }
         }
     }
 
     /// Gives the user's place to the leading computer, and says with whom that one is.
-    fn follow(&mut self, core: &mut Core, groups: &Groups) {
+    fn follow(&mut self, core: &mut Core) {
         let mut reported = std::mem::take(&mut self.following);
-        for group in groups.joined() {
+        for group in core.groups.joined() {
             let follows = core.leader(group).is_some();
-            let company = company(core, groups, group).filter(|_| follows);
+            let company = company(core, group).filter(|_| follows);
             // A newcomer would get no earlier messages here.
             core.endpoint.set_hesitant(group, company.as_ref().is_some_and(Vec::is_empty));
             let Some(company) = company else { continue };
             if company.is_empty() {
                 let users = Vec::from_iter(core.names_elsewhere(group));
                 if reported.remove(&group).unwrap_or_default() != users {
-                    core.notice(None, Notice::Device(DeviceNotice::Following(group, users.clone())));
+                    core.notice(None, DeviceNotice::Following(group, users.clone()));
                 }
                 self.following.insert(group, users);
             } else if self.given_up.insert(group, company.clone()) != Some(company) {
@@ -145,37 +141,26 @@ impl Devices {
     }
 
     /// Tells the other computers of decisions, and that a member has messages which one of them has written.
-    pub(crate) fn handle_record(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        record: &JournalRecord,
-    ) {
+    pub(crate) fn handle_record(&mut self, core: &mut Core, record: &JournalRecord) {
         match *record {
             JournalRecord::Chosen(ref dated) => {
-                self.share(
-                    core,
-                    groups,
-                    now,
-                    &DeviceNote::Choices([(**dated).clone()].into_iter().collect()),
-                );
+                self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
             }
             JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
                 if core.devices.contains(range.sender.incarnation)
-                    && let Some(id) = groups.id(group)
+                    && let Some(id) = core.groups.id(group)
                 {
-                    self.share(core, groups, now, &DeviceNote::Delivered(id, user, range));
+                    self.share(core, &DeviceNote::Delivered(id, user, range));
                 }
             }
-            _ => self.choices.handle_record(core, now, record),
+            _ => self.choices.handle_record(core, record),
         }
     }
 
     /// Tells those that follow this one who wants messages in a mailbox. Only members of a view learn that otherwise.
-    pub(crate) fn share_subscribers(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
-        for group in groups.joined() {
-            if let Some(id) = groups.id(group).filter(|id| core.devices.are_in(*id))
+    pub(crate) fn share_subscribers(&mut self, core: &mut Core) {
+        for group in core.groups.joined() {
+            if let Some(id) = core.groups.id(group).filter(|id| core.devices.are_in(*id))
                 && core.leader(group).is_none()
             {
                 let subscribers = core
@@ -183,19 +168,19 @@ impl Devices {
                     .into_iter()
                     .take(SUBSCRIPTIONS_MAX)
                     .map(|(user, it)| (user.unmarked(), it));
-                self.share(core, groups, now, &DeviceNote::Subscribers(id, subscribers.collect()));
+                self.share(core, &DeviceNote::Subscribers(id, subscribers.collect()));
             }
         }
     }
 
-    fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant, note: &DeviceNote) {
+    fn share(&mut self, core: &mut Core, note: &DeviceNote) {
         for link in self.links.values_mut() {
             link.unsent.push_back(note.clone());
             if link.unsent.len() > UNSENT_MAX {
                 *link = Link::new(&self.choices);
             }
         }
-        self.send(core, groups, now);
+        self.send(core);
     }
 
     /// Handles the status of a node that has the user's key.

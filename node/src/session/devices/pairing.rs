@@ -9,8 +9,7 @@ use decury::endpoint::Correspondent;
 use decury_tracker::protocol::token::TrackerToken;
 
 use crate::model::payload::device::{DeviceNote, Welcome};
-use crate::model::{DeviceCode, PairingSecret};
-use crate::model::{DeviceCommand, DeviceNotice, ErrorCode, HostName, Notice};
+use crate::model::{DeviceCode, DeviceCommand, DeviceNotice, ErrorCode, HostName, PairingSecret};
 use crate::session::context::Core;
 
 /// The time for which a code works.
@@ -38,44 +37,39 @@ fn welcome(core: &Core) -> Welcome {
 }
 
 impl Pairing {
-    pub(crate) fn execute(&mut self, core: &mut Core, now: Instant, re: Option<u64>, command: DeviceCommand) {
-        if core.config.is_guest || core.host.is_some() {
+    pub(crate) fn execute(&mut self, core: &mut Core, re: Option<u64>, command: DeviceCommand) {
+        if core.config.is_guest || core.config.host.is_some() {
             let text = "this node stores nothing, so it has no lasting key to give to another computer";
-            return core.error(re, ErrorCode::NotAllowed, text.to_owned());
+            return core.error(re, ErrorCode::NotAllowed, text);
         }
         let notice = match command {
             DeviceCommand::Code => {
-                self.withdraw(core, now);
+                self.withdraw(core);
                 let secret = PairingSecret(core.secrets.random());
-                self.0 = Some(OpenCode { secret, until: now + VALID_FOR, asker: None });
+                self.0 = Some(OpenCode { secret, until: core.now + VALID_FOR, asker: None });
                 let (node, name) = (core.endpoint.incarnation(), core.config.name);
                 DeviceNotice::Code(Box::new(DeviceCode::new(node, name, &core.config.addresses, secret)))
             }
             DeviceCommand::Off => {
-                self.withdraw(core, now);
+                self.withdraw(core);
                 DeviceNotice::Withdrawn
             }
-            DeviceCommand::Confirm(number) => match self.confirm(core, now, number) {
+            DeviceCommand::Confirm(number) => match self.confirm(core, number) {
                 Ok(()) => DeviceNotice::Paired,
-                Err((code, text)) => return core.error(re, code, text.to_owned()),
+                Err((code, text)) => return core.error(re, code, text),
             },
         };
-        core.notice(re, Notice::Device(notice));
+        core.notice(re, notice);
     }
 
-    fn withdraw(&mut self, core: &mut Core, now: Instant) {
+    fn withdraw(&mut self, core: &mut Core) {
         if let Some((node, _)) = self.0.take().and_then(|code| code.asker) {
-            _ = core.endpoint.send_private(now, &node, DeviceNote::Refused.encode());
+            _ = core.send_private(&node, DeviceNote::Refused.encode());
         }
     }
 
-    fn confirm(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        number: u32,
-    ) -> Result<(), (ErrorCode, &'static str)> {
-        let code = self.0.as_ref().filter(|code| now < code.until);
+    fn confirm(&mut self, core: &mut Core, number: u32) -> Result<(), (ErrorCode, &'static str)> {
+        let code = self.0.as_ref().filter(|code| core.now < code.until);
         let code = code.ok_or((ErrorCode::BadCommand, "no code is open; !device shows a new one"))?;
         let (node, shown) = code
             .asker
@@ -86,8 +80,8 @@ impl Pairing {
             return Err((ErrorCode::KeyMismatch, text));
         }
         let note = DeviceNote::Welcome(Box::new(welcome(core)));
-        if !core.endpoint.reaches(now, node.incarnation)
-            || core.endpoint.send_private(now, node, note.encode()).is_err()
+        if !core.endpoint.reaches(core.now, node.incarnation)
+            || core.send_private(node, note.encode()).is_err()
         {
             return Err((ErrorCode::Unreachable, "that computer is out of reach; !device shows a new code"));
         }
@@ -99,7 +93,6 @@ impl Pairing {
     pub(crate) fn handle_request(
         &mut self,
         core: &mut Core,
-        now: Instant,
         node: Correspondent,
         secret: PairingSecret,
         number: u32,
@@ -107,15 +100,18 @@ impl Pairing {
         // A wrong guess shows nothing of the secret.
         let differing =
             |code: &OpenCode| code.secret.0.iter().zip(secret.0).fold(0, |all, (a, b)| all | (a ^ b));
-        match self.0.as_mut().filter(|code| now < code.until && code.asker.is_none() && differing(code) == 0)
+        match self
+            .0
+            .as_mut()
+            .filter(|code| core.now < code.until && code.asker.is_none() && differing(code) == 0)
         {
             Some(code) => {
                 let address = core.endpoint.peer_addresses().get(&node.name).map(|address| address.ip());
-                core.notice(None, Notice::Device(DeviceNotice::Asking(address)));
-                _ = core.endpoint.send_private(now, &node, DeviceNote::Asked.encode());
+                core.notice(None, DeviceNotice::Asking(address));
+                _ = core.send_private(&node, DeviceNote::Asked.encode());
                 code.asker = Some((node, number));
             }
-            None => _ = core.endpoint.send_private(now, &node, DeviceNote::Refused.encode()),
+            None => _ = core.send_private(&node, DeviceNote::Refused.encode()),
         }
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 use decury_tracker::client::QuestionFailure;
@@ -14,7 +13,6 @@ use crate::model::charter::Charter;
 use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
 use crate::model::payload::note::Note;
 use crate::session::context::{Core, Effect};
-use crate::session::groups::Groups;
 use crate::session::mail::Outbox;
 
 /// The number of notes that wait for a view.
@@ -29,11 +27,11 @@ pub(crate) struct ReceivedFacts {
 }
 
 impl KnownGroup {
-    fn note(&self, core: &Core, now: Instant, group: GroupName, id: GroupId) -> Note {
+    fn note(&self, core: &Core, group: GroupName, id: GroupId) -> Note {
         let mut facts = self.stored.facts.clone();
         let seen = |&key: &UserKey| {
             let is_here = key == core.me || core.rosters.is_here(group, key);
-            let seen = if is_here { core.time_of_day(now) } else { core.rosters.get(group, key)?.seen };
+            let seen = if is_here { core.time_of_day() } else { core.rosters.get(group, key)?.seen };
             Some((key, seen / SECOND))
         };
         facts.details.seen = facts.roster.keys().filter_map(seen).collect();
@@ -41,15 +39,15 @@ impl KnownGroup {
     }
 }
 
-fn present_id(core: &Core, groups: &Groups, group: GroupName) -> Option<GroupId> {
-    groups.id(group).or(core.secrets.present_id(group))
+fn present_id(core: &Core, group: GroupName) -> Option<GroupId> {
+    core.groups.id(group).or(core.secrets.present_id(group))
 }
 
 impl Facts {
     /// Reports the titles and the visitors that have changed with blocks and cards.
-    pub(crate) fn show_changes(&mut self, core: &mut Core, groups: &Groups) {
+    pub(crate) fn show_changes(&mut self, core: &mut Core) {
         for (&group, known) in &mut self.groups {
-            if let Some(view) = groups.view(core, group) {
+            if let Some(view) = core.view(group) {
                 known.refresh_title(core, group);
                 known.show_visitors(core, group, &view);
             }
@@ -57,13 +55,13 @@ impl Facts {
     }
 
     /// Sends the facts to the members of each view that lack them, and a new key to all who are entitled to it.
-    pub(crate) fn share(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+    pub(crate) fn share(&mut self, core: &mut Core) {
         for (&group, known) in &mut self.groups {
             let GroupFacts { title, charter, .. } = &known.stored.facts;
             let has_content = title.0 > 0 || charter.is_some();
             let has_new_key = charter.as_ref().and_then(Charter::key).is_some();
-            let Some(id) = present_id(core, groups, group).filter(|_| has_content) else { continue };
-            let view = groups.view(core, group);
+            let Some(id) = present_id(core, group).filter(|_| has_content) else { continue };
+            let view = core.view(group);
             let is_member = |node: Incarnation| {
                 view.iter().flat_map(|view| &view.members).any(|it| it.id.incarnation == node)
             };
@@ -87,8 +85,8 @@ impl Facts {
                 if known.told.contains_key(&node.incarnation) {
                     continue;
                 }
-                let note = known.note(core, now, group, id);
-                if core.endpoint.send_private(now, &node, note.encode()).is_ok() {
+                let note = known.note(core, group, id);
+                if core.send_private(&node, note.encode()).is_ok() {
                     known.told.insert(node.incarnation, user);
                 }
             }
@@ -102,14 +100,14 @@ impl Facts {
     }
 
     /// Gives the tracker the new keys for absent members.
-    pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox, now: Instant) {
+    pub(crate) fn post(&mut self, core: &mut Core, outbox: &mut Outbox) {
         for (&group, known) in &self.groups {
             let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
             let entitled = known.entitled();
             for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
                 self.posting.insert((group, key));
-                let note = known.note(core, now, group, id);
-                outbox.post_note(core, now, (name, key), Some(group), &note);
+                let note = known.note(core, group, id);
+                outbox.post_note(core, (name, key), Some(group), &note);
             }
         }
     }
@@ -132,13 +130,7 @@ impl Facts {
     }
 
     /// A charter proves itself. All else counts only from a member of the view, and waits for that view.
-    pub(crate) fn receive(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        received: ReceivedFacts,
-    ) {
+    pub(crate) fn receive(&mut self, core: &mut Core, received: ReceivedFacts) {
         let ReceivedFacts { from, id, facts } = &received;
         let fits = |group: &GroupName| {
             core.secrets
@@ -146,16 +138,16 @@ impl Facts {
                 .zip(facts.charter.as_ref())
                 .is_some_and(|(key, charter)| charter.fits(key))
         };
-        let named = core.secrets.names().filter(|group| core.journal.returns_to(*group)).find(fits);
+        let named = core.secrets.names().filter(|group| core.returns_to(*group)).find(fits);
         if let Some(group) = named {
-            self.merge_charter(core, now, group, facts);
+            self.merge_charter(core, group, facts);
         }
         let has_sender = |view: ViewInfo| view.members.iter().any(|member| member.key == Some(*from));
         let is_meant = |group: &GroupName| {
-            present_id(core, groups, *group) == Some(*id) && groups.view(core, *group).is_some_and(has_sender)
+            present_id(core, *group) == Some(*id) && core.view(*group).is_some_and(has_sender)
         };
         let Some((group, known)) =
-            groups.joined().find(is_meant).and_then(|it| Some((it, self.groups.get_mut(&it)?)))
+            core.groups.joined().find(is_meant).and_then(|it| Some((it, self.groups.get_mut(&it)?)))
         else {
             self.early.retain(|early| (early.from, early.id) != (*from, *id));
             self.early.drain(..self.early.len().saturating_sub(EARLY_MAX - 1));
@@ -165,9 +157,9 @@ impl Facts {
         // A blocked sender could name anyone as the author.
         let is_believed = core.people.get(*from).is_none_or(|person| !person.is_blocked);
         let by = facts.details.title_by.filter(|_| is_believed);
-        known.take_title(core, now, group, None, by, facts.title.clone());
+        known.take_title(core, group, None, by, facts.title.clone());
         if core.secrets.contains(group) {
-            known.enrol_theirs(core, now, group, facts, |_| true);
+            known.enrol_theirs(core, group, facts, |_| true);
             known.merge_visits(facts, &BTreeSet::new());
             known.prune_details();
             known.succeed(facts.earlier.iter().copied().filter(|earlier| earlier != id));

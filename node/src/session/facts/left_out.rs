@@ -1,11 +1,10 @@
 //! Members whom the author of a removal did not know. One of them may be the removed user again, so an admin decides.
 
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 
 use super::{Facts, KnownGroup};
-use crate::model::{Notice, PeopleNotice};
+use crate::model::PeopleNotice;
 use crate::session::context::{Core, Effect};
 
 impl KnownGroup {
@@ -27,7 +26,7 @@ impl Facts {
         for (&group, known) in &mut self.groups {
             for (key, name) in known.left_out(core, group) {
                 if known.asked_about.insert(key) {
-                    core.notice(None, Notice::People(PeopleNotice::LeftOut(group, core.name_of(name, key))));
+                    core.notice(None, PeopleNotice::LeftOut(group, core.name_of(name, key)));
                 }
             }
         }
@@ -46,12 +45,11 @@ impl Facts {
     pub(crate) fn let_in(
         &mut self,
         core: &mut Core,
-        now: Instant,
         re: Option<u64>,
         (group, name, key): (GroupName, UserName, UserKey),
     ) {
         let known = self.groups.entry(group).or_default();
-        known.enrol(core, now, group, name, key);
+        known.enrol(core, group, name, key);
         known.stored.unposted.insert(key, name);
         known.told.clear();
         known.save(core, group);

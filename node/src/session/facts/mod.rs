@@ -12,7 +12,6 @@ mod title;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use decury::base::id::{GroupName, Incarnation, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
@@ -21,7 +20,6 @@ use crate::model::charter::Charter;
 use crate::model::group_facts::StoredFacts;
 use crate::model::{JournalRecord, Restored, Title};
 use crate::session::context::{Core, Effect, Part};
-use crate::session::groups::Groups;
 pub(crate) use exchange::ReceivedFacts;
 pub(crate) use removal::Request;
 
@@ -129,14 +127,7 @@ impl Facts {
     }
 
     /// Continues a group, with its title and history, under a key that does not follow from its charter.
-    pub(crate) fn replace_key(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        key: GroupKey,
-        order: Order,
-    ) {
+    pub(crate) fn replace_key(&mut self, core: &mut Core, group: GroupName, key: GroupKey, order: Order) {
         let known = self.groups.entry(group).or_default();
         let facts = &mut known.stored.facts;
         facts.charter = Charter::founded(core.me, key);
@@ -145,20 +136,13 @@ impl Facts {
         facts.earlier = [core.secrets.id(group, order)].into();
         known.stored.unposted.clear();
         known.has_overflowed = false;
-        core.change_key(now, group, key, order);
+        core.change_key(group, key, order);
         known.save(core, group);
         core.push(Effect::Rekeyed(group));
     }
 
     /// Handles a view of a group that this node is in under its present key.
-    pub(crate) fn handle_view(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        group: GroupName,
-        view: &ViewInfo,
-    ) {
+    pub(crate) fn handle_view(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo) {
         let known = self.groups.entry(group).or_default();
         let before = known.stored.clone();
         let present: BTreeSet<Incarnation> =
@@ -175,7 +159,7 @@ impl Facts {
             known.save(core, group);
         }
         for facts in std::mem::take(&mut self.early) {
-            self.receive(core, groups, now, facts);
+            self.receive(core, facts);
         }
         core.push(Effect::ShareFacts);
     }

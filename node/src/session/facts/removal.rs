@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupId, GroupName, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 
@@ -15,10 +14,8 @@ use crate::model::payload::parcel::ParcelContent;
 use crate::model::payload::private_codec;
 use crate::model::visit::HostTag;
 use crate::model::{ErrorCode, PeopleNotice};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Core, Effect, Refusal};
 use crate::session::mail::Outbox;
-
-type Refusal = (ErrorCode, String);
 
 /// A command about a user in a group that this node is in.
 pub(crate) struct Request {
@@ -123,7 +120,7 @@ impl Facts {
     }
 
     /// Lets a member remove others.
-    pub(crate) fn appoint(&mut self, core: &mut Core, now: Instant, request: &Request, user: UserName) {
+    pub(crate) fn appoint(&mut self, core: &mut Core, request: &Request, user: UserName) {
         let Request { re, group, .. } = *request;
         match self.check(core, request, user) {
             Err((code, text)) => core.error(re, code, text),
@@ -144,20 +141,13 @@ impl Facts {
             }
             Ok((mut charter, key)) => {
                 charter.decide(core.letters.user(), Decision::Admin(key, user.unmarked()));
-                self.adopt(core, now, (re, group), charter);
+                self.adopt(core, (re, group), charter);
             }
         }
     }
 
     /// Removes a user, and gives all other members the group's new key.
-    pub(crate) fn remove(
-        &mut self,
-        core: &mut Core,
-        outbox: &mut Outbox,
-        now: Instant,
-        request: &Request,
-        user: UserName,
-    ) {
+    pub(crate) fn remove(&mut self, core: &mut Core, outbox: &mut Outbox, request: &Request, user: UserName) {
         let Request { re, group, .. } = *request;
         let (mut charter, key) = match self.check(core, request, user) {
             Ok(checked) => checked,
@@ -184,7 +174,7 @@ impl Facts {
         known.stored.unposted = addressed.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
         // The user may have missed earlier keys.
         let former = charter.removals().map(|(_, removal)| removal.left).collect();
-        self.adopt(core, now, (re, group), charter);
+        self.adopt(core, (re, group), charter);
         for visitor in visitors {
             core.report_change(re, PeopleNotice::Removed(group, visitor));
         }
@@ -192,7 +182,7 @@ impl Facts {
             re,
             PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()),
         );
-        self.post(core, outbox, now);
+        self.post(core, outbox);
         for (key, name) in addressed {
             // Of a member whom this computer has never met, the roster says whether the program syncs.
             let syncs = core.rosters.get(group, key).is_some_and(|entry| !entry.has_left);
@@ -202,8 +192,8 @@ impl Facts {
             }
         }
         match reader(core, user) {
-            Some((node, _)) => _ = core.endpoint.send_private(now, &node, Note::Removed(left).encode()),
-            None => outbox.post_note(core, now, (name, key), Some(group), &Note::Removed(left)),
+            Some((node, _)) => _ = core.send_private(&node, Note::Removed(left).encode()),
+            None => outbox.post_note(core, (name, key), Some(group), &Note::Removed(left)),
         }
         if is_absent(key) {
             core.push(Effect::Dispatch(name, key, Box::new(ParcelContent::Removed(former))));
@@ -214,7 +204,7 @@ impl Facts {
     ///
     /// A founder renews a full charter in the same way.
     /// No one is entitled to make the others follow, so each of them decides.
-    pub(crate) fn secure(&mut self, core: &mut Core, now: Instant, request: &Request, without: &[UserName]) {
+    pub(crate) fn secure(&mut self, core: &mut Core, request: &Request, without: &[UserName]) {
         let Request { re, group, ref view } = *request;
         let known = self.groups.entry(group).or_default();
         let charter = known.stored.facts.charter.as_ref();
@@ -224,7 +214,7 @@ impl Facts {
         }
         let is_renewal = charter.is_some();
         let mut invited = known.invited(core, view);
-        for absent in core.outside_view(now, group).filter(|_| !is_renewal) {
+        for absent in core.outside_view(group).filter(|_| !is_renewal) {
             invited.extend(Some(absent).filter(|name| !invited.contains(name)));
         }
         if let Some(user) = without.iter().find(|user| !core.seen().contains(user) && !invited.contains(user))
@@ -249,7 +239,7 @@ impl Facts {
             core.note_key(name, key);
         }
         let key = Charter::first_key(core.me, core.secrets.random());
-        self.replace_key(core, now, group, key, view.order);
+        self.replace_key(core, group, key, view.order);
         for &user in &invited {
             invite(core, request, user);
         }
@@ -261,7 +251,7 @@ impl Facts {
         for (&group, known) in &mut self.groups {
             let is_entitled = |charter: &Charter| charter.may_remove(by) && charter.founder() != core.me;
             if core.secrets.present_id(group) == Some(id)
-                && core.journal.returns_to(group)
+                && core.returns_to(group)
                 && known.stored.facts.charter.as_ref().is_some_and(is_entitled)
                 && !std::mem::replace(&mut known.is_expelled, true)
             {
@@ -272,13 +262,7 @@ impl Facts {
     }
 
     /// Merges another member's charter, which fits the group's key.
-    pub(super) fn merge_charter(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        theirs: &GroupFacts,
-    ) {
+    pub(super) fn merge_charter(&mut self, core: &mut Core, group: GroupName, theirs: &GroupFacts) {
         let (Some(other), Some(key)) = (&theirs.charter, core.secrets.key(group)) else { return };
         let known = self.groups.entry(group).or_default();
         let own = known.stored.facts.charter.as_ref();
@@ -287,7 +271,7 @@ impl Facts {
             core.report_change(None, PeopleNotice::CharterFull(group));
         }
         // A member of release 0.2.0 knows no hosts, and offers the new key to the visitor of a removed one.
-        if core.host.is_some_and(|host| charter.gone().contains(&host)) && charter.key() != Some(key) {
+        if core.config.host.is_some_and(|host| charter.gone().contains(&host)) && charter.key() != Some(key) {
             return;
         }
         // Otherwise a removed user could lead a newcomer back to an earlier key.
@@ -304,23 +288,17 @@ impl Facts {
             visitors = known.dismiss_visitors(core, group, &charter);
             let (staying, id) = (charter.staying(), new.0.group(new.1));
             known.stored.facts.roster.retain(|key, _| staying.contains(key));
-            known.enrol_theirs(core, now, group, theirs, |key| staying.contains(key));
+            known.enrol_theirs(core, group, theirs, |key| staying.contains(key));
             known.succeed(theirs.earlier.iter().copied().filter(|earlier| *earlier != id));
         }
-        self.adopt(core, now, (None, group), charter);
+        self.adopt(core, (None, group), charter);
         for visitor in visitors {
             core.report_change(None, PeopleNotice::Removed(group, visitor));
         }
     }
 
     /// Makes a charter the group's, moves to its key, and reports what is new in it.
-    fn adopt(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        (re, group): (Option<u64>, GroupName),
-        charter: Charter,
-    ) {
+    fn adopt(&mut self, core: &mut Core, (re, group): (Option<u64>, GroupName), charter: Charter) {
         let known: &mut KnownGroup = self.groups.entry(group).or_default();
         let before = known.stored.facts.charter.replace(charter.clone());
         let mut moved = None;
@@ -347,7 +325,7 @@ impl Facts {
             core.report_change(re, PeopleNotice::Admin(group, core.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
-        core.change_key(now, group, key, order);
+        core.change_key(group, key, order);
         core.push(Effect::Rekeyed(group));
         let mut unreported = charter.gone();
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);

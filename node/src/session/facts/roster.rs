@@ -3,15 +3,14 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 
 use super::KnownGroup;
+use crate::model::PeopleNotice;
 use crate::model::charter::{Charter, ROSTER_MAX};
 use crate::model::group_facts::GroupFacts;
 use crate::model::visit::{HostTag, Visit};
-use crate::model::{Notice, PeopleNotice};
 use crate::session::context::Core;
 
 /// The microseconds in a second. The facts of a group travel with seconds.
@@ -57,7 +56,7 @@ impl KnownGroup {
                 roster.entry(key).or_insert(member.name.unmarked());
             }
         }
-        if let Some(host) = core.host {
+        if let Some(host) = core.config.host {
             details
                 .visits
                 .entry(core.me)
@@ -69,16 +68,9 @@ impl KnownGroup {
     }
 
     /// Notes a user who is promised the key.
-    pub(super) fn enrol(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        name: UserName,
-        key: UserKey,
-    ) {
+    pub(super) fn enrol(&mut self, core: &mut Core, group: GroupName, name: UserName, key: UserKey) {
         self.stored.facts.roster.insert(key, name);
-        core.note_member(group, key, name, core.time_of_day(now));
+        core.note_member(group, key, name, core.time_of_day());
         for user in self.trim_roster(core, group) {
             self.report_dropped(core, group, user);
         }
@@ -88,7 +80,6 @@ impl KnownGroup {
     pub(super) fn enrol_theirs(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         theirs: &GroupFacts,
         counts: impl Fn(&UserKey) -> bool,
@@ -99,7 +90,7 @@ impl KnownGroup {
             roster.entry(key).or_insert(name.unmarked());
             if let Some(seen) = theirs.details.seen.get(&key) {
                 // A clock that is ahead must not keep a user here for ever.
-                core.note_member(group, key, name, core.time_of_day(now).min(seen.saturating_mul(SECOND)));
+                core.note_member(group, key, name, core.time_of_day().min(seen.saturating_mul(SECOND)));
             }
         }
         for user in self.trim_roster(core, group) {
@@ -131,7 +122,7 @@ impl KnownGroup {
         let may_remove =
             self.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(core.me));
         if may_remove && !self.is_visitor(key) {
-            core.notice(None, Notice::People(PeopleNotice::RosterFull(group, core.name_of(name, key))));
+            core.notice(None, PeopleNotice::RosterFull(group, core.name_of(name, key)));
         }
     }
 
@@ -174,11 +165,11 @@ impl KnownGroup {
         self.shown_visitors.retain(|node| core.endpoint.card(*node).is_some());
         for member in &view.members {
             let node = member.id.incarnation;
-            if core.host.is_none()
+            if core.config.host.is_none()
                 && let Some(host) = core.host_name(node).filter(|host| *host != core.config.name)
                 && self.shown_visitors.insert(node)
             {
-                core.notice(None, Notice::People(PeopleNotice::Visitor { group, user: member.name, host }));
+                core.notice(None, PeopleNotice::Visitor { group, user: member.name, host });
             }
         }
     }

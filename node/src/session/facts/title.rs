@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 
@@ -44,7 +43,6 @@ impl KnownGroup {
     pub(super) fn take_title(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         from: Option<UserName>,
         by: Option<UserKey>,
@@ -54,7 +52,7 @@ impl KnownGroup {
         let former_by = facts.details.title_by;
         if new == facts.title {
             facts.details.title_by = if from.is_some() { by.or(former_by) } else { former_by.or(by) };
-        } else if new > facts.title && new.0 < core.time_of_day(now).saturating_add(AHEAD_MAX) {
+        } else if new > facts.title && new.0 < core.time_of_day().saturating_add(AHEAD_MAX) {
             let (_, former) = std::mem::replace(&mut facts.title, new);
             facts.details.title_by = by;
             if by != former_by && !is_hidden(core, former_by) {
@@ -101,23 +99,17 @@ impl Facts {
     }
 
     /// Returns the message that gives a group this title.
-    pub(crate) fn retitle(&self, core: &Core, now: Instant, group: GroupName, title: Option<Title>) -> Bytes {
+    pub(crate) fn retitle(&self, core: &Core, group: GroupName, title: Option<Title>) -> Bytes {
         let next = self.groups.get(&group).map_or(0, |known| known.stored.facts.title.0) + 1;
-        group_codec::encode_extra(&Extra::Title(next.max(core.time_of_day(now)), title))
+        group_codec::encode_extra(&Extra::Title(next.max(core.time_of_day()), title))
     }
 
     /// Handles a message of a group, which may be such a one.
-    pub(crate) fn handle_message(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        message: &StoredMessage,
-    ) {
+    pub(crate) fn handle_message(&mut self, core: &mut Core, group: GroupName, message: &StoredMessage) {
         if let Some(known) = self.groups.get_mut(&group)
             && let Some(new) = title_in(group, message)
         {
-            known.take_title(core, now, group, Some(message.from), author(core, message), new);
+            known.take_title(core, group, Some(message.from), author(core, message), new);
             known.save(core, group);
         }
     }

@@ -88,7 +88,7 @@ impl FileCache {
     fn wanted<'a>(&self, core: &Core, known: &'a KnownFiles) -> Vec<&'a FileReport> {
         let (mut wanted, mut room) = (Vec::new(), self.contents.limit);
         for file in known.iter().rev() {
-            if file.to.group().is_some_and(|group| core.journal.returns_to(group))
+            if file.to.group().is_some_and(|group| core.returns_to(group))
                 && file.from != core.config.name
                 && file.state != FileState::Cancelled
                 && (1..=CACHED_MAX.min(room)).contains(&file.offer.bytes)
@@ -162,20 +162,15 @@ impl FileCache {
     }
 
     /// Handles an answer of the disk about the present fetch.
-    pub(super) fn handle_reply(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        reply: &FileReply,
-    ) -> Option<FileTask> {
+    pub(super) fn handle_reply(&mut self, core: &mut Core, reply: &FileReply) -> Option<FileTask> {
         let Fetch { file, incoming } =
             self.fetch.as_mut().filter(|fetch| fetch.file.number == reply.number())?;
         match *reply {
-            FileReply::Begun { done, .. } => *incoming = Some(IncomingFile::new(now, file, done)),
+            FileReply::Begun { done, .. } => *incoming = Some(IncomingFile::new(core.now, file, done)),
             FileReply::Written { done, .. } => incoming.as_mut()?.download.handle_written(done),
             FileReply::Finished { modified_us, .. } => {
                 if let Some(incoming) = incoming {
-                    incoming.say_complete(core, now, file);
+                    incoming.say_complete(core, file);
                 }
                 self.contents.files.insert(file.offer.hash, modified_us);
                 self.fetch = None;
@@ -187,10 +182,10 @@ impl FileCache {
     }
 
     /// Continues the transfer. It ends once all nodes in reach lack the file, or have been silent for long.
-    pub(super) fn pump(&mut self, core: &mut Core, now: Instant, is_its_turn: bool) -> Vec<FileTask> {
+    pub(super) fn pump(&mut self, core: &mut Core, is_its_turn: bool) -> Vec<FileTask> {
         let Some((incoming, file)) = self.incoming() else { return Vec::new() };
-        let mut tasks = incoming.pump(core, now, file, is_its_turn);
-        if incoming.lacks_source() && !incoming.may_be_busy(now) {
+        let mut tasks = incoming.pump(core, file, is_its_turn);
+        if incoming.lacks_source() && !incoming.may_be_busy(core.now) {
             tasks.extend(self.give_up());
         }
         tasks

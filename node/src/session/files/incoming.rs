@@ -70,13 +70,7 @@ impl IncomingFile {
 
     /// Requests what is due, and passes what has arrived to the disk. If it is another file's turn, this one only requests
     /// pieces while that does not help.
-    pub(super) fn pump(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        file: &FileReport,
-        is_its_turn: bool,
-    ) -> Vec<FileTask> {
+    pub(super) fn pump(&mut self, core: &mut Core, file: &FileReport, is_its_turn: bool) -> Vec<FileTask> {
         if self.download.is_complete() {
             let is_new = !std::mem::replace(&mut self.is_finishing, true);
             return Vec::from_iter(is_new.then_some(FileTask::Finish { number: file.number }));
@@ -84,25 +78,25 @@ impl IncomingFile {
         if self.is_copying {
             return Vec::new();
         }
-        self.is_paused = !is_its_turn && !self.is_stalled(now);
+        self.is_paused = !is_its_turn && !self.is_stalled(core.now);
         if self.is_paused {
-            self.download.pause(now);
+            self.download.pause(core.now);
         }
-        if self.download.seeks_source(now) {
-            self.unanswered_since.get_or_insert(now);
+        if self.download.seeks_source(core.now) {
+            self.unanswered_since.get_or_insert(core.now);
             self.give_up_source();
         }
-        if self.source.is_none() && now >= self.seek_at {
-            self.seek_at = now + SEEK_EVERY;
+        if self.source.is_none() && core.now >= self.seek_at {
+            self.seek_at = core.now + SEEK_EVERY;
             self.seek(core, file);
         }
         if let Some(source) = self.source.as_ref().filter(|_| !self.is_paused) {
-            while let Some(request) = self.download.poll_request(now) {
-                core.endpoint.send_datagram(now, source, FilePacket::Want(request).encode_for(file));
+            while let Some(request) = self.download.poll_request(core.now) {
+                core.endpoint.send_datagram(core.now, source, FilePacket::Want(request).encode_for(file));
             }
         }
         let number = file.number;
-        let parts = std::iter::from_fn(|| self.download.poll_write(now));
+        let parts = std::iter::from_fn(|| self.download.poll_write(core.now));
         parts.map(|(at, bytes)| FileTask::Write { number, at, bytes }).collect()
     }
 
@@ -122,24 +116,21 @@ impl IncomingFile {
     }
 
     /// Handles that a node does not have the file.
-    pub(super) fn handle_lacking(&mut self, core: &Core, now: Instant, file: &FileReport, from: Incarnation) {
+    pub(super) fn handle_lacking(&mut self, core: &Core, file: &FileReport, from: Incarnation) {
         if self.source.as_ref().is_some_and(|source| source.incarnation == from) {
             let is_author = core.endpoint.name_of(from) == Some(file.from);
             self.is_hopeless |= is_author;
             self.give_up_source();
             self.seek(core, file);
-            self.download.change_source(now);
+            self.download.change_source(core.now);
         }
     }
 
     /// Informs the source that this node has the whole file. If that is lost, the source's user sees no end.
-    pub(super) fn say_complete(&self, core: &mut Core, now: Instant, file: &FileReport) {
+    pub(super) fn say_complete(&self, core: &mut Core, file: &FileReport) {
         if let Some(source) = &self.source {
-            core.endpoint.send_datagram(
-                now,
-                source,
-                FilePacket::Complete { hash: file.offer.hash.0 }.encode_for(file),
-            );
+            let packet = FilePacket::Complete { hash: file.offer.hash.0 };
+            core.send_datagram(source.incarnation, packet.encode_for(file));
         }
     }
 

@@ -21,7 +21,7 @@ mod unoffered;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
+use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
@@ -38,7 +38,7 @@ use known_files::KnownFiles;
 use outgoing::OutgoingFiles;
 use packet::{FilePacket, OfferTag, PieceRequest};
 pub use task::{FileReply, FileTask, FoundFile};
-use unoffered::{DescribedFile, UnofferedFiles};
+use unoffered::{Description, UnofferedFile, UnofferedFiles};
 
 /// Files that a session remembers, besides those on their way.
 const FILES_MAX: usize = 1_000;
@@ -68,48 +68,44 @@ impl Files {
         Files { known: KnownFiles::new(former), tasks, ..Files::default() }
     }
 
-    pub(crate) fn set_cache(&mut self, core: &mut Core, now: Instant, contents: CacheContents) {
+    pub(crate) fn set_cache(&mut self, core: &mut Core, contents: CacheContents) {
         self.cache = FileCache::new(contents);
-        self.handle_peers(core, now);
-        self.plan_cache(core, now);
+        self.handle_peers(core);
+        self.plan_cache(core);
     }
 
     /// Lets the cache try again if a node has come into one of the user's groups.
-    pub(crate) fn handle_peers(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_peers(&mut self, core: &mut Core) {
         let views = core.endpoint.groups().into_iter().filter_map(|group| core.endpoint.view(group));
         let members = views.flat_map(|view| view.members).map(|member| member.id.incarnation);
         let nodes = members.chain(core.devices.nodes.keys().copied());
         if self.cache.note_nodes(nodes.filter(|node| *node != core.endpoint.incarnation()).collect()) {
-            self.plan_cache(core, now);
+            self.plan_cache(core);
         }
     }
 
     /// Brings the cache in line with the known files.
-    pub(crate) fn plan_cache(&mut self, core: &Core, now: Instant) {
-        let may_fetch = self.turn(now).is_none() && !core.phase.is_over();
+    pub(crate) fn plan_cache(&mut self, core: &Core) {
+        let may_fetch = self.turn(core.now).is_none() && !core.phase.is_over();
         self.tasks.extend(self.cache.plan(core, &self.known, may_fetch));
     }
 
-    /// Returns all known files, the oldest first.
-    pub(crate) fn list(&self) -> Vec<FileReport> {
-        self.known.iter().cloned().collect()
+    /// Lists the known files, the oldest first.
+    pub(crate) fn list(&self, core: &mut Core, re: Option<u64>) {
+        let files = self.known.iter().filter(|file| !core.is_blocked(file.from, None)).cloned().collect();
+        core.emit(SessionEvent::Files { re, files });
     }
 
     /// Reads a file in order to offer it. [`Effect::Offer`] follows.
     ///
     /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
-    pub(crate) fn prepare(
-        &mut self,
-        re: Option<u64>,
-        chats: &[Chat],
-        path: PathBuf,
-        is_joined: impl Fn(GroupName) -> bool,
-    ) {
-        let joined = chats.iter().find(|chat| matches!(chat, Chat::Group(group) if is_joined(*group)));
+    pub(crate) fn prepare(&mut self, core: &Core, re: Option<u64>, chats: &[Chat], path: PathBuf) {
+        let joined =
+            chats.iter().find(|chat| chat.group().is_some_and(|group| core.groups.get(group).is_some()));
         let Some(&chat) = joined.or(chats.last()) else { return };
         let number = self.known.next_number();
         self.tasks.push_back(FileTask::Describe { number, path });
-        self.unoffered.push(number, re, chat);
+        self.unoffered.0.push((UnofferedFile { number, re, chat }, None));
     }
 
     /// Withdraws a file if an event refuses the message with its offer.
@@ -128,7 +124,7 @@ impl Files {
     }
 
     /// Makes the files known that an event offers, and withdraws those that it refuses.
-    pub(crate) fn note_offer(&mut self, core: &mut Core, now: Instant, event: &SessionEvent) {
+    pub(crate) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
         let &SessionEvent::Message(Arrival { chat, to, ref message, origin, again, .. }) = event else {
             return self.note_answer(core, event);
         };
@@ -145,7 +141,7 @@ impl Files {
                 offer,
                 origin.is_caught_up() || again,
             );
-            self.plan_cache(core, now);
+            self.plan_cache(core);
         }
     }
 
@@ -157,9 +153,8 @@ impl Files {
         }
     }
 
-    fn add(&mut self, core: &mut Core, re: Option<u64>, file: FileReport) {
-        core.append(JournalRecord::File(Box::new(file.clone())));
-        core.emit(SessionEvent::File { re, file: Box::new(file.clone()) });
+    fn add(&mut self, core: &mut Core, re: Option<u64>, mut file: FileReport) {
+        set_state(core, re, &mut file, FileState::Offered);
         if let Some(oldest) = self.known.add(file) {
             self.forget(core, &oldest);
             if oldest.state == FileState::Offered {
@@ -187,7 +182,6 @@ impl Files {
     pub(crate) fn accept(
         &mut self,
         core: &mut Core,
-        now: Instant,
         re: Option<u64>,
         number: Option<u32>,
         path: Option<PathBuf>,
@@ -209,14 +203,14 @@ impl Files {
                 file.done = 0;
                 self.tasks.push_back(begin(file, former));
                 set_state(core, re, file, FileState::Running);
-                return self.plan_cache(core, now);
+                return self.plan_cache(core);
             }
         };
         core.error(re, ErrorCode::BadCommand, why);
     }
 
     /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
-    pub(crate) fn cancel(&mut self, core: &mut Core, now: Instant, re: Option<u64>, number: u32) {
+    pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) {
         let Some(file) = self.known.get_mut(number) else { return no_such_file(core, re, Some(number)) };
         if self.incoming.get(&number).is_some_and(|incoming| incoming.download.is_complete()) {
             let text = "this file is arriving at this moment".to_owned();
@@ -230,11 +224,11 @@ impl Files {
         set_state(core, re, file, FileState::Cancelled);
         let path = file.path.clone();
         self.release(number, path);
-        self.plan_cache(core, now);
+        self.plan_cache(core);
     }
 
     /// Forgets a file whose offer is withdrawn. A copy that the user has saved stays on the disk.
-    pub(crate) fn withdraw(&mut self, core: &mut Core, now: Instant, offer: &Original, hash: FileHash) {
+    pub(crate) fn withdraw(&mut self, core: &mut Core, offer: &Original, hash: FileHash) {
         let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) {
             Chat::User(core.config.name)
         } else {
@@ -253,7 +247,7 @@ impl Files {
         }
         self.forget(core, &file);
         report_forgotten(core, file);
-        self.plan_cache(core, now);
+        self.plan_cache(core);
     }
 
     /// Returns the next task for the disk.
@@ -262,37 +256,37 @@ impl Files {
     }
 
     /// Handles an answer of the disk.
-    pub(crate) fn handle_reply(&mut self, core: &mut Core, now: Instant, reply: FileReply) {
+    pub(crate) fn handle_reply(&mut self, core: &mut Core, reply: FileReply) {
         match reply {
             reply if cache::is_of_cache(reply.number()) => {
-                self.tasks.extend(self.cache.handle_reply(core, now, &reply));
-                self.pump(core, now);
-                self.plan_cache(core, now);
+                self.tasks.extend(self.cache.handle_reply(core, &reply));
+                self.pump(core);
+                self.plan_cache(core);
             }
             FileReply::Described { number, path, found } => {
-                self.unoffered.handle_described(number, path, found);
-                while let Some(file) = self.unoffered.pop() {
-                    self.offer(core, file);
+                self.unoffered.handle_described(number, (path, found));
+                while let Some((file, description)) = self.unoffered.pop() {
+                    self.offer(core, file, description);
                 }
                 // An export waits for offers, also for those that fail.
                 core.push(Effect::RetryLines);
             }
             FileReply::Read { number, to, request, bytes } => match bytes {
-                Some(bytes) => self.outgoing.handle_read(core, now, to, &request, &bytes),
-                None => self.handle_changed(core, now, number, to, request),
+                Some(bytes) => self.outgoing.handle_read(core, to, &request, &bytes),
+                None => self.handle_changed(core, number, to, request),
             },
             FileReply::Begun { number, path, done } => {
                 let Some(file) = self.known.get_mut(number) else { return self.release(number, Some(path)) };
                 if file.state == FileState::Running {
                     file.path = Some(path);
                     core.append(JournalRecord::File(Box::new(file.clone())));
-                    let mut incoming = IncomingFile::new(now, file, done);
+                    let mut incoming = IncomingFile::new(core.now, file, done);
                     if let Some((from, _)) = self.cache.get(file.offer.hash) {
                         incoming.is_copying = true;
                         self.tasks.push_back(FileTask::Copy { number, from });
                     }
                     self.incoming.insert(number, incoming);
-                    self.pump(core, now);
+                    self.pump(core);
                 } else {
                     // The user has cancelled it meanwhile.
                     self.tasks.push_back(discard(file));
@@ -303,25 +297,25 @@ impl Files {
                     match self.known.get(number).filter(|_| incoming.is_copying) {
                         // A copy that is cut short continues from the network.
                         Some(file) if done < file.offer.bytes => {
-                            *incoming = IncomingFile::new(now, file, done)
+                            *incoming = IncomingFile::new(core.now, file, done)
                         }
                         _ => incoming.download.handle_written(done),
                     }
-                    self.pump(core, now);
+                    self.pump(core);
                 }
             }
             FileReply::Finished { number, path, modified_us } => {
                 let incoming = self.incoming.remove(&number);
                 if let Some(file) = self.known.get_mut(number) {
-                    incoming.iter().for_each(|incoming| incoming.say_complete(core, now, file));
+                    incoming.iter().for_each(|incoming| incoming.say_complete(core, file));
                     (file.path, file.done, file.modified_us) =
                         (Some(path), file.offer.bytes, Some(modified_us));
                     set_state(core, None, file, FileState::Complete);
                 } else {
                     self.release(number, Some(path));
                 }
-                self.pump(core, now);
-                self.plan_cache(core, now);
+                self.pump(core);
+                self.plan_cache(core);
             }
             FileReply::Failed { number, why } => {
                 // The copy in the cache may be the cause.
@@ -329,7 +323,7 @@ impl Files {
                     self.tasks.extend(self.cache.evict(file.offer.hash));
                 }
                 self.fail(core, number, why);
-                self.pump(core, now);
+                self.pump(core);
             }
         }
     }
@@ -346,8 +340,8 @@ impl Files {
         }
     }
 
-    fn offer(&mut self, core: &mut Core, file: DescribedFile) {
-        let DescribedFile { number, re, chat, path, found } = file;
+    fn offer(&mut self, core: &mut Core, file: UnofferedFile, (path, found): Description) {
+        let UnofferedFile { number, re, chat } = file;
         match found {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
@@ -365,14 +359,7 @@ impl Files {
 
     /// Handles that a file is gone or has changed since it was offered or has arrived. Others no longer get it, since that
     /// may be a private edit.
-    fn handle_changed(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        number: u32,
-        to: Incarnation,
-        request: PieceRequest,
-    ) {
+    fn handle_changed(&mut self, core: &mut Core, number: u32, to: Incarnation, request: PieceRequest) {
         self.outgoing.end_read();
         if let Some(file) = self.known.get_mut(number)
             && file.modified_us.take().is_some()
@@ -387,28 +374,28 @@ impl Files {
             self.tasks.extend(self.cache.evict(request.hash()));
         }
         // The same content may be at another place.
-        self.handle_request(core, now, to, request, None);
+        self.handle_request(core, to, request, None);
     }
 
     /// Handles a datagram about a file.
-    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
         let from = datagram.from;
         let Some((packet, tag)) = FilePacket::decode(&datagram.payload) else {
             return log::debug!("dropped a datagram about a file that does not decode");
         };
         match packet {
-            FilePacket::Want(request) => self.handle_request(core, now, from, request, tag),
+            FilePacket::Want(request) => self.handle_request(core, from, request, tag),
             FilePacket::Piece { file, number: piece, bytes } => {
                 for (incoming, _) in self.incoming_of(file) {
-                    incoming.handle_piece(now, piece, bytes);
+                    incoming.handle_piece(core.now, piece, bytes);
                 }
-                self.pump(core, now);
+                self.pump(core);
             }
             FilePacket::Lacking { file } => {
                 for (incoming, file) in self.incoming_of(file) {
-                    incoming.handle_lacking(core, now, file, from);
+                    incoming.handle_lacking(core, file, from);
                 }
-                self.pump(core, now);
+                self.pump(core);
             }
             FilePacket::Complete { hash } => {
                 if let Some((file, true)) = self.known.served(core, FileHash(hash), tag, from, false)
@@ -433,7 +420,6 @@ impl Files {
     fn handle_request(
         &mut self,
         core: &mut Core,
-        now: Instant,
         from: Incarnation,
         request: PieceRequest,
         tag: Option<OfferTag>,
@@ -443,7 +429,7 @@ impl Files {
         else {
             // Without an answer, the node asks again.
             if self.known.is_lacking(core, request.hash(), cached.is_some()) {
-                outgoing::refuse(core, now, from, &request);
+                core.send_datagram(from, FilePacket::Lacking { file: request.hash().short() }.encode());
             }
             return;
         };
@@ -451,7 +437,7 @@ impl Files {
         let done = at.min(file.offer.bytes);
         if is_meant
             && file.is_there()
-            && let Some(progress) = self.outgoing.note_progress(core, now, file, from, done)
+            && let Some(progress) = self.outgoing.note_progress(core, file, from, done)
         {
             core.emit(SessionEvent::File { re: None, file: Box::new(progress) });
         }
@@ -473,30 +459,31 @@ impl Files {
     }
 
     /// Continues the transfers to this node.
-    fn pump(&mut self, core: &mut Core, now: Instant) {
-        let turn = self.turn(now);
+    fn pump(&mut self, core: &mut Core) {
+        let turn = self.turn(core.now);
         for number in self.incoming.keys().copied().collect::<Vec<_>>() {
-            self.pump_file(core, now, number, turn == Some(number));
+            self.pump_file(core, number, turn == Some(number));
         }
         if self.cache.is_fetching() {
-            self.tasks.extend(self.cache.pump(core, now, turn.is_none()));
+            self.tasks.extend(self.cache.pump(core, turn.is_none()));
             if !self.cache.is_fetching() {
-                self.plan_cache(core, now);
+                self.plan_cache(core);
             }
         }
     }
 
-    fn pump_file(&mut self, core: &mut Core, now: Instant, number: u32, is_its_turn: bool) {
+    fn pump_file(&mut self, core: &mut Core, number: u32, is_its_turn: bool) {
         let (Some(incoming), Some(file)) = (self.incoming.get_mut(&number), self.known.get_mut(number))
         else {
             return;
         };
-        self.tasks.extend(incoming.pump(core, now, file, is_its_turn));
+        self.tasks.extend(incoming.pump(core, file, is_its_turn));
         if incoming.is_hopeless() {
             let why = format!("{} does not offer it any more", file.from);
             return self.fail(core, number, why);
         }
-        let speed = incoming.poll_speed(now).filter(|_| !incoming.is_finishing && !incoming.lacks_source());
+        let speed =
+            incoming.poll_speed(core.now).filter(|_| !incoming.is_finishing && !incoming.lacks_source());
         if speed.is_some() || file.lacks_source != incoming.lacks_source() {
             (file.done, file.bytes_per_s) = (incoming.download.done(), speed);
             file.lacks_source = incoming.lacks_source();
@@ -512,20 +499,22 @@ impl Part for Files {
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {
-            self.pump(core, now);
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= core.now) {
+            self.pump(core);
         }
     }
 
     /// Whether no file waits to be offered.
     fn is_idle(&self, _: &Core) -> bool {
-        self.unoffered.is_empty()
+        self.unoffered.0.is_empty()
     }
 
     /// Abandons the files that are not offered yet, and names those that no one has fetched.
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
-        self.unoffered.abandon().for_each(|re| core.abandoned(re));
+    fn give_up(&mut self, core: &mut Core) {
+        for (file, _) in self.unoffered.0.drain(..) {
+            core.abandoned(file.re);
+        }
         for number in std::mem::take(&mut self.unfetched) {
             if let Some(file) = self.known.get(number).filter(|file| file.is_there()) {
                 core.notice(None, Notice::FileOnlyHere { name: file.offer.name.clone() });

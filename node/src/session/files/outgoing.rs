@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use decury::base::address::Addresses;
 use decury::base::id::{Incarnation, UserName};
-use decury::base::member::NodeContact;
-use decury::base::time::Instant;
 
 use super::packet::{FilePacket, PIECE, PieceRequest};
 use super::speed::SpeedMeter;
@@ -44,16 +41,15 @@ impl OutgoingFiles {
     pub(super) fn handle_read(
         &mut self,
         core: &mut Core,
-        now: Instant,
         to: Incarnation,
         request: &PieceRequest,
         bytes: &Bytes,
     ) {
         self.end_read();
-        let (receiver, file) = (contact(to), request.hash().short());
+        let file = request.hash().short();
         let pieces: Vec<&[u8]> = bytes.chunks(PIECE).collect();
         for (number, bytes) in request.pieces_of(&pieces) {
-            core.endpoint.send_datagram(now, &receiver, FilePacket::Piece { file, number, bytes }.encode());
+            core.send_datagram(to, FilePacket::Piece { file, number, bytes }.encode());
         }
     }
 
@@ -61,7 +57,6 @@ impl OutgoingFiles {
     pub(super) fn note_progress(
         &mut self,
         core: &Core,
-        now: Instant,
         file: &FileReport,
         by: Incarnation,
         done: u64,
@@ -69,8 +64,9 @@ impl OutgoingFiles {
         if self.receivers.len() >= RECEIVERS_MAX {
             self.receivers.clear();
         }
-        let speed = self.receivers.entry((file.number, by)).or_insert_with(|| SpeedMeter::new(now, done));
-        let bytes_per_s = Some(speed.poll(now, done)?);
+        let speed =
+            self.receivers.entry((file.number, by)).or_insert_with(|| SpeedMeter::new(core.now, done));
+        let bytes_per_s = Some(speed.poll(core.now, done)?);
         let by = Some(core.endpoint.name_of(by)?);
         Some(FileReport { state: FileState::Running, by, done, bytes_per_s, ..file.clone() })
     }
@@ -80,15 +76,4 @@ impl OutgoingFiles {
         self.receivers.remove(&(file, by))?;
         core.endpoint.name_of(by)
     }
-}
-
-/// Tells a node that this one does not have a file.
-pub(super) fn refuse(core: &mut Core, now: Instant, to: Incarnation, request: &PieceRequest) {
-    let packet = FilePacket::Lacking { file: request.hash().short() };
-    core.endpoint.send_datagram(now, &contact(to), packet.encode());
-}
-
-/// Returns the contact of a node that has just sent a datagram, so that its address is known.
-fn contact(node: Incarnation) -> NodeContact {
-    NodeContact { incarnation: node, addresses: Addresses::new() }
 }

@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 use decury::endpoint::JoinGroup;
 
-use super::state::{GroupState, JoinIntent, Leave};
-use super::{Groups, select};
-use crate::session::context::Core;
+use super::Groups;
+use crate::session::context::{Core, GroupState, JoinIntent, Leave, select};
 
 /// The time in which the members merge with the other computer, before they can find this one again.
 const ASIDE_FOR: Duration = Duration::from_secs(3);
@@ -20,33 +18,33 @@ pub(super) fn is_elsewhere(core: &Core, group: GroupName, intent: JoinIntent) ->
 
 impl Groups {
     /// Leaves a view, in order to enter the group again alone.
-    pub(crate) fn step_aside(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        if let Some(&GroupState::Member { order, .. }) = self.get(group) {
-            self.aside_until.insert(group, now + ASIDE_FOR);
-            self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order))));
+    pub(crate) fn step_aside(&mut self, core: &mut Core, group: GroupName) {
+        if let Some(&GroupState::Member { order, .. }) = core.groups.get(group) {
+            self.aside_until.insert(group, core.now + ASIDE_FOR);
+            self.leave(core, group, Leave::Retry(JoinIntent::new(None, Some(order))));
         }
     }
 
-    pub(super) fn end_aside(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(super) fn end_aside(&mut self, core: &mut Core, group: GroupName) {
         self.aside_until.remove(&group);
-        if let Some(&GroupState::Asking(intent)) = self.get(group) {
-            self.join(core, now, group, intent);
+        if let Some(&GroupState::Asking(intent)) = core.groups.get(group) {
+            self.join(core, group, intent);
         }
     }
 
     /// Stops asking for a place that another computer of the user turns out to have. The members would refuse only after seconds.
-    pub(crate) fn handle_own_status(&mut self, core: &mut Core, now: Instant) {
-        for group in select(&self.states, GroupState::is_joining) {
-            match self.get(group) {
+    pub(crate) fn handle_own_status(&mut self, core: &mut Core) {
+        for group in select(&core.groups.0, GroupState::is_joining) {
+            match core.groups.get(group) {
                 Some(&GroupState::Joining { intent, id, order, .. })
                     if !intent.is_alone && core.devices.are_in(id) =>
                 {
-                    self.leave(core, now, group, Leave::Retry(JoinIntent { order: Some(order), ..intent }));
+                    self.leave(core, group, Leave::Retry(JoinIntent { order: Some(order), ..intent }));
                 }
                 Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent)))
                     if is_elsewhere(core, group, intent) =>
                 {
-                    self.join(core, now, group, intent);
+                    self.join(core, group, intent);
                 }
                 _ => {}
             }
@@ -54,18 +52,12 @@ impl Groups {
     }
 
     /// Founds a group whose order is known.
-    pub(super) fn enter_alone(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        intent: JoinIntent,
-    ) {
+    pub(super) fn enter_alone(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         let order = intent.order.unwrap_or_default();
         let id = core.secrets.id(group, order);
         let contacts = core.find_group(group, Some(order)).map(|found| found.contacts).unwrap_or_default();
         let join = JoinGroup { name: group, id, order, contacts: Vec::new() };
-        self.enter(core, now, JoinIntent { is_alone: true, ..intent }, join);
-        core.endpoint.add_contacts(now, group, &contacts);
+        self.enter(core, JoinIntent { is_alone: true, ..intent }, join);
+        core.endpoint.add_contacts(core.now, group, &contacts);
     }
 }

@@ -2,14 +2,12 @@
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
-use decury::base::time::Instant;
 use decury::order::Order;
 
 use super::Groups;
-use super::state::{GroupState, JoinIntent};
 use crate::model::invitation::SECRET_NAME_MAX;
 use crate::model::{ErrorCode, Invitation, Notice};
-use crate::session::context::Core;
+use crate::session::context::{Core, GroupState, JoinIntent};
 
 impl Groups {
     /// Returns the group that a line means, by default the current one. Rejects the line if there is none.
@@ -22,30 +20,24 @@ impl Groups {
         let group = group.or(self.current());
         if group.is_none() {
             let text = "no current group; use !j GROUP to join one, or !w GROUP to switch";
-            core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
+            core.error(re, ErrorCode::NoCurrentGroup, text);
         }
         group
     }
 
     /// Joins a group that this node has nothing to do with yet, and makes it current.
-    pub(crate) fn join_on_request(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        intent: JoinIntent,
-    ) {
+    pub(crate) fn join_on_request(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         if group.is_alias() {
             let text = format!("#{group} is a secret group; ask one of its members for an invitation");
             return core.error(intent.re, ErrorCode::NotInvited, text);
         }
         self.choose(core, intent.re, group);
-        if !core.journal.returns_to(group) {
+        if !core.returns_to(group) {
             self.end_pending(core, group);
         }
-        self.join(core, now, group, intent);
+        self.join(core, group, intent);
         if intent.re.is_some()
-            && matches!(self.get(group), Some(GroupState::Asking(_)))
+            && matches!(core.groups.get(group), Some(GroupState::Asking(_)))
             && core.lacks_tracker()
             && !self.is_independent(core, group)
         {
@@ -56,7 +48,7 @@ impl Groups {
     /// Explains why a line for this group waits, if the wait may be long.
     pub(crate) fn explain_wait(&self, core: &mut Core, group: GroupName) {
         if core.lacks_tracker()
-            && matches!(self.get(group), Some(GroupState::Asking(_) | GroupState::Waiting(_)))
+            && matches!(core.groups.get(group), Some(GroupState::Asking(_) | GroupState::Waiting(_)))
         {
             core.notice(None, Notice::NotInYet { group });
         }
@@ -76,7 +68,7 @@ impl Groups {
             core.error(re, ErrorCode::BadName, text);
             return false;
         }
-        if self.get(group).is_none() {
+        if core.groups.get(group).is_none() {
             core.secrets.create(group, order.unwrap_or_default(), core.me);
         } else if !core.secrets.contains(group) {
             self.refuse_second(core, re, group);
@@ -89,7 +81,7 @@ impl Groups {
     #[must_use]
     pub(crate) fn accept_key(&mut self, core: &mut Core, re: Option<u64>, invitation: &Invitation) -> bool {
         let &Invitation { group, order, key, .. } = invitation;
-        if self.get(group).is_none() {
+        if core.groups.get(group).is_none() {
             core.secrets.set(group, key, order);
         } else if core.secrets.key(group) != key {
             self.refuse_second(core, re, group);
@@ -105,18 +97,12 @@ impl Groups {
     }
 
     /// Joins the group of an invitation through the node that wrote it.
-    pub(crate) fn join_invited(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        invitation: &Invitation,
-    ) {
+    pub(crate) fn join_invited(&mut self, core: &mut Core, re: Option<u64>, invitation: &Invitation) {
         let &Invitation { inviter, group, order, ref addresses, .. } = invitation;
         self.choose(core, re, group);
         self.begin_pending(core, invitation);
         let intent = JoinIntent::new(re, Some(order));
         let contact = NodeContact { incarnation: inviter, addresses: addresses.iter().copied().collect() };
-        self.join_through(core, now, group, intent, contact)
+        self.join_through(core, group, intent, contact)
     }
 }

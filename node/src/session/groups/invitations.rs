@@ -4,14 +4,12 @@
 //! the group that the invitation means.
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::order::Order;
 
 use super::Groups;
-use super::state::{GroupState, JoinIntent, Leave};
 use crate::model::{Invitation, JournalRecord, Notice};
-use crate::session::context::Core;
+use crate::session::context::{Core, GroupState, JoinIntent, Leave};
 
 impl Groups {
     /// Records the inviter's addresses, where later runs look too.
@@ -31,17 +29,17 @@ impl Groups {
     }
 
     /// Whether this node has nothing but a pending invitation to this group.
-    pub(crate) fn has_only_pending(&self, group: GroupName) -> bool {
-        self.pending.contains(&group) && self.states.keys().eq([&group])
+    pub(crate) fn has_only_pending(&self, core: &Core, group: GroupName) -> bool {
+        self.pending.contains(&group) && core.groups.0.keys().eq([&group])
     }
 
     /// Whether an invitation leads elsewhere than the pending one to a group of its name.
     pub(crate) fn is_superseded(&self, core: &Core, invitation: &Invitation) -> bool {
         let &Invitation { group, order, key, .. } = invitation;
         let has_other_order =
-            self.is_member(group) && self.get(group).and_then(GroupState::order) != Some(order);
+            core.groups.is_member(group) && core.groups.get(group).and_then(GroupState::order) != Some(order);
         self.pending.contains(&group)
-            && self.get(group).is_some()
+            && core.groups.get(group).is_some()
             && (core.secrets.key(group) != key || has_other_order)
     }
 
@@ -53,21 +51,15 @@ impl Groups {
     /// Whether a group's history may follow the user to another invitation.
     ///
     /// Nothing proves that both invitations mean the same people, so only the user's own messages may.
-    pub(crate) fn may_carry_over(&self, group: GroupName, to: Order) -> bool {
-        matches!(self.get(group), Some(&GroupState::Member { order, .. }) if order == to)
+    pub(crate) fn may_carry_over(&self, core: &Core, group: GroupName, to: Order) -> bool {
+        matches!(core.groups.get(group), Some(&GroupState::Member { order, .. }) if order == to)
             && !self.shared.contains(&group)
     }
 
     /// Joins a group again, whose key an invitation has replaced.
-    pub(crate) fn rejoin_invited(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        invitation: &Invitation,
-    ) {
+    pub(crate) fn rejoin_invited(&mut self, core: &mut Core, re: Option<u64>, invitation: &Invitation) {
         let intent = JoinIntent::new(re, Some(invitation.order));
-        self.leave(core, now, invitation.group, Leave::Retry(intent));
+        self.leave(core, invitation.group, Leave::Retry(intent));
     }
 
     pub(super) fn end_pending(&mut self, core: &mut Core, group: GroupName) {

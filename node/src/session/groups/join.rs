@@ -15,18 +15,16 @@ use std::time::Duration;
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
-use decury::base::time::Instant;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
 use decury::order::Order;
-use decury::wire::membership::Refusal;
+use decury::wire::membership;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
+use super::Groups;
 use super::aside::is_elsewhere;
-use super::state::{GroupState, JoinIntent, Leave};
-use super::{Groups, select};
 use crate::model::rows::SystemLine;
 use crate::model::{ErrorCode, JournalRecord, SessionEvent};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
 use crate::timeline::lines;
 use decury_tracker::client::QuestionFailure;
 
@@ -46,33 +44,26 @@ const LISTED_WITHIN: Duration = Duration::from_secs(5);
 /// The same for the writer of an invitation, who is often gone.
 const INVITER_WITHIN: Duration = Duration::from_secs(3);
 
-/// The reason why a join has failed, for the user.
-#[derive(Debug)]
-struct JoinFailure {
-    code: ErrorCode,
-    text: String,
-}
-
 impl Groups {
     /// Starts to join a group.
-    pub(crate) fn join(&mut self, core: &mut Core, now: Instant, group: GroupName, intent: JoinIntent) {
+    pub(crate) fn join(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         let intent = JoinIntent { order: core.secrets.order(group).or(intent.order), ..intent };
-        self.states.insert(group, GroupState::Asking(intent));
+        core.groups.0.insert(group, GroupState::Asking(intent));
         if self.aside_until.contains_key(&group) {
             return;
         }
         if is_elsewhere(core, group, intent) {
-            return self.enter_alone(core, now, group, intent);
+            return self.enter_alone(core, group, intent);
         }
         if !core.config.trackers.is_empty() {
-            core.ask_to_join(now, group, intent.order);
+            core.ask_to_join(group, intent.order);
         }
         let wait = match core.endpoint.is_searching() {
             true => founding_delay(core.endpoint.incarnation()),
             false => Duration::ZERO,
         };
-        self.founded_at.insert(group, now + wait);
-        self.join_through_peers(core, now, group)
+        self.founded_at.insert(group, core.now + wait);
+        self.join_through_peers(core, group)
     }
 
     /// Joins a group through a node that is said to be in it. Other contacts may follow, from a tracker and from peers.
@@ -81,66 +72,65 @@ impl Groups {
     pub(super) fn join_through(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         intent: JoinIntent,
         contact: NodeContact,
     ) {
         if !core.config.trackers.is_empty() {
-            core.ask_to_join(now, group, intent.order);
+            core.ask_to_join(group, intent.order);
         }
         let order = intent.order.unwrap_or_default();
         let inviter = contact.incarnation;
         let join =
             JoinGroup { name: group, id: core.secrets.id(group, order), order, contacts: vec![contact] };
-        self.enter(core, now, intent, join);
-        core.endpoint.await_members(group, &[inviter], now + INVITER_WITHIN);
+        self.enter(core, intent, join);
+        core.endpoint.await_members(group, &[inviter], core.now + INVITER_WITHIN);
     }
 
     /// Continues a group under its new key. Lines wait until this node is in it again.
-    pub(crate) fn follow(&mut self, core: &mut Core, now: Instant, group: GroupName, order: Order) {
-        match self.get(group) {
+    pub(crate) fn follow(&mut self, core: &mut Core, group: GroupName, order: Order) {
+        match core.groups.get(group) {
             Some(GroupState::Member { .. }) => {
-                self.leave(core, now, group, Leave::Retry(JoinIntent::new(None, Some(order))))
+                self.leave(core, group, Leave::Retry(JoinIntent::new(None, Some(order))))
             }
-            Some(&GroupState::Joining { intent, .. }) => self.leave(core, now, group, Leave::Retry(intent)),
+            Some(&GroupState::Joining { intent, .. }) => self.leave(core, group, Leave::Retry(intent)),
             Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
-                self.join(core, now, group, intent)
+                self.join(core, group, intent)
             }
             Some(GroupState::Leaving(_)) | None => {}
         }
     }
 
     /// Repeats the requests that no tracker has answered, now that this node is signed in.
-    pub(crate) fn handle_signed_in(&mut self, core: &mut Core, now: Instant) {
-        for group in select(&self.states, |_| true) {
-            if let Some(&GroupState::Waiting(intent)) = self.get(group) {
-                self.join(core, now, group, intent);
+    pub(crate) fn handle_signed_in(&mut self, core: &mut Core) {
+        for group in select(&core.groups.0, |_| true) {
+            if let Some(&GroupState::Waiting(intent)) = core.groups.get(group) {
+                self.join(core, group, intent);
             }
         }
     }
 
     /// Joins the sought groups that peers know now.
-    pub(crate) fn handle_peer_changes(&mut self, core: &mut Core, now: Instant) {
-        select(&self.founded_at, |_| true).for_each(|group| self.join_through_peers(core, now, group));
+    pub(crate) fn handle_peer_changes(&mut self, core: &mut Core) {
+        select(&self.founded_at, |_| true).for_each(|group| self.join_through_peers(core, group));
     }
 
     /// Repeats a request that no tracker has answered, if there is one for this group.
-    pub(super) fn ask_again(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        if let Some(&GroupState::Waiting(intent)) = self.get(group) {
-            self.states.insert(group, GroupState::Asking(intent));
-            core.ask_to_join(now, group, intent.order);
+    pub(super) fn ask_again(&mut self, core: &mut Core, group: GroupName) {
+        if let Some(&GroupState::Waiting(intent)) = core.groups.get(group) {
+            core.groups.0.insert(group, GroupState::Asking(intent));
+            core.ask_to_join(group, intent.order);
         }
     }
 
     /// Whether this node enters a group even if neither a tracker nor a peer helps.
     pub(super) fn is_independent(&self, core: &Core, group: GroupName) -> bool {
-        core.has_optional_tracker || self.stored.contains(&group) || core.journal.returns_to(group)
+        core.has_optional_tracker || self.stored.contains(&group) || core.returns_to(group)
     }
 
     /// Joins a group that peers know, or founds it if it is time.
-    fn join_through_peers(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = self.get(group) else {
+    fn join_through_peers(&mut self, core: &mut Core, group: GroupName) {
+        let Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) = core.groups.get(group) else {
             self.founded_at.remove(&group);
             return;
         };
@@ -148,8 +138,8 @@ impl Groups {
         if core.is_signed_in() {
             return;
         }
-        let due = self.founded_at.get(&group).is_none_or(|at| *at <= now);
-        let is_independent = self.is_independent(core, group) && now >= core.sign_in_due;
+        let due = self.founded_at.get(&group).is_none_or(|at| *at <= core.now);
+        let is_independent = self.is_independent(core, group) && core.now >= core.sign_in_due;
         let may_found = core.config.trackers.is_empty() || core.endpoint.has_peers() || is_independent;
         // A node that was misled once trusts the user's choice more than its peers. One that returns gives the members time
         // to appear, before it takes another group of the same name for its own.
@@ -167,21 +157,21 @@ impl Groups {
         };
         self.founded_at.remove(&group);
         let id = core.secrets.id(group, order);
-        self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+        self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
         if must_exist {
             core.endpoint.require_members(group);
         }
     }
 
     /// Founds a group if it is still sought, or tries again later.
-    pub(crate) fn found(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(crate) fn found(&mut self, core: &mut Core, group: GroupName) {
         // A question can fail after the sign-in, and no further sign-in will repeat it.
         if core.is_signed_in() {
-            self.ask_again(core, now, group);
+            self.ask_again(core, group);
         }
-        self.join_through_peers(core, now, group);
+        self.join_through_peers(core, group);
         if let Some(at) = self.founded_at.get_mut(&group) {
-            *at = now + FOUND_AGAIN;
+            *at = core.now + FOUND_AGAIN;
         }
     }
 
@@ -189,11 +179,10 @@ impl Groups {
     pub(crate) fn handle_join_answer(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         result: Result<Joined, QuestionFailure>,
     ) {
-        match (self.get(group), result) {
+        match (core.groups.get(group), result) {
             (Some(&GroupState::Asking(intent)), Ok(joined)) => {
                 let Joined { mut id, mut order, .. } = joined;
                 let mut contacts = contacts(&joined.contacts);
@@ -204,86 +193,86 @@ impl Groups {
                 {
                     (id, order, contacts) = (core.secrets.id(group, former), former, found.contacts);
                 }
-                self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
-                await_listed(core, now, group, &joined.contacts);
+                self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
+                await_listed(core, group, &joined.contacts);
             }
             (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Unavailable))
                 if intent.re.is_none() || !core.config.input_can_wait =>
             {
-                self.states.insert(group, GroupState::Waiting(intent));
+                core.groups.0.insert(group, GroupState::Waiting(intent));
                 core.push(Effect::RetryLines);
             }
             // A tracker that cannot write, or has no room, must not keep the user out of a stored group.
             (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Refused(refusal)))
-                if refusal != TrackerRefusal::GroupFull && core.journal.returns_to(group) =>
+                if refusal != TrackerRefusal::GroupFull && core.returns_to(group) =>
             {
                 let alone = FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() };
                 let FoundGroup { order, contacts } = core.find_group(group, intent.order).unwrap_or(alone);
                 let id = core.secrets.id(group, order);
-                self.enter(core, now, intent, JoinGroup { name: group, id, order, contacts });
+                self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
             }
             (Some(&GroupState::Asking(intent)), Err(failure)) => {
                 self.fail(core, group, intent, refused(group, failure))
             }
             (Some(&GroupState::Joining { intent, id, until, .. }), Ok(joined)) => {
                 if joined.id != id {
-                    return self.leave(core, now, group, Leave::Retry(intent));
+                    return self.leave(core, group, Leave::Retry(intent));
                 }
-                self.refresh(core, now, group, &contacts(&joined.contacts));
+                self.refresh(core, group, &contacts(&joined.contacts));
                 // After an invitation this is the first answer. Those to repeated requests must not prolong the wait.
-                if until.since(now) > JOIN_WITHIN - REFRESH_AFTER && !joined.contacts.is_empty() {
-                    await_listed(core, now, group, &joined.contacts);
+                if until.since(core.now) > JOIN_WITHIN - REFRESH_AFTER && !joined.contacts.is_empty() {
+                    await_listed(core, group, &joined.contacts);
                 }
             }
             (
                 Some(&GroupState::Joining { intent, .. }),
                 Err(QuestionFailure::Refused(TrackerRefusal::GroupFull)),
-            ) => self.abort(core, now, group, intent, full(group)),
-            (Some(GroupState::Joining { .. }), Err(_)) => self.refresh(core, now, group, &[]),
+            ) => self.abort(core, group, intent, full(group)),
+            (Some(GroupState::Joining { .. }), Err(_)) => self.refresh(core, group, &[]),
             (Some(GroupState::Waiting(_) | GroupState::Member { .. } | GroupState::Leaving(_)) | None, _) => {
             }
         }
     }
 
     /// Joins the group through its known members.
-    pub(super) fn enter(&mut self, core: &mut Core, now: Instant, intent: JoinIntent, join: JoinGroup) {
+    pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let earlier = core.secrets.earlier(group).to_vec();
         let joined = match core.secrets.key(group) {
-            Some(key) if intent.is_alone => core.endpoint.found_successor(now, join, key, earlier),
-            Some(key) => core.endpoint.join_successor(now, join, key, earlier),
-            None => core.endpoint.join_through(now, join),
+            Some(key) if intent.is_alone => core.endpoint.found_successor(core.now, join, key, earlier),
+            Some(key) => core.endpoint.join_successor(core.now, join, key, earlier),
+            None => core.endpoint.join_through(core.now, join),
         };
         let Err(error) = joined else {
-            let refresh = Some(now + REFRESH_AFTER);
-            let until = now + JOIN_WITHIN;
-            self.states.insert(group, GroupState::Joining { intent, id, order, refresh, until });
+            let refresh = Some(core.now + REFRESH_AFTER);
+            let until = core.now + JOIN_WITHIN;
+            core.groups.0.insert(group, GroupState::Joining { intent, id, order, refresh, until });
             return;
         };
-        core.ask_to_leave(now, group);
+        core.ask_to_leave(group);
         let code = match error {
             JoinError::Already => ErrorCode::AlreadyJoined,
             JoinError::TooManyGroups => ErrorCode::TooManyGroups,
         };
-        self.fail(core, group, intent, JoinFailure { code, text: format!("cannot join #{group}: {error}") })
+        self.fail(core, group, intent, (code, format!("cannot join #{group}: {error}")))
     }
 
-    fn refresh(&mut self, core: &mut Core, now: Instant, group: GroupName, contacts: &[NodeContact]) {
-        if let Some(GroupState::Joining { refresh, order, .. }) = self.states.get_mut(&group) {
-            *refresh = Some(now + REFRESH_AFTER);
-            let peers = core.find_group(group, Some(*order)).map(|found| found.contacts).unwrap_or_default();
-            core.endpoint.add_contacts(now, group, &[contacts, &peers].concat());
+    fn refresh(&mut self, core: &mut Core, group: GroupName, contacts: &[NodeContact]) {
+        if let Some(&mut GroupState::Joining { ref mut refresh, order, .. }) = core.groups.0.get_mut(&group) {
+            *refresh = Some(core.now + REFRESH_AFTER);
+            let peers = core.find_group(group, Some(order)).map(|found| found.contacts).unwrap_or_default();
+            core.endpoint.add_contacts(core.now, group, &[contacts, &peers].concat());
         }
     }
 
     /// Handles this node's first view of a group.
-    pub(crate) fn handle_joined(&mut self, core: &mut Core, now: Instant, group: GroupName, view: ViewInfo) {
-        let Some(&GroupState::Joining { intent, id, .. }) = self.get(group) else { return };
+    pub(crate) fn handle_joined(&mut self, core: &mut Core, group: GroupName, view: ViewInfo) {
+        let Some(&GroupState::Joining { intent, id, .. }) = core.groups.get(group) else { return };
         let order = view.order;
-        let is_first = !core.journal.returns_to(group);
+        let is_first = !core.returns_to(group);
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
-        self.states.insert(group, GroupState::Member { id, order, since: core.journal.records() });
-        self.report(core, now, group, &view);
+        core.groups.0.insert(group, GroupState::Member { id, order, since: core.journal.records() });
+        self.report(core, group, &view);
         let current = self.current() == Some(group);
         self.report_pending(core, group);
         let is_open = !core.secrets.contains(group);
@@ -298,42 +287,36 @@ impl Groups {
     }
 
     /// Handles a member's refusal to admit this node.
-    pub(crate) fn handle_refused(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        reason: Refusal,
-    ) {
-        let Some(&GroupState::Joining { intent, id, order, .. }) = self.get(group) else {
+    pub(crate) fn handle_refused(&mut self, core: &mut Core, group: GroupName, reason: membership::Refusal) {
+        let Some(&GroupState::Joining { intent, id, order, .. }) = core.groups.get(group) else {
             return;
         };
         let failure = match reason {
-            Refusal::Full | Refusal::NameTaken if core.devices.are_in(id) => {
-                return self.join(core, now, group, JoinIntent { order: Some(order), ..intent });
+            membership::Refusal::Full | membership::Refusal::NameTaken if core.devices.are_in(id) => {
+                return self.join(core, group, JoinIntent { order: Some(order), ..intent });
             }
             // The user's other computer may be out of this one's reach. This one merges in once that is gone.
-            Refusal::NameTaken if intent.re.is_none() && core.journal.returns_to(group) => {
-                return self.enter_alone(core, now, group, JoinIntent { order: Some(order), ..intent });
+            membership::Refusal::NameTaken if intent.re.is_none() && core.returns_to(group) => {
+                return self.enter_alone(core, group, JoinIntent { order: Some(order), ..intent });
             }
-            Refusal::Full => full(group),
-            Refusal::NameTaken => {
+            membership::Refusal::Full => full(group),
+            membership::Refusal::NameTaken => {
                 let user = core.config.name;
                 let text = format!("#{group} already has a member called {user}; group not joined");
-                JoinFailure { code: ErrorCode::NameTaken, text }
+                (ErrorCode::NameTaken, text)
             }
-            Refusal::NotHere => {
-                core.endpoint.doubt_groups(now, group);
-                return self.join(core, now, group, JoinIntent { is_misled: true, ..intent });
+            membership::Refusal::NotHere => {
+                core.endpoint.doubt_groups(core.now, group);
+                return self.join(core, group, JoinIntent { is_misled: true, ..intent });
             }
         };
-        core.ask_to_leave(now, group);
+        core.ask_to_leave(group);
         self.fail(core, group, intent, failure)
     }
 
     /// Gives each join the time back that this computer has slept.
-    pub(crate) fn handle_sleep(&mut self, slept: Duration) {
-        for state in self.states.values_mut() {
+    pub(crate) fn handle_sleep(core: &mut Core, slept: Duration) {
+        for state in core.groups.0.values_mut() {
             if let GroupState::Joining { until, .. } = state {
                 *until += slept;
             }
@@ -341,51 +324,39 @@ impl Groups {
     }
 
     /// Handles the deadline of a join: asks the tracker again, or gives up.
-    pub(super) fn handle_join_timeout(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        let Some(GroupState::Joining { intent, order, refresh, until, .. }) = self.states.get_mut(&group)
+    pub(super) fn handle_join_timeout(&mut self, core: &mut Core, group: GroupName) {
+        let Some(GroupState::Joining { intent, order, refresh, until, .. }) = core.groups.0.get_mut(&group)
         else {
             return;
         };
-        if *until <= now {
+        if *until <= core.now {
             let intent = *intent;
             let text = format!("no answer from the members of #{group}; group not joined");
-            return self.abort(core, now, group, intent, JoinFailure { code: ErrorCode::Unreachable, text });
+            return self.abort(core, group, intent, (ErrorCode::Unreachable, text));
         }
         *refresh = None;
-        core.ask_to_join(now, group, Some(*order));
+        let order = *order;
+        core.ask_to_join(group, Some(order));
     }
 
     /// Ends a failed join that the endpoint is still working on.
-    fn abort(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        intent: JoinIntent,
-        failure: JoinFailure,
-    ) {
+    fn abort(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
         self.report_failure(core, group, intent, failure);
-        self.leave(core, now, group, Leave::GivenUp);
+        self.leave(core, group, Leave::GivenUp);
     }
 
     /// Ends a failed join that the endpoint does not know of.
-    fn fail(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: JoinFailure) {
-        self.states.remove(&group);
+    fn fail(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
+        core.groups.0.remove(&group);
         self.report_failure(core, group, intent, failure);
         core.push(Effect::GroupOver(group));
     }
 
     /// Reports a failed join. If the group was current, no group is: text meant for it must not go to another one.
-    fn report_failure(
-        &mut self,
-        core: &mut Core,
-        group: GroupName,
-        intent: JoinIntent,
-        failure: JoinFailure,
-    ) {
-        core.error(intent.re, failure.code, failure.text);
+    fn report_failure(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
+        core.error(intent.re, failure.0, failure.1);
         core.push(Effect::JoinFailed(group));
-        if !core.journal.returns_to(group) {
+        if !core.returns_to(group) {
             self.end_pending(core, group);
         }
         if self.current() == Some(group) {
@@ -394,9 +365,9 @@ impl Groups {
     }
 }
 
-fn await_listed(core: &mut Core, now: Instant, group: GroupName, listed: &[TrackerContact]) {
+fn await_listed(core: &mut Core, group: GroupName, listed: &[TrackerContact]) {
     let nodes: Vec<_> = listed.iter().map(|contact| contact.incarnation).collect();
-    core.endpoint.await_members(group, &nodes, now + LISTED_WITHIN);
+    core.endpoint.await_members(group, &nodes, core.now + LISTED_WITHIN);
 }
 
 fn contacts(contacts: &[TrackerContact]) -> Vec<NodeContact> {
@@ -408,13 +379,13 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
     NodeContact { incarnation: contact.incarnation, addresses: contact.addresses.clone() }
 }
 
-fn full(group: GroupName) -> JoinFailure {
+fn full(group: GroupName) -> Refusal {
     let text = format!("#{group} is full (limit: ten members); try again when a member has left");
-    JoinFailure { code: ErrorCode::GroupFull, text }
+    (ErrorCode::GroupFull, text)
 }
 
 /// Translates the tracker's refusal of a join into an error.
-fn refused(group: GroupName, failure: QuestionFailure) -> JoinFailure {
+fn refused(group: GroupName, failure: QuestionFailure) -> Refusal {
     let (code, why) = match failure {
         QuestionFailure::Refused(TrackerRefusal::GroupFull) => return full(group),
         QuestionFailure::Refused(refusal @ TrackerRefusal::TooManyGroups) => {
@@ -422,5 +393,5 @@ fn refused(group: GroupName, failure: QuestionFailure) -> JoinFailure {
         }
         failure => (ErrorCode::TrackerUnavailable, failure.to_string()),
     };
-    JoinFailure { code, text: format!("cannot join #{group}: {why}") }
+    (code, format!("cannot join #{group}: {why}"))
 }

@@ -5,12 +5,11 @@ mod commands;
 mod invitations;
 mod join;
 mod presence;
-mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, GroupName, UserName};
+use decury::base::id::{GroupName, UserName};
 use decury::base::member::NamedNode;
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, SendError, ViewInfo};
@@ -19,16 +18,13 @@ use decury::order::Order;
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent};
-use crate::session::context::{Core, Effect, Part};
+use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
 use crate::timeline::Membership;
 pub(crate) use join::node_contact;
-use state::Leave;
-pub(crate) use state::{GroupState, JoinIntent};
 
 /// This node's groups.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Groups {
-    states: BTreeMap<GroupName, GroupState>,
     /// Groups that admitted this node when it was already leaving them. Their events are not reported.
     unreported: BTreeSet<GroupName>,
     /// The group that typed text goes to. This node is in it or is joining it.
@@ -75,67 +71,22 @@ impl Groups {
         groups
     }
 
-    /// Returns the state of a group, unless this node has nothing to do with it.
-    pub(crate) fn get(&self, group: GroupName) -> Option<&GroupState> {
-        self.states.get(&group)
-    }
-
-    /// Whether this node has nothing to do with any group.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.states.is_empty()
-    }
-
-    /// Returns the groups that this node is in.
-    pub(crate) fn joined(&self) -> impl Iterator<Item = GroupName> + '_ {
-        let joined = self.states.iter().filter(|(_, state)| state.is_member());
-        joined.map(|(group, _)| *group)
-    }
-
-    /// Returns the id of a group that this node is in.
-    pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
-        match self.get(group) {
-            Some(&GroupState::Member { id, .. }) => Some(id),
-            _ => None,
-        }
-    }
-
-    pub(crate) fn with_id(&self, id: GroupId) -> Option<GroupName> {
-        self.joined().find(|group| self.id(*group) == Some(id))
-    }
-
     /// Returns the groups that a screen lists.
-    pub(crate) fn memberships(&self) -> impl Iterator<Item = (GroupName, Membership)> {
-        self.states.iter().filter(|(group, _)| !self.is_leaving(**group)).map(|(&group, state)| match state {
-            _ if self.pending.contains(&group) => (group, Membership::Invited),
-            GroupState::Member { .. } => (group, Membership::Member),
-            _ => (group, Membership::Joining),
+    pub(crate) fn memberships(&self, core: &Core) -> impl Iterator<Item = (GroupName, Membership)> {
+        core.groups.0.iter().filter(|(group, _)| !core.groups.is_leaving(**group)).map(|(&group, state)| {
+            match state {
+                _ if self.pending.contains(&group) => (group, Membership::Invited),
+                GroupState::Member { .. } => (group, Membership::Member),
+                _ => (group, Membership::Joining),
+            }
         })
-    }
-
-    /// Returns the view of a group, if this node is in it under its present key.
-    pub(crate) fn view(&self, core: &Core, group: GroupName) -> Option<ViewInfo> {
-        core.endpoint.view(group).filter(|_| self.is_member(group) && !core.is_changing_key(group))
-    }
-
-    pub(crate) fn is_member(&self, group: GroupName) -> bool {
-        self.get(group).is_some_and(GroupState::is_member)
-    }
-
-    /// Whether this node is leaving a group for good.
-    pub(crate) fn is_leaving(&self, group: GroupName) -> bool {
-        matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
     }
 
     /// Whether this node is leaving one of its groups in order to continue it under a new key, or alone.
     pub(crate) fn is_following(&self, core: &Core, group: GroupName) -> bool {
-        matches!(self.get(group), Some(GroupState::Leaving(Leave::Retry(_))))
+        matches!(core.groups.get(group), Some(GroupState::Leaving(Leave::Retry(_))))
             && (core.secrets.contains(group) || self.aside_until.contains_key(&group))
-            && core.journal.returns_to(group)
-    }
-
-    /// Whether this node is still joining a group.
-    pub(crate) fn is_joining(&self) -> bool {
-        self.states.values().any(GroupState::is_joining)
+            && core.returns_to(group)
     }
 
     /// Whether the events of a group are not reported, since this node was leaving it when it was admitted.
@@ -144,8 +95,8 @@ impl Groups {
     }
 
     /// Returns whether this node still wants to be in a group that admits it. Otherwise the group is not reported.
-    pub(crate) fn handle_admitted(&mut self, group: GroupName) -> bool {
-        let is_wanted = matches!(self.get(group), Some(GroupState::Joining { .. }));
+    pub(crate) fn handle_admitted(&mut self, core: &Core, group: GroupName) -> bool {
+        let is_wanted = matches!(core.groups.get(group), Some(GroupState::Joining { .. }));
         if !is_wanted {
             self.unreported.insert(group);
         }
@@ -212,8 +163,8 @@ impl Groups {
     }
 
     /// Restores the current group of a former session, if this node returns to it.
-    pub(crate) fn restore_current(&mut self, group: Option<GroupName>) {
-        self.current = group.filter(|group| self.states.contains_key(group));
+    pub(crate) fn restore_current(&mut self, core: &Core, group: Option<GroupName>) {
+        self.current = group.filter(|group| core.groups.0.contains_key(group));
     }
 
     /// Makes a group current, and confirms this to the user. A line that a later one has overruled gets that one's group.
@@ -224,23 +175,17 @@ impl Groups {
     }
 
     /// Lets a request of the user replace an automatic one to join the same group. Returns whether there was one.
-    pub(crate) fn adopt(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        request: JoinIntent,
-    ) -> bool {
+    pub(crate) fn adopt(&mut self, core: &mut Core, group: GroupName, request: JoinIntent) -> bool {
         let Some(
             GroupState::Asking(intent) | GroupState::Waiting(intent) | GroupState::Joining { intent, .. },
-        ) = self.states.get_mut(&group)
+        ) = core.groups.0.get_mut(&group)
         else {
             return false;
         };
         let is_automatic = intent.re.is_none();
         if is_automatic {
             *intent = JoinIntent { re: request.re, order: request.order.or(intent.order), ..*intent };
-            self.ask_again(core, now, group);
+            self.ask_again(core, group);
             self.choose(core, request.re, group);
             self.explain_wait(core, group);
         }
@@ -260,12 +205,11 @@ impl Groups {
     pub(crate) fn send(
         &mut self,
         core: &mut Core,
-        now: Instant,
         re: Option<u64>,
         group: GroupName,
         payload: Bytes,
     ) -> Option<Bytes> {
-        match core.endpoint.send(now, group, payload.clone()) {
+        match core.endpoint.send(core.now, group, payload.clone()) {
             Ok(id) => core.note_sent(re, group, id, payload),
             Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
             Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
@@ -276,18 +220,18 @@ impl Groups {
     }
 
     /// Reports a group's members to the tracker.
-    pub(crate) fn report(&self, core: &mut Core, now: Instant, group: GroupName, view: &ViewInfo) {
-        let Some(&GroupState::Member { id, order, .. }) = self.get(group) else { return };
+    pub(crate) fn report(&self, core: &mut Core, group: GroupName, view: &ViewInfo) {
+        let Some(&GroupState::Member { id, order, .. }) = core.groups.get(group) else { return };
         let named = view.members.iter();
         let named = named.map(|member| NamedNode { incarnation: member.id.incarnation, name: member.name });
         let group = core.secrets.tracked(group);
-        core.tracker.report(now, GroupReport { group, id, order, members: named.collect() });
+        core.tracker.report(core.now, GroupReport { group, id, order, members: named.collect() });
     }
 
     /// Reports other groups with the names of this node's groups.
     pub(crate) fn find_conflicts(&mut self, core: &mut Core) {
-        for group in select(&self.states, GroupState::is_member) {
-            if let Some(&GroupState::Member { order, .. }) = self.get(group)
+        for group in core.groups.joined() {
+            if let Some(&GroupState::Member { order, .. }) = core.groups.get(group)
                 && core.endpoint.conflicting_order(group).is_some()
             {
                 self.report_conflict(core, group, order);
@@ -304,34 +248,34 @@ impl Groups {
 
     /// Handles the news that the group's name now belongs to another group with another order, which new members will
     /// join.
-    pub(crate) fn handle_replaced(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        match self.get(group) {
+    pub(crate) fn handle_replaced(&mut self, core: &mut Core, group: GroupName) {
+        match core.groups.get(group) {
             Some(&GroupState::Member { order, .. }) => self.report_conflict(core, group, order),
-            Some(&GroupState::Joining { intent, .. }) => self.leave(core, now, group, Leave::Retry(intent)),
+            Some(&GroupState::Joining { intent, .. }) => self.leave(core, group, Leave::Retry(intent)),
             Some(GroupState::Asking(_) | GroupState::Waiting(_) | GroupState::Leaving(_)) | None => {}
         }
     }
 
     /// Makes the endpoint leave a group. `why` determines the next step.
-    pub(crate) fn leave(&mut self, core: &mut Core, now: Instant, group: GroupName, why: Leave) {
-        self.states.insert(group, GroupState::Leaving(why));
-        if core.endpoint.leave(now, group).is_err() {
-            self.handle_left(core, now, group);
+    pub(crate) fn leave(&mut self, core: &mut Core, group: GroupName, why: Leave) {
+        core.groups.0.insert(group, GroupState::Leaving(why));
+        if core.endpoint.leave(core.now, group).is_err() {
+            self.handle_left(core, group);
         }
     }
 
     /// Handles the end of this node's membership in a group.
-    pub(crate) fn handle_end(&mut self, core: &mut Core, now: Instant, group: GroupName, clean: bool) {
+    pub(crate) fn handle_end(&mut self, core: &mut Core, group: GroupName, clean: bool) {
         self.unreported.remove(&group);
-        if !clean && !matches!(self.get(group), Some(GroupState::Leaving(Leave::GivenUp))) {
+        if !clean && !matches!(core.groups.get(group), Some(GroupState::Leaving(Leave::GivenUp))) {
             core.notice(None, Notice::LeftUnheard { group });
         }
-        self.handle_left(core, now, group)
+        self.handle_left(core, group)
     }
 
     /// Handles the end of a departure: the endpoint has left the group.
-    fn handle_left(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        let (re, again) = match self.states.remove(&group) {
+    fn handle_left(&mut self, core: &mut Core, group: GroupName) {
+        let (re, again) = match core.groups.0.remove(&group) {
             None => return,
             Some(GroupState::Leaving(Leave::Requested { re })) => (Some(re), None),
             Some(GroupState::Leaving(Leave::Retry(intent))) => (None, Some(intent)),
@@ -343,12 +287,12 @@ impl Groups {
             core.emit_when_stored(SessionEvent::Left { re, group });
         }
         match again.filter(|_| !core.phase.is_over()) {
-            Some(intent) => self.join(core, now, group, intent),
+            Some(intent) => self.join(core, group, intent),
             None => {
                 self.present.remove(&group);
-                core.ask_to_leave(now, group);
+                core.ask_to_leave(group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
-                if re.is_some() && !core.journal.returns_to(group) {
+                if re.is_some() && !core.returns_to(group) {
                     core.secrets.forget(group);
                 }
                 self.set_current(core, self.current.filter(|current| *current != group));
@@ -360,7 +304,7 @@ impl Groups {
 
     /// Forgets a group that this node is not in, so that it does not return there.
     pub(crate) fn forget(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
-        self.states.remove(&group);
+        core.groups.0.remove(&group);
         core.secrets.forget(group);
         core.append(JournalRecord::Left { group });
         self.end_pending(core, group);
@@ -372,38 +316,32 @@ impl Groups {
     }
 
     /// Leaves a group at the user's request.
-    pub(crate) fn leave_on_request(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        group: GroupName,
-    ) {
+    pub(crate) fn leave_on_request(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
         core.append(JournalRecord::Left { group });
         self.end_pending(core, group);
         self.set_current(core, self.current.filter(|current| *current != group));
-        self.leave(core, now, group, Leave::Requested { re })
+        self.leave(core, group, Leave::Requested { re })
     }
 
     /// Leaves a group because the session ends. This node returns to it with the next session.
-    fn leave_at_end(&mut self, core: &mut Core, now: Instant, group: GroupName) {
-        match self.get(group) {
+    fn leave_at_end(&mut self, core: &mut Core, group: GroupName) {
+        match core.groups.get(group) {
             Some(&(GroupState::Asking(intent) | GroupState::Waiting(intent))) => {
-                self.states.remove(&group);
-                if intent.re.is_some() || !core.journal.returns_to(group) {
+                core.groups.0.remove(&group);
+                if intent.re.is_some() || !core.returns_to(group) {
                     core.unanswered(intent.re);
                 }
             }
             Some(&GroupState::Joining { intent, .. }) => {
                 core.abandoned(intent.re);
-                self.leave(core, now, group, Leave::GivenUp);
+                self.leave(core, group, Leave::GivenUp);
             }
             Some(GroupState::Member { .. }) => {
-                self.leave(core, now, group, Leave::Requested { re: None });
+                self.leave(core, group, Leave::Requested { re: None });
             }
             Some(&GroupState::Leaving(Leave::Retry(intent))) => {
                 core.abandoned(intent.re);
-                self.states.insert(group, GroupState::Leaving(Leave::GivenUp));
+                core.groups.0.insert(group, GroupState::Leaving(Leave::GivenUp));
             }
             Some(GroupState::Leaving(_)) | None => {}
         }
@@ -411,7 +349,7 @@ impl Groups {
 
     /// Shows the views whose members have other names from now on.
     pub(crate) fn show_renamed(&self, core: &mut Core, name: UserName) {
-        for group in self.joined() {
+        for group in core.groups.joined() {
             let view = core.endpoint.view(group);
             if let Some(view) = view.filter(|view| view.names().any(|member| member.unmarked() == name)) {
                 let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
@@ -422,30 +360,25 @@ impl Groups {
 }
 
 impl Part for Groups {
-    fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let joins = self.states.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        let joins = core.groups.0.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
         let found = self.founded_at.values().chain(self.aside_until.values()).min().copied();
         let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
         Wakeup::earliest(joins, found)
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= now);
-        select(&self.states, is_due).for_each(|group| self.handle_join_timeout(core, now, group));
-        select(&self.founded_at, |at| *at <= now).for_each(|group| self.found(core, now, group));
-        select(&self.aside_until, |at| *at <= now).for_each(|group| self.end_aside(core, now, group));
+    fn handle_timeout(&mut self, core: &mut Core) {
+        let is_due = |state: &GroupState| state.timeout().is_some_and(|wakeup| wakeup.at <= core.now);
+        select(&core.groups.0, is_due).for_each(|group| self.handle_join_timeout(core, group));
+        select(&self.founded_at, |at| *at <= core.now).for_each(|group| self.found(core, group));
+        select(&self.aside_until, |at| *at <= core.now).for_each(|group| self.end_aside(core, group));
     }
 
-    fn is_idle(&self, _: &Core) -> bool {
-        !self.is_joining()
+    fn is_idle(&self, core: &Core) -> bool {
+        !core.groups.is_joining()
     }
 
-    fn give_up(&mut self, core: &mut Core, now: Instant) {
-        select(&self.states, |_| true).for_each(|group| self.leave_at_end(core, now, group));
+    fn give_up(&mut self, core: &mut Core) {
+        select(&core.groups.0, |_| true).for_each(|group| self.leave_at_end(core, group));
     }
-}
-
-/// Returns the groups whose entries match now, so that the map can change while they are handled.
-fn select<T>(map: &BTreeMap<GroupName, T>, matches: impl Fn(&T) -> bool) -> std::vec::IntoIter<GroupName> {
-    Vec::from_iter(map.iter().filter(|(_, entry)| matches(entry)).map(|(group, _)| *group)).into_iter()
 }

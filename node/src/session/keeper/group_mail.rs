@@ -5,13 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName, MessageId};
-use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 
 use crate::model::payload::private_codec::GroupContent;
-use crate::model::{AccountNotice, Notice, Restored, Ticket};
+use crate::model::{AccountNotice, Restored, Ticket};
 use crate::session::context::Core;
-use crate::session::groups::Groups;
 use crate::session::mail::{GroupLetter, Inbox};
 
 /// A letter whose messages its group has not taken yet.
@@ -64,7 +62,7 @@ impl GroupMail {
     }
 
     /// Takes the letters that the inbox has for groups.
-    pub(crate) fn receive(&mut self, core: &mut Core, inbox: &mut Inbox, groups: &Groups) {
+    pub(crate) fn receive(&mut self, core: &mut Core, inbox: &mut Inbox) {
         let letters = inbox.take_group_letters();
         self.is_open |= !letters.is_empty();
         for letter in letters {
@@ -73,7 +71,7 @@ impl GroupMail {
             let place = match issued.map(|(group, _)| group) {
                 Some(group) if is_of_known_key(core, group, ticket) => LetterPlace::Group(group),
                 Some(_) => LetterPlace::LaterKey,
-                None => self.place(core, ticket, groups),
+                None => self.place(core, ticket),
             };
             match (place, StoredMessage::decode_all(&messages)) {
                 (LetterPlace::Nowhere, _) => {
@@ -85,14 +83,14 @@ impl GroupMail {
                     self.done.extend(numbers);
                 }
                 (LetterPlace::Group(group), Some(messages)) => {
-                    self.has_unclaimed |= !groups.is_member(group);
+                    self.has_unclaimed |= !core.groups.is_member(group);
                     self.letters.push(OpenLetter { group, before, messages, numbers });
                 }
                 (LetterPlace::LaterKey, Some(_)) => self.has_unclaimed = true,
                 (LetterPlace::OtherComputer, Some(_)) => {
                     self.has_unclaimed = true;
-                    if !groups.is_joining() && !std::mem::replace(&mut self.has_reported, true) {
-                        core.notice(None, Notice::Account(AccountNotice::GroupLettersWait));
+                    if !core.groups.is_joining() && !std::mem::replace(&mut self.has_reported, true) {
+                        core.notice(None, AccountNotice::GroupLettersWait);
                     }
                 }
             }
@@ -103,10 +101,10 @@ impl GroupMail {
     }
 
     /// Finds the place of a letter that this computer has not asked for.
-    fn place(&self, core: &Core, ticket: Ticket, groups: &Groups) -> LetterPlace {
+    fn place(&self, core: &Core, ticket: Ticket) -> LetterPlace {
         let Some(id) = core.letters.group_of(ticket) else { return LetterPlace::Nowhere };
         match self.known.iter().find(|(_, known)| **known == id) {
-            Some((&group, _)) if groups.get(group).is_some() || core.journal.returns_to(group) => {
+            Some((&group, _)) if core.groups.get(group).is_some() || core.returns_to(group) => {
                 LetterPlace::Group(group)
             }
             Some(_) => LetterPlace::Nowhere,
@@ -117,16 +115,9 @@ impl GroupMail {
     /// Gives the messages to their groups, and then ends the inbox's round. Call this when the endpoint has no event.
     ///
     /// Returns whether it has done either.
-    pub(crate) fn deliver(
-        &mut self,
-        core: &mut Core,
-        inbox: &mut Inbox,
-        now: Instant,
-        groups: &Groups,
-    ) -> bool {
-        let is_member = |group| groups.is_member(group);
+    pub(crate) fn deliver(&mut self, core: &mut Core, inbox: &mut Inbox) -> bool {
         // The letters of other groups stay at the tracker until this node is in them.
-        self.letters.retain(|letter| is_member(letter.group));
+        self.letters.retain(|letter| core.groups.is_member(letter.group));
         let groups: BTreeSet<GroupName> = self.letters.iter().map(|letter| letter.group).collect();
         let mut has_delivered = false;
         for group in groups {
@@ -134,19 +125,18 @@ impl GroupMail {
             let messages = letters().flat_map(|letter| &letter.messages).cloned().collect();
             let before: BTreeSet<MessageId> = letters().flat_map(|letter| &letter.before).copied().collect();
             let before: Vec<MessageId> = before.into_iter().collect();
-            if core.endpoint.add_history(now, group, messages, &before) {
+            if core.endpoint.add_history(core.now, group, messages, &before) {
                 let taken = self.letters.extract_if(.., |letter| letter.group == group);
                 self.done.extend(taken.flat_map(|letter| letter.numbers));
                 has_delivered = true;
             }
         }
         if !has_delivered && self.letters.is_empty() && std::mem::take(&mut self.is_open) {
-            inbox.end_round(core, now, &std::mem::take(&mut self.done));
+            inbox.end_round(core, &std::mem::take(&mut self.done));
             return true;
         }
         if !has_delivered && inbox.was_full() {
-            let subscribed: Vec<GroupName> = core.own_tickets().map(|(group, _)| group).collect();
-            inbox.report_full(core, &subscribed, is_member);
+            inbox.report_full(core);
         }
         has_delivered
     }

@@ -48,17 +48,12 @@ impl KeepChecks {
     }
 
     /// Returns whether messages can be stored, or `None` while the tracker is being asked.
-    pub(crate) fn poll(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-    ) -> Option<Result<(), NoStorage>> {
+    pub(crate) fn poll(&mut self, core: &mut Core, group: GroupName) -> Option<Result<(), NoStorage>> {
         if self.asked.values().any(|asked| *asked == group) {
             return None;
         }
         // The line that waits takes the verdict at once. An older one was for a line that is gone.
-        if let Some((verdict, _)) = self.verdicts.remove(&group).filter(|(_, at)| *at == now) {
+        if let Some((verdict, _)) = self.verdicts.remove(&group).filter(|(_, at)| *at == core.now) {
             return Some(verdict);
         }
         let obstacle = self.obstacle(core);
@@ -69,12 +64,12 @@ impl KeepChecks {
         }
         for user in others {
             let question = TrackerQuestion::Find { user: user.unmarked() };
-            self.asked.insert(core.ask(now, Asker::KeepChecks, question), group);
+            self.asked.insert(core.ask(Asker::KeepChecks, question), group);
         }
         None
     }
 
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
         let Some(group) = self.asked.remove(&answer.number) else { return };
         let verdict = match answer.result {
             Ok(Reply::Found(_)) => Ok(()),
@@ -82,7 +77,7 @@ impl KeepChecks {
             Err(_) => Err(NoStorage::NotSignedIn),
         };
         let best = self.verdicts.get(&group).map_or(verdict, |(best, _)| verdict.min(*best));
-        self.verdicts.insert(group, (best, now));
+        self.verdicts.insert(group, (best, core.now));
         core.push(Effect::RetryLines);
     }
 }

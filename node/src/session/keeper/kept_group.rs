@@ -3,9 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 
@@ -56,16 +54,15 @@ impl KeptGroup {
     pub(super) fn restore_backlog(
         &mut self,
         core: &Core,
-        now: Instant,
         (group, user): (GroupName, UserName),
         backlog: &[(MessageId, Option<u64>)],
     ) {
         self.saved.insert(user, backlog.first().map(|(id, _)| *id));
         let waiting =
             backlog.iter().filter(|(_, time)| time.is_none_or(|time| may_lack(core, group, user, time)));
-        let waiting: Vec<_> = waiting.map(|&(id, _)| KeptMessage { id, at: now }).collect();
+        let waiting: Vec<_> = waiting.map(|&(id, _)| KeptMessage { id, at: core.now }).collect();
         if core.subscription(group, user).is_some() && !waiting.is_empty() {
-            let mut absent = AbsentMember::new(now, self.latest.before(waiting.iter()), false);
+            let mut absent = AbsentMember::new(core.now, self.latest.before(waiting.iter()), false);
             waiting.into_iter().for_each(|message| absent.push(message));
             self.absent.insert(user, absent);
         }
@@ -90,14 +87,7 @@ impl KeptGroup {
     }
 
     /// Notes who is away. The users in `left` had all messages when they left.
-    pub(super) fn update(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        view: &ViewInfo,
-        left: &[UserName],
-    ) {
+    pub(super) fn update(&mut self, core: &mut Core, group: GroupName, view: &ViewInfo, left: &[UserName]) {
         let subscribers = core.subscribers(group);
         let is_here = |user: &UserName| view.names().any(|name| name == *user);
         let is_me = |rank: &usize| view.members[*rank].id.incarnation == core.endpoint.incarnation();
@@ -105,29 +95,29 @@ impl KeptGroup {
         let former = std::mem::replace(&mut self.rank, u32::try_from(rank).unwrap_or_default());
         if self.rank < former {
             // The members that this one has waited for are gone.
-            self.absent.values_mut().for_each(|absent| absent.wait_until(now));
+            self.absent.values_mut().for_each(|absent| absent.wait_until(core.now));
         }
         for (user, absent) in std::mem::take(&mut self.absent) {
             if !is_here(&user) {
                 self.absent.insert(user, absent);
             } else if absent.first().is_some() {
-                self.returned.insert(user, (now, absent));
+                self.returned.insert(user, (core.now, absent));
             }
         }
         self.absent.retain(|user, _| subscribers.contains_key(user));
         self.returned.retain(|user, _| subscribers.contains_key(user) && !left.contains(user));
-        self.forget_caught_up(now);
+        self.forget_caught_up(core.now);
         for user in subscribers.into_keys().filter(|user| !is_here(user)) {
             self.absent.entry(user).or_insert_with(|| {
                 if let Some((_, mut absent)) = self.returned.remove(&user) {
-                    absent.stage = KeeperStage::Waiting { until: now };
+                    absent.stage = KeeperStage::Waiting { until: core.now };
                     // The messages are old, so it would be every member's turn at once.
-                    absent.yield_turn(now, self.rank);
+                    absent.yield_turn(core.now, self.rank);
                     return absent;
                 }
                 let missed = || self.recent.iter().filter(|_| !left.contains(&user));
                 let before = self.latest.before(missed());
-                let mut absent = AbsentMember::new(now, before, self.here.contains(&user));
+                let mut absent = AbsentMember::new(core.now, before, self.here.contains(&user));
                 missed().for_each(|message| absent.push(*message));
                 absent
             });
@@ -177,31 +167,24 @@ impl KeptGroup {
     /// Reports this user's subscription to the other members.
     ///
     /// The first member, and those who know what absent users have, also report the subscriptions of these users.
-    pub(super) fn report_subscriptions(&self, core: &mut Core, now: Instant, group: GroupName) {
-        report(core, now, group, core.config.name, &[]);
+    pub(super) fn report_subscriptions(&self, core: &mut Core, group: GroupName) {
+        report(core, group, core.config.name, &[]);
         for (&user, absent) in &self.absent {
             if self.rank == 0 || !absent.stored.is_empty() {
-                report(core, now, group, user, &absent.stored);
+                report(core, group, user, &absent.stored);
             }
         }
     }
 }
 
 /// Tells the other members a user's subscription, and which messages are in the user's mailbox.
-pub(super) fn report(
-    core: &mut Core,
-    now: Instant,
-    group: GroupName,
-    user: UserName,
-    stored: &[MessageRange],
-) {
+pub(super) fn report(core: &mut Core, group: GroupName, user: UserName, stored: &[MessageRange]) {
     let (Some(subscription), Some(view)) = (core.subscription(group, user), core.endpoint.view(group)) else {
         return;
     };
     let report =
         KeeperReport { group, user, subscription, stored: stored.iter().copied().collect() }.encode();
     for member in &view.members {
-        let to = NodeContact { incarnation: member.id.incarnation, addresses: Addresses::new() };
-        core.endpoint.send_datagram(now, &to, report.clone());
+        core.send_datagram(member.id.incarnation, report.clone());
     }
 }

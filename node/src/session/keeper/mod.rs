@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
 use decury_tracker::protocol::messages::TrackerRefusal;
@@ -47,14 +46,14 @@ pub(crate) struct Keeper {
 
 impl Keeper {
     /// Restores what a former session had not stored.
-    pub(crate) fn new(core: &Core, restored: &Restored, now: Instant) -> Keeper {
+    pub(crate) fn new(core: &Core, restored: &Restored) -> Keeper {
         let mut keeper = Keeper::default();
         for (&group, former) in restored.former.iter().filter(|(_, former)| former.is_complete) {
             let kept = keeper.groups.entry(group).or_default();
             former.messages.iter().for_each(|message| kept.latest.note(message.id));
         }
         for (&(group, user), backlog) in &restored.backlogs {
-            keeper.groups.entry(group).or_default().restore_backlog(core, now, (group, user), backlog);
+            keeper.groups.entry(group).or_default().restore_backlog(core, (group, user), backlog);
         }
         keeper
     }
@@ -63,7 +62,6 @@ impl Keeper {
     pub(crate) fn adopt_subscribers(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         theirs: &[(UserName, Subscription)],
     ) {
@@ -75,7 +73,7 @@ impl Keeper {
             changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));
         }
         for (user, subscription) in changes {
-            self.subscribe(core, now, group, user, subscription);
+            self.subscribe(core, group, user, subscription);
         }
     }
 
@@ -104,22 +102,20 @@ impl Keeper {
     pub(crate) fn handle_view(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         view: &ViewInfo,
         left: &[UserName],
     ) {
         let kept = self.groups.entry(group).or_default();
-        kept.update(core, now, group, view, left);
+        kept.update(core, group, view, left);
         let has_subscriptions = core.is_subscribed(group) || !core.subscribers(group).is_empty();
-        kept.report_at = has_subscriptions.then_some(now + REPORT_AFTER);
+        kept.report_at = has_subscriptions.then_some(core.now + REPORT_AFTER);
     }
 
     /// Handles a message of a group, by whichever route it has come.
     pub(crate) fn handle_message(
         &mut self,
         core: &mut Core,
-        now: Instant,
         (group, origin): (GroupName, Origin),
         message: &StoredMessage,
         times: Times,
@@ -129,52 +125,47 @@ impl Keeper {
             && origin != (Origin::Synced { is_fresh: false })
             && let Some(wish) = group_codec::subscription(&message.payload)
         {
-            self.subscribe(core, now, group, message.from, wish);
+            self.subscribe(core, group, message.from, wish);
         }
         let (kept, id) = (self.groups.entry(group).or_default(), message.id);
         kept.latest.note(id);
         match origin {
             // Outside the view, this node would repeat the members' work. But it may have the user's only sign-in.
             Origin::Synced { .. } if core.leader(group).is_some() && message.from != core.config.name => {}
-            Origin::Synced { is_fresh: true } => kept.insert(core, group, KeptMessage { id, at: now }, None),
+            Origin::Synced { is_fresh: true } => {
+                kept.insert(core, group, KeptMessage { id, at: core.now }, None)
+            }
             Origin::Synced { is_fresh: false } => {
-                kept.insert(core, group, KeptMessage { id, at: now + HISTORY_AFTER }, times.sort_time);
+                kept.insert(core, group, KeptMessage { id, at: core.now + HISTORY_AFTER }, times.sort_time);
             }
             // A new member learns the subscriptions later.
-            Origin::CaughtUp => kept.push(core, group, KeptMessage { id, at: now + HISTORY_AFTER }),
+            Origin::CaughtUp => kept.push(core, group, KeptMessage { id, at: core.now + HISTORY_AFTER }),
             _ if core.rosters.entries(group).any(|(_, entry)| entry.ticket.is_some()) => {
-                kept.push(core, group, KeptMessage { id, at: now });
+                kept.push(core, group, KeptMessage { id, at: core.now });
             }
             _ => {}
         }
     }
 
     /// Begins or ends this user's subscription without a message in the group. The members learn of a new one from a report.
-    pub(crate) fn set_own(&mut self, core: &mut Core, now: Instant, group: GroupName, id: Option<GroupId>) {
+    pub(crate) fn set_own(&mut self, core: &mut Core, group: GroupName, id: Option<GroupId>) {
         core.subscribe(group, core.config.name, id.map(|id| core.letters.subscription(id)));
-        report(core, now, group, core.config.name, &[]);
-        self.groups.entry(group).or_default().report_at = Some(now + REPORT_AFTER);
+        report(core, group, core.config.name, &[]);
+        self.groups.entry(group).or_default().report_at = Some(core.now + REPORT_AFTER);
     }
 
-    fn subscribe(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        user: UserName,
-        wish: Option<Subscription>,
-    ) {
+    fn subscribe(&mut self, core: &mut Core, group: GroupName, user: UserName, wish: Option<Subscription>) {
         if core.subscribe(group, user, wish)
             && let Some(view) = core.endpoint.view(group)
         {
-            self.groups.entry(group).or_default().update(core, now, group, &view, &[]);
+            self.groups.entry(group).or_default().update(core, group, &view, &[]);
         }
     }
 
     /// Ends the subscriptions of users who may not have a group's present key, and binds the others to that key.
-    pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, group: GroupName) {
         for user in core.subscribers(group).into_keys().chain([core.config.name]) {
-            self.subscribe(core, now, group, user, core.subscription(group, user));
+            self.subscribe(core, group, user, core.subscription(group, user));
         }
         if let Some(kept) = self.groups.get_mut(&group) {
             kept.absent.retain(|user, _| core.subscription(group, *user).is_some());
@@ -182,7 +173,7 @@ impl Keeper {
     }
 
     /// Handles a report of another member.
-    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
         let Some(KeeperReport { group, user, subscription, stored }) =
             KeeperReport::decode(&datagram.payload)
         else {
@@ -194,7 +185,7 @@ impl Keeper {
             return;
         }
         if core.subscription(group, user).is_none() {
-            self.subscribe(core, now, group, user, Some(subscription));
+            self.subscribe(core, group, user, Some(subscription));
         }
         // The report may be about another user with the same name.
         if core.subscription(group, user).is_some_and(|known| known.key == subscription.key)
@@ -202,13 +193,13 @@ impl Keeper {
             && let Some(absent) = kept.absent.get_mut(&user)
         {
             absent.settle(&stored);
-            absent.yield_turn(now, kept.rank);
+            absent.yield_turn(core.now, kept.rank);
             kept.save_backlogs(core, group);
         }
     }
 
     /// Handles the tracker's answer about a user.
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
         let TrackerQuestion::Find { user } = answer.question else { return };
         for (&group, kept) in &mut self.groups {
             let Some(absent) =
@@ -218,11 +209,11 @@ impl Keeper {
             };
             let own_key = core.subscription(group, user).map(|subscription| subscription.key);
             match &answer.result {
-                Ok(Reply::Away { key }) if Some(*key) == own_key => read(core, now, group, user, absent),
+                Ok(Reply::Away { key }) if Some(*key) == own_key => read(core, group, user, absent),
                 Ok(Reply::Found(found)) if found.key == own_key => {
-                    match absent.handle_signed_in(now, found) {
+                    match absent.handle_signed_in(core.now, found) {
                         Some(until) => absent.stage = KeeperStage::Waiting { until },
-                        None => read(core, now, group, user, absent),
+                        None => read(core, group, user, absent),
                     }
                 }
                 Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
@@ -231,7 +222,7 @@ impl Keeper {
                     );
                     absent.stage = KeeperStage::Refused;
                 }
-                _ => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
+                _ => absent.stage = KeeperStage::Waiting { until: core.now + AGAIN_AFTER },
             }
         }
     }
@@ -241,7 +232,6 @@ impl Keeper {
         &mut self,
         core: &mut Core,
         outbox: &mut Outbox,
-        now: Instant,
         (group, to): (GroupName, UserName),
         backlog: Result<Backlog, StoreTrouble>,
     ) {
@@ -250,7 +240,7 @@ impl Keeper {
         else {
             return;
         };
-        absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER };
+        absent.stage = KeeperStage::Waiting { until: core.now + AGAIN_AFTER };
         let Some(Subscription { key, ticket }) = core.subscription(group, to) else { return };
         let Backlog { messages, gone } = match backlog {
             Ok(backlog) if !core.journal.is_in_trouble() => backlog,
@@ -268,16 +258,10 @@ impl Keeper {
         match absent.next_letter(encoded) {
             Some(LetterContent { bytes, content, id }) => {
                 let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
-                outbox.post(
-                    core,
-                    now,
-                    Label { to, key, group: Some(group), id, is_note: false },
-                    &[],
-                    &payload,
-                );
+                outbox.post(core, Label { to, key, group: Some(group), id, is_note: false }, &[], &payload);
                 absent.stage = KeeperStage::Posting(content);
             }
-            None => read(core, now, group, to, absent),
+            None => read(core, group, to, absent),
         }
         kept.save_backlogs(core, group);
     }
@@ -286,7 +270,6 @@ impl Keeper {
     pub(crate) fn handle_posted(
         &mut self,
         core: &mut Core,
-        now: Instant,
         (group, to): (GroupName, UserName),
         result: Result<(), QuestionFailure>,
     ) {
@@ -296,8 +279,8 @@ impl Keeper {
         match result {
             Ok(()) => {
                 absent.settle(&content);
-                read(core, now, group, to, absent);
-                report(core, now, group, to, &content);
+                read(core, group, to, absent);
+                report(core, group, to, &content);
                 kept.save_backlogs(core, group);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
@@ -307,15 +290,15 @@ impl Keeper {
                 core.error(None, ErrorCode::MailboxFull, text);
                 absent.stage = KeeperStage::Refused
             }
-            Err(_) => absent.stage = KeeperStage::Waiting { until: now + AGAIN_AFTER },
+            Err(_) => absent.stage = KeeperStage::Waiting { until: core.now + AGAIN_AFTER },
         }
     }
 
     /// Withdraws the user's subscription before the user leaves a group.
-    pub(crate) fn withdraw_subscription(&self, core: &mut Core, now: Instant, group: GroupName) {
+    pub(crate) fn withdraw_subscription(&self, core: &mut Core, group: GroupName) {
         if core.is_subscribed(group) {
             // The others need not store anything for a user who has left for good.
-            if let Ok(id) = core.endpoint.send(now, group, group_codec::encode_subscription(None)) {
+            if let Ok(id) = core.endpoint.send(core.now, group, group_codec::encode_subscription(None)) {
                 core.emit_at_once(SessionEvent::Sent { re: None, group, id });
             }
         }
@@ -334,18 +317,18 @@ impl Part for Keeper {
     }
 
     /// Reports subscriptions, and asks the tracker whether the users are away whose messages are due.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > core.now) {
             return;
         }
         for (&group, kept) in &mut self.groups {
-            if kept.report_at.take_if(|at| *at <= now).is_some() {
-                kept.report_subscriptions(core, now, group);
+            if kept.report_at.take_if(|at| *at <= core.now).is_some() {
+                kept.report_subscriptions(core, group);
             }
             for (&user, absent) in &mut kept.absent {
-                if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= now) {
+                if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= core.now) {
                     absent.stage = KeeperStage::Asking;
-                    core.ask(now, Asker::Keeper, TrackerQuestion::Find { user });
+                    core.ask(Asker::Keeper, TrackerQuestion::Find { user });
                 }
             }
         }
@@ -363,10 +346,10 @@ impl Part for Keeper {
 }
 
 /// Asks the store for the next messages to a user who is away, if any wait.
-fn read(core: &mut Core, now: Instant, group: GroupName, to: UserName, absent: &mut AbsentMember) {
+fn read(core: &mut Core, group: GroupName, to: UserName, absent: &mut AbsentMember) {
     let ids = absent.next_ids();
     if ids.is_empty() {
-        absent.stage = KeeperStage::Waiting { until: now };
+        absent.stage = KeeperStage::Waiting { until: core.now };
     } else {
         absent.stage = KeeperStage::Reading;
         core.journal.request(StoreTask::Backlog(group, to, ids));

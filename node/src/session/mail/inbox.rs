@@ -81,30 +81,30 @@ enum OpenedLetter {
 
 impl Inbox {
     /// Handles that something is in the mailbox. `messages` have waited for the sign-in.
-    pub(crate) fn handle_waiting(&mut self, core: &mut Core, now: Instant, messages: u32) {
+    pub(crate) fn handle_waiting(&mut self, core: &mut Core, messages: u32) {
         if messages > 0 {
             (self.bytes, self.counted_to) = (0, 0);
         }
         self.unannounced = self.unannounced.max(messages);
         self.was_full |= messages as usize >= MAILBOX_MESSAGES;
         self.is_pass_due = true;
-        self.read(core, now);
+        self.read(core);
     }
 
     /// Starts again at the first item, because letters that had to stay can be read now.
-    pub(crate) fn rewind(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn rewind(&mut self, core: &mut Core) {
         self.pass = None;
-        self.handle_waiting(core, now, 0);
+        self.handle_waiting(core, 0);
     }
 
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
         // After a refusal or a new sign-in the tracker says that letters wait. It does not know of a question that has
         // failed here, because too many others were pending.
         if matches!(answer.result, Err(QuestionFailure::Unavailable)) {
-            self.again_at = Some(now + AGAIN_AFTER);
+            self.again_at = Some(core.now + AGAIN_AFTER);
         }
         if matches!(answer.question, TrackerQuestion::Mail { .. }) {
-            self.handle_mail(core, now, answer.result);
+            self.handle_mail(core, answer.result);
         }
     }
 
@@ -114,7 +114,7 @@ impl Inbox {
     }
 
     /// Begins a round, unless there is one.
-    fn read(&mut self, core: &mut Core, now: Instant) {
+    fn read(&mut self, core: &mut Core) {
         if self.is_in_round || !self.removable.is_empty() {
             return;
         }
@@ -123,14 +123,14 @@ impl Inbox {
         }
         if let Some(pass) = &self.pass {
             self.is_in_round = true;
-            core.ask(now, Asker::Inbox, TrackerQuestion::Mail { after: pass.after() });
+            core.ask(Asker::Inbox, TrackerQuestion::Mail { after: pass.after() });
         }
     }
 
     /// Handles what was in the mailbox: shows the private messages, and passes the rest on.
-    fn handle_mail(&mut self, core: &mut Core, now: Instant, result: Result<Reply, QuestionFailure>) {
+    fn handle_mail(&mut self, core: &mut Core, result: Result<Reply, QuestionFailure>) {
         let (Some(mut pass), Ok(Reply::Mail { items, more })) = (self.pass.take(), result) else {
-            return self.end_round(core, now, &[]);
+            return self.end_round(core, &[]);
         };
         let (mut done, mut letters) = (Vec::new(), std::mem::take(&mut pass.early));
         for item in &items {
@@ -141,7 +141,7 @@ impl Inbox {
                 done.push(item.number);
             }
         }
-        let UnopenedLetters { mut damaged, early } = self.open_all(core, now, letters, &mut done);
+        let UnopenedLetters { mut damaged, early } = self.open_all(core, letters, &mut done);
         if more && !pass.is_exhausted() {
             pass.early = early;
             self.pass = Some(pass);
@@ -154,13 +154,13 @@ impl Inbox {
             }
             damaged.extend(early);
         }
-        drop_letters(core, now, &damaged);
+        drop_letters(core, &damaged);
         self.remove_when_stored(core, &done);
         if self.group_letters.is_empty() {
-            return self.end_round(core, now, &[]);
+            return self.end_round(core, &[]);
         }
         core.push(Effect::GroupLetters);
-        self.handle_stored(core, now);
+        self.handle_stored(core);
     }
 
     /// Adds an item to the size of the mailbox, unless an earlier pass has done that.
@@ -178,7 +178,6 @@ impl Inbox {
     fn open_all(
         &mut self,
         core: &mut Core,
-        now: Instant,
         mut letters: Vec<WholeLetter>,
         done: &mut Vec<u64>,
     ) -> UnopenedLetters {
@@ -186,7 +185,7 @@ impl Inbox {
         loop {
             let count = letters.len();
             for letter in std::mem::take(&mut letters) {
-                match self.open(core, now, &letter) {
+                match self.open(core, &letter) {
                     OpenedLetter::Done => done.extend(letter.numbers),
                     OpenedLetter::OfGroup(content) => {
                         self.group_letters.push(GroupLetter { content, numbers: letter.numbers });
@@ -203,10 +202,10 @@ impl Inbox {
     }
 
     /// Ends a round. The tracker can remove these items once all records so far are durable.
-    pub(crate) fn end_round(&mut self, core: &mut Core, now: Instant, numbers: &[u64]) {
+    pub(crate) fn end_round(&mut self, core: &mut Core, numbers: &[u64]) {
         self.is_in_round = false;
         self.remove_when_stored(core, numbers);
-        self.handle_stored(core, now);
+        self.handle_stored(core);
     }
 
     /// Whether there was no room for more messages, and all have been read.
@@ -215,17 +214,13 @@ impl Inbox {
     }
 
     /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
-    pub(crate) fn report_full(
-        &mut self,
-        core: &mut Core,
-        subscribed: &[GroupName],
-        is_member: impl Fn(GroupName) -> bool,
-    ) {
-        if !subscribed.iter().all(|group| is_member(*group)) {
+    pub(crate) fn report_full(&mut self, core: &mut Core) {
+        let subscribed: Vec<GroupName> = core.own_tickets().map(|(group, _)| group).collect();
+        if !subscribed.iter().all(|group| core.groups.is_member(*group)) {
             return;
         }
         (self.was_full, self.bytes) = (false, 0);
-        for &group in subscribed {
+        for group in subscribed {
             // Other members have sent what did not fit.
             if core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
                 core.notice(None, Notice::HistoryGap { group });
@@ -239,7 +234,7 @@ impl Inbox {
     }
 
     /// Opens a letter. Shows it if it has a private message that has not come before.
-    fn open(&mut self, core: &mut Core, now: Instant, letter: &WholeLetter) -> OpenedLetter {
+    fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
         let WholeLetter { from, key, id, .. } = *letter;
         let to = core.config.name;
         if core.known_users.key(from).is_some_and(|known| known != key) {
@@ -264,7 +259,7 @@ impl Inbox {
             Ok(Payload::Message(id, text)) => {
                 // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
                 core.note_key(from, key);
-                if core.accept_private(now, Origin::Stored, from, id, text) {
+                if core.accept_private(Origin::Stored, from, id, text) {
                     self.announce_count(core);
                 }
             }
@@ -288,14 +283,14 @@ impl Inbox {
     }
 
     /// Lets the tracker remove what is durable here.
-    pub(crate) fn handle_stored(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn handle_stored(&mut self, core: &mut Core) {
         while self.removable.front().is_some_and(|(records, _)| core.journal.is_stored(*records))
             && let Some((_, numbers)) = self.removable.pop_front()
         {
             let numbers = numbers.into_iter().collect();
-            core.ask(now, Asker::Inbox, TrackerQuestion::TakeMail { numbers });
+            core.ask(Asker::Inbox, TrackerQuestion::TakeMail { numbers });
         }
-        self.read(core, now);
+        self.read(core);
     }
 }
 
@@ -304,21 +299,21 @@ impl Part for Inbox {
         self.again_at.map(|at| Wakeup { at, reason: "session: read the mailbox again" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.again_at.take_if(|at| *at <= now).is_some() && core.is_signed_in() {
-            self.handle_waiting(core, now, 0);
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.again_at.take_if(|at| *at <= core.now).is_some() && core.is_signed_in() {
+            self.handle_waiting(core, 0);
         }
     }
 }
 
 /// Removes letters without receipts. If they stayed, any user could fill the mailbox for good.
-fn drop_letters(core: &mut Core, now: Instant, letters: &[WholeLetter]) {
+fn drop_letters(core: &mut Core, letters: &[WholeLetter]) {
     let numbers: Vec<u64> = letters.iter().flat_map(|letter| &letter.numbers).copied().collect();
     for part in numbers.chunks(MAIL_PAGE_MAX) {
-        core.ask(now, Asker::Inbox, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
+        core.ask(Asker::Inbox, TrackerQuestion::DropMail { numbers: part.iter().copied().collect() });
     }
     let missed = letters.iter().filter(|letter| !core.intake.private.contains(letter.from, letter.id));
     for user in missed.map(|letter| letter.from).collect::<BTreeSet<_>>() {
-        core.notice(None, Notice::Account(AccountNotice::LetterMissing { user }));
+        core.notice(None, AccountNotice::LetterMissing { user });
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
@@ -28,16 +27,9 @@ struct Posting {
 impl Outbox {
     /// Posts a letter whose `envelope` precedes the seal. [`Effect::Posted`] follows, unless another letter to the same
     /// user and conversation replaces it first.
-    pub(crate) fn post(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        label: Label,
-        envelope: &[u8],
-        payload: &[u8],
-    ) {
+    pub(crate) fn post(&mut self, core: &mut Core, label: Label, envelope: &[u8], payload: &[u8]) {
         match seal(core, label, envelope, payload) {
-            Some(parts) => self.post_next(core, now, label, parts),
+            Some(parts) => self.post_next(core, label, parts),
             None => {
                 log::warn!("cannot seal a letter to {}: the key is invalid", label.to);
                 core.push(Effect::Posted(label, Err(QuestionFailure::Unavailable)));
@@ -49,7 +41,6 @@ impl Outbox {
     pub(crate) fn post_note(
         &mut self,
         core: &mut Core,
-        now: Instant,
         (to, key): (UserName, UserKey),
         group: Option<GroupName>,
         note: &Note,
@@ -58,23 +49,22 @@ impl Outbox {
             sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX },
             count: 0,
         };
-        self.post(core, now, Label { to, key, group, id, is_note: true }, &[], &note.to_letter());
+        self.post(core, Label { to, key, group, id, is_note: true }, &[], &note.to_letter());
     }
 
-    fn post_next(&mut self, core: &mut Core, now: Instant, label: Label, mut rest: VecDeque<LetterPart>) {
+    fn post_next(&mut self, core: &mut Core, label: Label, mut rest: VecDeque<LetterPart>) {
         let Some(part) = rest.pop_front() else { return core.push(Effect::Posted(label, Ok(()))) };
-        let question =
-            core.ask(now, Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });
+        let question = core.ask(Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });
         self.0.insert((label.to, label.group, label.is_note), Posting { label, question, rest });
     }
 
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
         // The answer may be for a letter that has been replaced.
         let place =
             self.0.iter().find(|(_, posting)| posting.question == answer.number).map(|(place, _)| *place);
         let Some(Posting { label, rest, .. }) = place.and_then(|place| self.0.remove(&place)) else { return };
         match answer.result {
-            Ok(_) => self.post_next(core, now, label, rest),
+            Ok(_) => self.post_next(core, label, rest),
             Err(failure) => {
                 log::info!("the tracker has not stored a letter to {}: {failure}", label.to);
                 core.push(Effect::Posted(label, Err(failure)));

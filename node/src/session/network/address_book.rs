@@ -32,11 +32,11 @@ pub(crate) struct AddressBook {
 
 impl AddressBook {
     /// Looks for the peers that a former session met, and stores this node's port for the next session.
-    pub(crate) fn look_for_known(core: &mut Core, now: Instant, restored: &Restored) {
+    pub(crate) fn look_for_known(core: &mut Core, restored: &Restored) {
         for &PeerAddress { user, address } in &restored.known_peers {
             log::debug!("looking for {user} at the last known address {address}");
             core.note_seen(user);
-            core.endpoint.remember_peer(now, address);
+            core.endpoint.remember_peer(core.now, address);
         }
         if restored.port != Some(core.config.port) {
             core.append(JournalRecord::Bound { port: core.config.port });
@@ -44,11 +44,11 @@ impl AddressBook {
     }
 
     /// Stores peers that have come into touch or have a new address.
-    pub(crate) fn update(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn update(&mut self, core: &mut Core) {
         let mut met = core.endpoint.peer_addresses();
         met.retain(|user, _| !is_key_request(*user));
-        if self.next <= now {
-            (self.next, self.left) = (now + PERIOD, KNOWN_PEERS_MAX);
+        if self.next <= core.now {
+            (self.next, self.left) = (core.now + PERIOD, KNOWN_PEERS_MAX);
         }
         self.stored.retain(|user, _| met.contains_key(user));
         let new = met.into_iter().filter(|(user, address)| self.stored.get(user) != Some(address));
@@ -69,9 +69,9 @@ impl Part for AddressBook {
     }
 
     /// Stores the remaining peers, if it is time.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {
-            self.update(core, now);
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= core.now) {
+            self.update(core);
         }
     }
 }

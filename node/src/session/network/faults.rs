@@ -53,19 +53,13 @@ impl FaultInjector {
     }
 
     /// Changes the rules as the user asks, and lists those in force.
-    pub(crate) fn change(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        change: Option<FaultChange>,
-    ) {
+    pub(crate) fn change(&mut self, core: &mut Core, re: Option<u64>, change: Option<FaultChange>) {
         match change {
             Some(FaultChange::Add(rule)) if !self.add(rule) => {
                 let text = format!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
                 return core.error(re, ErrorCode::BadCommand, text);
             }
-            Some(FaultChange::Clear) => self.clear(now),
+            Some(FaultChange::Clear) => self.clear(core.now),
             Some(FaultChange::Add(_)) | None => {}
         }
         core.emit(SessionEvent::Faults { re, rules: self.rules.clone() });

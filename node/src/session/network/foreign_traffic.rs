@@ -19,23 +19,17 @@ pub(crate) struct ForeignTraffic(Option<Instant>);
 
 impl ForeignTraffic {
     /// Reports the last unreadable datagram, if there was one.
-    pub(crate) fn check(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn check(&mut self, core: &mut Core) {
         if let Some(ForeignDatagram { from, version, .. }) = core.endpoint.take_foreign() {
-            self.report(core, now, from, version);
+            self.report(core, from, version);
         }
     }
 
     /// Reports that data from this address cannot be read, perhaps because it is of another version, unless this was
     /// reported recently.
-    pub(crate) fn report(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        address: SocketAddr,
-        version: Option<OtherVersion>,
-    ) {
-        if self.0.is_none_or(|until| until <= now) {
-            self.0 = Some(now + REPORT_EVERY);
+    pub(crate) fn report(&mut self, core: &mut Core, address: SocketAddr, version: Option<OtherVersion>) {
+        if self.0.is_none_or(|until| until <= core.now) {
+            self.0 = Some(core.now + REPORT_EVERY);
             core.notice(None, Notice::Stranger { address, version });
         }
     }

@@ -9,8 +9,7 @@ use decury::gossip::{HostLookups, LookupNews};
 use decury::machine::Wakeup;
 
 use crate::model::{HostName, Notice};
-use crate::session::context::SessionConfig;
-use crate::session::context::{Core, Part};
+use crate::session::context::{Core, Part, SessionConfig};
 
 /// All host names, and what they stand for.
 #[derive(Clone, Debug, Default)]
@@ -47,8 +46,8 @@ impl Lookups {
     }
 
     /// Starts to resolve the host name of a peer that the user has typed.
-    pub(crate) fn try_name(&mut self, core: &mut Core, now: Instant, re: Option<u64>, name: String) {
-        match self.look_up_peer(now, &name) {
+    pub(crate) fn try_name(&mut self, core: &mut Core, re: Option<u64>, name: String) {
+        match self.look_up_peer(core.now, &name) {
             true => core.notice(re, Notice::PeerTried { host: HostName::Name(name) }),
             false => core.too_many_peers(re),
         }
@@ -65,11 +64,10 @@ impl Lookups {
     pub(crate) fn handle_result(
         &mut self,
         core: &mut Core,
-        now: Instant,
         name: &str,
         found: Result<Vec<SocketAddr>, String>,
     ) -> Option<Vec<SocketAddr>> {
-        match self.hosts.handle_result(now, name, found)? {
+        match self.hosts.handle_result(core.now, name, found)? {
             LookupNews::NotFound(why) => {
                 core.notice(None, Notice::NotFound { name: name.to_owned(), why });
                 None
@@ -77,7 +75,7 @@ impl Lookups {
             LookupNews::Moved { .. } if !self.peers.contains(name) => Some(Vec::new()),
             LookupNews::Moved { gone } => {
                 for address in gone.into_iter().filter(|&gone| !core.config.peers.contains(&gone.into())) {
-                    core.endpoint.release_peer(now, address);
+                    core.endpoint.release_peer(core.now, address);
                 }
                 Some(self.hosts.addresses(name).to_vec())
             }
@@ -104,9 +102,9 @@ impl Part for Lookups {
     }
 
     /// Requests the lookups that are due, except for names where a tracker or a peer answers.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core) {
         let has_answer = |address: &SocketAddr| core.endpoint.user_at(*address).is_some();
-        self.hosts.handle_timeout(now, |name, found| {
+        self.hosts.handle_timeout(core.now, |name, found| {
             (self.trackers.contains(name) && !core.is_signed_in())
                 || (self.peers.contains(name) && !found.iter().any(has_answer))
         });

@@ -27,11 +27,11 @@ fn has_several_computers(core: &Core, user: UserName) -> bool {
 
 impl NameConflicts {
     /// Updates the list of users with the name of a member.
-    pub(crate) fn update(&mut self, core: &Core, now: Instant) {
+    pub(crate) fn update(&mut self, core: &Core) {
         let mut found = core.endpoint.name_conflicts();
         found.retain(|&(_, user)| !has_several_computers(core, user));
         self.0.retain(|conflict, _| found.contains(conflict));
-        let report_at = now + core.endpoint.suspect_after() + REPORT_AFTER;
+        let report_at = core.now + core.endpoint.suspect_after() + REPORT_AFTER;
         for conflict in found {
             self.0.entry(conflict).or_insert(Some(report_at));
         }
@@ -45,13 +45,13 @@ impl Part for NameConflicts {
     }
 
     /// Reports the users that are due.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > core.now) {
             return;
         }
-        self.update(core, now);
+        self.update(core);
         for (&(group, user), report_at) in &mut self.0 {
-            if report_at.take_if(|at| *at <= now).is_some() {
+            if report_at.take_if(|at| *at <= core.now).is_some() {
                 core.notice(None, Notice::NameConflict { group, user });
             }
         }

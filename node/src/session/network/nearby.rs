@@ -34,27 +34,21 @@ pub(crate) struct Nearby {
 }
 
 impl Nearby {
-    pub(crate) fn new(core: &Core, now: Instant) -> Nearby {
-        let list_at = core.config.lists_nearby.then_some(now + EMPTY_AFTER);
-        Nearby { listed: None, list_at, silent: BTreeMap::new(), quiet_until: now }
+    pub(crate) fn new(core: &Core) -> Nearby {
+        let list_at = core.config.lists_nearby.then_some(core.now + EMPTY_AFTER);
+        Nearby { listed: None, list_at, silent: BTreeMap::new(), quiet_until: core.now }
     }
 
     /// Notes that peers or groups may have changed.
-    pub(crate) fn update(&mut self, core: &Core, now: Instant) {
+    pub(crate) fn update(&mut self, core: &Core) {
         self.silent.retain(|&node, _| core.endpoint.name_of(node).is_none());
         if core.config.lists_nearby && (self.listed.is_some() || core.endpoint.has_peers()) {
-            self.list_at = self.list_at.into_iter().chain([now + LIST_AFTER]).min();
+            self.list_at = self.list_at.into_iter().chain([core.now + LIST_AFTER]).min();
         }
     }
 
     /// Reports a node that announces itself again, although this one has greeted it before without an answer.
-    pub(crate) fn handle_announcement(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        from: SocketAddr,
-        bytes: &[u8],
-    ) {
+    pub(crate) fn handle_announcement(&mut self, core: &mut Core, from: SocketAddr, bytes: &[u8]) {
         let Some(LanAnnouncement { incarnation: node, port }) = LanAnnouncement::decode(bytes) else {
             return;
         };
@@ -64,13 +58,13 @@ impl Nearby {
         if self.silent.len() == SILENT_MAX && !self.silent.contains_key(&node) {
             self.silent.pop_first();
         }
-        let (address, since) = self.silent.entry(node).or_insert((from.ip(), now));
+        let (address, since) = self.silent.entry(node).or_insert((from.ip(), core.now));
         // People know their IPv4 addresses better.
         if from.is_ipv4() {
             *address = from.ip();
         }
-        if now.since(*since) >= ANSWERS_WITHIN && self.quiet_until <= now {
-            self.quiet_until = now + HINT_EVERY;
+        if core.now.since(*since) >= ANSWERS_WITHIN && self.quiet_until <= core.now {
+            self.quiet_until = core.now + HINT_EVERY;
             core.notice(None, Notice::Firewall { address: *address, ports: [port, core.config.port] });
         }
     }
@@ -81,8 +75,8 @@ impl Part for Nearby {
         self.list_at.map(|at| Wakeup { at, reason: "session: list who is nearby" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.list_at.take_if(|at| *at <= now).is_none() || core.phase.is_over() {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.list_at.take_if(|at| *at <= core.now).is_none() || core.phase.is_over() {
             return;
         }
         let users = core.users_in_reach().into_iter().filter(|user| *user != core.config.name).collect();

@@ -3,7 +3,6 @@
 use std::net::{IpAddr, SocketAddr};
 
 use decury::base::address::Addresses;
-use decury::base::time::Instant;
 
 use crate::model::{JournalRecord, Notice};
 use crate::session::context::Core;
@@ -17,13 +16,7 @@ pub(crate) struct OwnAddresses {
 
 impl OwnAddresses {
     /// Handles a change of this machine's addresses: informs peers and the tracker.
-    pub(crate) fn handle_change(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        addresses: Addresses,
-        lost: Option<SocketAddr>,
-    ) {
+    pub(crate) fn handle_change(&mut self, core: &mut Core, addresses: Addresses, lost: Option<SocketAddr>) {
         let former = core.config.addresses.first().copied();
         let first = addresses.first().copied();
         if let Some(port) = first.map(|address| address.port()).filter(|port| *port != core.config.port) {
@@ -32,9 +25,9 @@ impl OwnAddresses {
         }
         core.config.addresses = addresses;
         core.endpoint.set_addresses(core.config.addresses.clone());
-        core.tracker.set_addresses(now, core.config.addresses.clone());
+        core.tracker.set_addresses(core.now, core.config.addresses.clone());
         if core.config.discover {
-            core.endpoint.start_announcing(now);
+            core.endpoint.start_announcing(core.now);
         }
         if let Some(observed) = self.observed {
             self.observe(core, observed);

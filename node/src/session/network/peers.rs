@@ -47,34 +47,34 @@ impl Search {
     }
 
     /// Whether the peer or its group has been reached in another way.
-    fn is_needless(&self, core: &Core, now: Instant) -> bool {
+    fn is_needless(&self, core: &Core) -> bool {
         let view = self.group.and_then(|group| core.endpoint.view(group));
         view.is_some_and(|view| view.members.len() > 1)
-            || self.inviter.is_some_and(|node| core.endpoint.reaches(now, node))
+            || self.inviter.is_some_and(|node| core.endpoint.reaches(core.now, node))
             || self.addresses.iter().any(|address| core.endpoint.user_at(*address).is_some())
     }
 }
 
 impl Peers {
     /// Starts to look for the configured peers whose addresses are known, and for peers in the local network.
-    pub(crate) fn start(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn start(&mut self, core: &mut Core) {
         for host in core.config.peers.clone() {
             if let HostName::Address(address) = host {
-                self.look_for(core, now, &[address]);
+                self.look_for(core, &[address]);
             }
         }
         if core.config.discover {
-            core.endpoint.start_announcing(now);
+            core.endpoint.start_announcing(core.now);
             // An empty list of who is nearby says the same.
-            self.called_until = (!core.config.lists_nearby).then_some(now + SILENT_AFTER);
+            self.called_until = (!core.config.lists_nearby).then_some(core.now + SILENT_AFTER);
         }
     }
 
     /// Looks for one peer at its configured or resolved addresses.
-    pub(crate) fn look_for(&mut self, core: &mut Core, now: Instant, addresses: &[SocketAddr]) {
+    pub(crate) fn look_for(&mut self, core: &mut Core, addresses: &[SocketAddr]) {
         for &address in addresses {
-            if core.endpoint.add_peer(now, address) && !core.config.addresses.contains(&address) {
-                self.tried.insert(address, Search::new(now, addresses));
+            if core.endpoint.add_peer(core.now, address) && !core.config.addresses.contains(&address) {
+                self.tried.insert(address, Search::new(core.now, addresses));
             }
         }
     }
@@ -83,38 +83,35 @@ impl Peers {
     pub(crate) fn look_for_inviter(
         &mut self,
         core: &mut Core,
-        now: Instant,
         group: GroupName,
         inviter: Option<Incarnation>,
         addresses: &[SocketAddr],
     ) {
         self.tried.retain(|_, search| search.group != Some(group));
         for (place, &address) in addresses.iter().enumerate() {
-            if core.endpoint.add_peer(now, address) && place == 0 && !core.config.addresses.contains(&address)
+            if core.endpoint.add_peer(core.now, address)
+                && place == 0
+                && !core.config.addresses.contains(&address)
             {
-                self.tried
-                    .insert(address, Search { group: Some(group), inviter, ..Search::new(now, addresses) });
+                self.tried.insert(
+                    address,
+                    Search { group: Some(group), inviter, ..Search::new(core.now, addresses) },
+                );
             }
         }
     }
 
     /// Looks for a peer at an address that the user has typed.
-    pub(crate) fn try_address(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        address: SocketAddr,
-    ) {
+    pub(crate) fn try_address(&mut self, core: &mut Core, re: Option<u64>, address: SocketAddr) {
         if core.config.addresses.contains(&address) {
             let text = format!("{address} is your own address; use the address of a peer");
             core.error(re, ErrorCode::BadCommand, text);
-        } else if !core.endpoint.add_peer(now, address) {
+        } else if !core.endpoint.add_peer(core.now, address) {
             core.too_many_peers(re);
         } else if let Some(user) = core.endpoint.user_at(address) {
             core.notice(re, Notice::PeerMet { user, address });
         } else {
-            self.tried.insert(address, Search::new(now, &[]));
+            self.tried.insert(address, Search::new(core.now, &[]));
             core.notice(re, Notice::PeerTried { host: HostName::Address(address) });
         }
     }
@@ -142,15 +139,15 @@ impl Part for Peers {
     }
 
     /// Reports the searches that have had no result in time. They continue.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core) {
         for (address, search) in &mut self.tried {
-            if search.report_at.take_if(|at| *at <= now).is_some() && !search.is_needless(core, now) {
+            if search.report_at.take_if(|at| *at <= core.now).is_some() && !search.is_needless(core) {
                 let same_family = |own: &&SocketAddr| own.is_ipv4() == address.is_ipv4();
                 let from = core.config.addresses.iter().find(same_family).copied();
                 core.notice(None, Notice::PeerSilent { address: *address, from });
             }
         }
-        if self.called_until.take_if(|at| *at <= now).is_some() && !core.endpoint.has_peers() {
+        if self.called_until.take_if(|at| *at <= core.now).is_some() && !core.endpoint.has_peers() {
             core.notice(None, Notice::NoLocalPeers { from: core.config.addresses.first().copied() });
         }
     }

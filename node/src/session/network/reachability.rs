@@ -98,9 +98,9 @@ impl Reachability {
     }
 
     /// Starts to locate a user. [`Effect::Located`] follows.
-    pub(crate) fn locate(&mut self, core: &mut Core, now: Instant, user: UserName) {
+    pub(crate) fn locate(&mut self, core: &mut Core, user: UserName) {
         self.sought.insert(user);
-        core.ask(now, Asker::Reachability, TrackerQuestion::Find { user });
+        core.ask(Asker::Reachability, TrackerQuestion::Find { user });
     }
 
     /// Watches a node. If there are too many, drops another one whose user is not sought.
@@ -113,16 +113,10 @@ impl Reachability {
     }
 
     /// Watches a node that the tracker lists in one of this node's groups, since it should soon be in reach.
-    pub(crate) fn expect_node(
-        &mut self,
-        core: &Core,
-        now: Instant,
-        group: GroupName,
-        contact: &TrackerContact,
-    ) {
+    pub(crate) fn expect_node(&mut self, core: &Core, group: GroupName, contact: &TrackerContact) {
         let node = contact.incarnation;
-        if !core.endpoint.reaches(now, node) {
-            let new = AbsentNode::new(now, contact.name, Some(now + core.config.suspect_after / 2));
+        if !core.endpoint.reaches(core.now, node) {
+            let new = AbsentNode::new(core.now, contact.name, Some(core.now + core.config.suspect_after / 2));
             let soon = new.ask_at;
             let absent = self.watch(node, new);
             let is_known = absent.groups.contains_key(&group);
@@ -136,7 +130,7 @@ impl Reachability {
     /// Forgets nodes that have come into reach, and reports those whose users are sought.
     ///
     /// A node may be in reach before its name is known. The search for its user needs the entry until then.
-    pub(crate) fn update(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn update(&mut self, core: &mut Core) {
         self.absent.retain(|&node, absent| {
             if self.sought.contains(&absent.name)
                 && let Some(found) = core.endpoint.find(absent.name)
@@ -144,25 +138,25 @@ impl Reachability {
                 self.sought.remove(&absent.name);
                 core.push(Effect::Located(absent.name, Whereabouts::InReach(Box::new(found))));
             }
-            self.sought.contains(&absent.name) || !core.endpoint.reaches(now, node)
+            self.sought.contains(&absent.name) || !core.endpoint.reaches(core.now, node)
         });
     }
 
-    pub(crate) fn handle_answer(&mut self, core: &mut Core, now: Instant, answer: Answer) {
+    pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
         let TrackerQuestion::Find { user } = answer.question else { return };
-        self.update(core, now);
+        self.update(core);
         match &answer.result {
-            Ok(Reply::Found(found)) if found.contact.name == user => self.judge(core, now, found),
+            Ok(Reply::Found(found)) if found.contact.name == user => self.judge(core, found),
             Ok(Reply::Away { .. }) | Err(QuestionFailure::Refused(_)) => {
                 self.absent.retain(|_, absent| absent.name != user)
             }
             _ => {
                 let absent = self.absent.values_mut().filter(|absent| absent.name == user);
-                absent.for_each(|absent| _ = absent.ask_at.get_or_insert(now + ASK_AGAIN));
+                absent.for_each(|absent| _ = absent.ask_at.get_or_insert(core.now + ASK_AGAIN));
             }
         }
         if self.sought.contains(&user)
-            && let Some(whereabouts) = self.whereabouts(core, now, user, answer.result)
+            && let Some(whereabouts) = self.whereabouts(core, user, answer.result)
         {
             self.sought.remove(&user);
             core.push(Effect::Located(user, whereabouts));
@@ -173,7 +167,6 @@ impl Reachability {
     fn whereabouts(
         &self,
         core: &mut Core,
-        now: Instant,
         name: UserName,
         result: Result<Reply, QuestionFailure>,
     ) -> Option<Whereabouts> {
@@ -182,8 +175,9 @@ impl Reachability {
             _ => (core.other_with_name(name), None),
         };
         // The tracker's answer may be older than what this node knows, or have the name of a node that is in reach.
-        let listed = listed
-            .filter(|it| it.name == name && other.is_none() && core.endpoint.reaches(now, it.incarnation));
+        let listed = listed.filter(|it| {
+            it.name == name && other.is_none() && core.endpoint.reaches(core.now, it.incarnation)
+        });
         let listed = listed.map(|it| Correspondent {
             name,
             incarnation: it.incarnation,
@@ -205,48 +199,48 @@ impl Reachability {
     }
 
     /// Determines why a node is out of reach although it is signed in at the tracker.
-    fn judge(&mut self, core: &mut Core, now: Instant, found: &FoundUser) {
+    fn judge(&mut self, core: &mut Core, found: &FoundUser) {
         let FoundUser { contact, is_elsewhere, .. } = found;
         let TrackerContact { incarnation: node, name, ref addresses } = *contact;
-        let is_reached = core.endpoint.reaches(now, node);
+        let is_reached = core.endpoint.reaches(core.now, node);
         self.absent.retain(|&other, absent| absent.name != name || other == node && !is_reached);
         if is_reached {
             return;
         }
         if self.sought.contains(&name) && core.endpoint.find(name).is_none() {
-            core.endpoint.look_for(now, node, addresses);
-            self.watch(node, AbsentNode::new(now, name, None));
+            core.endpoint.look_for(core.now, node, addresses);
+            self.watch(node, AbsentNode::new(core.now, name, None));
         }
         let Some(absent) = self.absent.get_mut(&node).filter(|absent| absent.ask_at.is_none()) else {
             return;
         };
         if !absent.groups.is_empty() {
-            core.endpoint.allow_outside_relay(now, node);
+            core.endpoint.allow_outside_relay(core.now, node);
         }
         let Some(answered_at) = absent.answered_at else {
-            absent.answered_at = Some(now);
-            absent.ask_at = Some(now.max(absent.since + core.endpoint.suspect_after() + GRACE));
+            absent.answered_at = Some(core.now);
+            absent.ask_at = Some(core.now.max(absent.since + core.endpoint.suspect_after() + GRACE));
             return;
         };
         let is_running = has_answered(found, absent.asked_at.since(answered_at));
         if is_running && *is_elsewhere && !absent.groups.is_empty() && absent.meetings < 2 * MOVES_MAX {
-            let relayed = core.endpoint.reached_over_outside_relay(now);
+            let relayed = core.endpoint.reached_over_outside_relay(core.now);
             if moves(absent.meetings, core.endpoint.incarnation(), node, relayed) {
-                core.tracker.change_tracker(now);
+                core.tracker.change_tracker(core.now);
             }
             absent.meetings += 1;
-            absent.ask_at = Some(now + ASK_AGAIN);
+            absent.ask_at = Some(core.now + ASK_AGAIN);
         } else if is_running {
             let obstacle = find_obstacle(&core.config.addresses, addresses);
             let cause =
                 if absent.groups.is_empty() { AbsenceCause::Unreachable } else { AbsenceCause::CutOff };
             absent.why = Some(cause(obstacle));
-            absent.ask_at = Some(now + CHECK_EVERY);
+            absent.ask_at = Some(core.now + CHECK_EVERY);
             absent.report(core, obstacle);
         } else {
             // Start again, because a machine that wakes up needs a moment.
             absent.why = Some(AbsenceCause::Silent);
-            (absent.since, absent.answered_at, absent.ask_at) = (now, None, Some(now + ASK_AGAIN));
+            (absent.since, absent.answered_at, absent.ask_at) = (core.now, None, Some(core.now + ASK_AGAIN));
         }
     }
 
@@ -272,19 +266,19 @@ impl Part for Reachability {
     }
 
     /// Asks the tracker for the nodes that are due.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.timeout(core).is_none_or(|wakeup| wakeup.at > now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > core.now) {
             return;
         }
-        self.update(core, now);
+        self.update(core);
         self.absent.retain(|_, absent| {
-            let is_due = absent.ask_at.is_some_and(|at| at <= now);
+            let is_due = absent.ask_at.is_some_and(|at| at <= core.now);
             !is_due || !absent.groups.is_empty() || self.sought.contains(&absent.name)
         });
         for absent in self.absent.values_mut() {
-            if absent.ask_at.take_if(|at| *at <= now).is_some() {
-                absent.asked_at = now;
-                core.ask(now, Asker::Reachability, TrackerQuestion::Find { user: absent.name });
+            if absent.ask_at.take_if(|at| *at <= core.now).is_some() {
+                absent.asked_at = core.now;
+                core.ask(Asker::Reachability, TrackerQuestion::Find { user: absent.name });
             }
         }
     }

@@ -47,40 +47,34 @@ impl SleepDetector {
 
     /// Notes a call of the session. Returns the shortest pause that counts, if the last call was at least that long
     /// ago.
-    pub(crate) fn note_call(&mut self, core: &Core, now: Instant) -> Option<Duration> {
-        let passed = now.since(std::mem::replace(&mut self.called_at, now));
+    pub(crate) fn note_call(&mut self, core: &Core) -> Option<Duration> {
+        let passed = core.now.since(std::mem::replace(&mut self.called_at, core.now));
         // Shorter than the suspicion time, because other members count from the last heartbeat.
         let shortest = (core.config.suspect_after * 3 / 4).max(SHORTEST);
         (passed >= shortest && !core.phase.has_ended()).then_some(shortest)
     }
 
     /// Begins the recovery from a pause. `groups` are those that this node is in.
-    pub(crate) fn wake_up(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        slept: Duration,
-        groups: impl Iterator<Item = GroupName>,
-    ) {
-        let missed = groups.map(|group| (group, others(core, group)));
+    pub(crate) fn wake_up(&mut self, core: &mut Core, slept: Duration) {
+        let missed = core.groups.joined().map(|group| (group, others(core, group)));
         let mut missed: BTreeMap<_, _> = missed.filter(|(_, others)| !others.is_empty()).collect();
         // Members that an earlier pause separated from this node are still missing.
         missed.extend(self.settling.take().into_iter().flat_map(|settling| settling.missed));
-        let quiet_at = now + core.config.suspect_after;
-        let until = now + core.config.suspect_after * PATIENCE;
+        let quiet_at = core.now + core.config.suspect_after;
+        let until = core.now + core.config.suspect_after * PATIENCE;
         self.settling = Some(Settling { missed, had_tracker: core.is_signed_in(), quiet_at, until });
         core.notice(None, Notice::Away { slept });
     }
 
     /// Handles a new view, which may bring back members that had continued without this node.
-    pub(crate) fn note_view(&mut self, core: &mut Core, now: Instant, group: GroupName, cause: Cause) {
+    pub(crate) fn note_view(&mut self, core: &mut Core, group: GroupName, cause: Cause) {
         let Some(settling) = &mut self.settling else { return };
-        settling.quiet_at = now + core.config.suspect_after;
+        settling.quiet_at = core.now + core.config.suspect_after;
         let is_back = |missed: &BTreeSet<UserName>| missed.is_subset(&others(core, group));
         if cause == Cause::Merge && settling.missed.get(&group).is_some_and(is_back) {
             settling.missed.remove(&group);
         }
-        self.handle_timeout(core, now);
+        self.handle_timeout(core);
     }
 }
 
@@ -93,10 +87,10 @@ impl Part for SleepDetector {
     }
 
     /// Ends the recovery when all members are back or its time is over.
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core) {
         let Some(settling) = &self.settling else { return };
         let is_whole = settling.missed.is_empty() && settling.has_tracker_back(core);
-        if is_whole || self.timeout(core).is_some_and(|wakeup| wakeup.at <= now) {
+        if is_whole || self.timeout(core).is_some_and(|wakeup| wakeup.at <= core.now) {
             self.settling = None;
             core.notice(None, Notice::Settled);
         }

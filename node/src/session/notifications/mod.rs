@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 
 use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::{Me, is_wanted};
-use crate::model::{AlertRules, Arrival, Chat, DeviceNotice, Notice, SessionEvent, StoreTask};
+use crate::model::{Arrival, Chat, DeviceNotice, Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 
 /// The time in which the user's other computers report that a message is read.
@@ -44,8 +44,6 @@ pub struct Notification {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notifications {
-    /// The user's choices, if this node notifies at all.
-    pub(crate) rules: Option<AlertRules>,
     waiting: BTreeMap<Chat, Batch>,
     shown_at: Recent<Chat, Instant>,
     ready: VecDeque<Notification>,
@@ -90,7 +88,6 @@ impl Notification {
 impl Notifications {
     pub(crate) fn new(core: &Core) -> Notifications {
         Notifications {
-            rules: None,
             waiting: BTreeMap::new(),
             shown_at: Recent::new(CHATS_MAX),
             ready: VecDeque::new(),
@@ -104,19 +101,18 @@ impl Notifications {
     }
 
     /// Notes that the front end gets this event.
-    pub(crate) fn report(&mut self, core: &Core, now: Instant, event: &SessionEvent) {
-        let Some(rules) = &mut self.rules else { return };
+    pub(crate) fn report(&mut self, core: &Core, event: &SessionEvent) {
+        let Some(rules) = &core.config.alerts else { return };
         match event {
-            &SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => rules.set(chat, of),
             SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Met), .. } if self.is_new => {
                 self.is_new = false;
-                self.silent_until = Some(now + FIRST_SYNC_FOR);
+                self.silent_until = Some(core.now + FIRST_SYNC_FOR);
             }
             SessionEvent::Message(Arrival { again: true, .. }) => {}
             SessionEvent::Message(Arrival { origin, .. })
-                if origin.is_late() && self.silent_until > Some(now) =>
+                if origin.is_late() && self.silent_until > Some(core.now) =>
             {
-                self.silent_until = Some(now + FIRST_SYNC_FOR);
+                self.silent_until = Some(core.now + FIRST_SYNC_FOR);
             }
             SessionEvent::Message(arrival)
                 if is_wanted(rules, &Me::new(Some(core.config.name), core.names()), arrival) =>
@@ -128,7 +124,7 @@ impl Notifications {
                 } else {
                     READ_ELSEWHERE_WITHIN
                 };
-                self.add(now, arrival.chat, arrival.message.id, wait);
+                self.add(core.now, arrival.chat, arrival.message.id, wait);
             }
             _ => {}
         }
@@ -156,12 +152,16 @@ impl Notifications {
     }
 
     /// Asks the store about the batches that are complete.
-    pub(crate) fn look(&mut self, core: &mut Core, now: Instant, is_syncing: impl Fn(Chat) -> bool) {
+    pub(crate) fn look(&mut self, core: &mut Core, is_syncing: impl Fn(Chat) -> bool) {
         for (chat, mut batch) in std::mem::take(&mut self.waiting) {
-            if batch.due <= now && batch.has_late && is_syncing(chat) && now < batch.since + GATHER_MAX {
-                batch.due = now + GATHER_FOR;
+            if batch.due <= core.now
+                && batch.has_late
+                && is_syncing(chat)
+                && core.now < batch.since + GATHER_MAX
+            {
+                batch.due = core.now + GATHER_FOR;
             }
-            if batch.due <= now {
+            if batch.due <= core.now {
                 core.journal.request(StoreTask::Unread(chat, batch.messages, core.people.blocked()));
             } else {
                 self.waiting.insert(chat, batch);
@@ -173,18 +173,17 @@ impl Notifications {
     pub(crate) fn handle_unread(
         &mut self,
         core: &Core,
-        now: Instant,
         chat: Chat,
         unread: Vec<MessageId>,
         latest: &HistoryEntry,
     ) {
-        let is_paused = self.shown_at.get(&chat).is_some_and(|at| now < *at + PAUSE);
+        let is_paused = self.shown_at.get(&chat).is_some_and(|at| core.now < *at + PAUSE);
         if is_paused || core.timeline.is_watched(chat) {
             for id in unread {
-                self.add(now, chat, id, PAUSE);
+                self.add(core.now, chat, id, PAUSE);
             }
         } else if self.ready.len() < CHATS_MAX {
-            self.shown_at.insert(chat, now);
+            self.shown_at.insert(chat, core.now);
             self.ready.push_back(Notification::new(core, chat, unread, latest));
         }
     }
@@ -196,16 +195,16 @@ impl Part for Notifications {
         Some(Wakeup { at, reason: "session: notify" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.waiting.values().any(|batch| batch.due <= now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.waiting.values().any(|batch| batch.due <= core.now) {
             core.push(Effect::NotificationsDue);
         }
     }
 
     /// The next run would not know of the messages that wait.
-    fn give_up(&mut self, core: &mut Core, now: Instant) {
-        self.rules = None;
-        self.waiting.values_mut().for_each(|batch| batch.due = now);
-        self.look(core, now, |_| false);
+    fn give_up(&mut self, core: &mut Core) {
+        core.config.alerts = None;
+        self.waiting.values_mut().for_each(|batch| batch.due = core.now);
+        self.look(core, |_| false);
     }
 }

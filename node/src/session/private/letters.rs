@@ -4,9 +4,7 @@
 //! receiver drops what it has already. Both ways begin with the oldest message, and each letter names the message
 //! before it. So none overtakes another, even if the tracker loses a letter.
 
-use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -22,27 +20,22 @@ use decury_tracker::client::QuestionFailure;
 
 impl PrivateMessages {
     /// Puts all messages to a user on this node's disk, and reports them as sent. Returns whether any was not.
-    pub(super) fn accept(&mut self, core: &mut Core, now: Instant, to: UserName) -> bool {
+    pub(super) fn accept(&mut self, core: &mut Core, to: UserName) -> bool {
         let accepted = self.queues.accept(to);
         for message in &accepted {
-            core.record_sent(now, message.re, to, message.id, message.text.clone());
+            core.record_sent(message.re, to, message.id, message.text.clone());
         }
         core.push(Effect::RetryLines);
         !accepted.is_empty()
     }
 
     /// Accepts all messages to a user whom neither this node nor a tracker can serve now. They wait here.
-    pub(crate) fn hold(&mut self, core: &mut Core, now: Instant, to: UserName) {
-        if self.accept(core, now, to) {
-            core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
+    pub(crate) fn hold(&mut self, core: &mut Core, to: UserName) {
+        if self.accept(core, to) {
+            core.notice(None, AccountNotice::MessageWaits { user: to });
         }
-        self.queues.pause(now, to);
+        self.queues.pause(core.now, to);
         core.push(Effect::Carry);
-    }
-
-    /// Returns the messages that members could carry, by receiver.
-    pub(crate) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
-        self.queues.stranded()
     }
 
     /// Handles that a member has a message on its disk.
@@ -61,32 +54,25 @@ impl PrivateMessages {
     }
 
     /// Gives the tracker the messages to a user who is away, one after the other.
-    pub(crate) fn write_letters(
-        &mut self,
-        core: &mut Core,
-        outbox: &mut Outbox,
-        now: Instant,
-        to: UserName,
-        key: UserKey,
-    ) {
+    pub(crate) fn write_letters(&mut self, core: &mut Core, outbox: &mut Outbox, to: UserName, key: UserKey) {
         core.note_key(to, key);
         if core.known_users.key(to).is_some_and(|known| known != key) {
             let text = format!(
                 "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
                  !verify {to}"
             );
-            return self.refuse_unsent(core, now, to, (ErrorCode::KeyMismatch, text));
+            return self.refuse_unsent(core, to, (ErrorCode::KeyMismatch, text));
         }
-        self.accept(core, now, to);
-        self.queues.pause(now, to);
+        self.accept(core, to);
+        self.queues.pause(core.now, to);
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
         if let Some(name) = core.own_name().filter(|name| self.introduced.get(&to) != Some(name)).cloned() {
-            outbox.post_note(core, now, (to, key), None, &Note::Name(name.clone()));
+            outbox.post_note(core, (to, key), None, &Note::Name(name.clone()));
             self.introduced.insert(to, name);
         }
-        outbox.post(core, now, Label { to, key, group: None, id, is_note: false }, &envelope, &payload);
+        outbox.post(core, Label { to, key, group: None, id, is_note: false }, &envelope, &payload);
         self.queues.set_stage(to, QueueStage::Posting);
     }
 
@@ -95,7 +81,6 @@ impl PrivateMessages {
         &mut self,
         core: &mut Core,
         outbox: &mut Outbox,
-        now: Instant,
         Label { to, key, id, .. }: Label,
         result: Result<(), QuestionFailure>,
     ) {
@@ -110,7 +95,7 @@ impl PrivateMessages {
                         carrier: None,
                     });
                 }
-                return self.write_letters(core, outbox, now, to, key);
+                return self.write_letters(core, outbox, to, key);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                 if let Some(re) = self.queues.note_unconfirmed(to, id) {
@@ -122,16 +107,16 @@ impl PrivateMessages {
             }
             Err(QuestionFailure::Refused(TrackerRefusal::NotSaved)) => {
                 if self.queues.note_unconfirmed(to, id).is_some() {
-                    core.notice(None, Notice::Account(AccountNotice::LetterDelayed { user: to }));
+                    core.notice(None, AccountNotice::LetterDelayed { user: to });
                 }
             }
             Err(_) => {
                 if self.queues.note_unconfirmed(to, id).is_some() {
-                    core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
+                    core.notice(None, AccountNotice::MessageWaits { user: to });
                 }
             }
         }
-        self.queues.pause(now, to);
+        self.queues.pause(core.now, to);
         core.push(Effect::Carry);
     }
 

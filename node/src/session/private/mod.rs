@@ -30,8 +30,8 @@ use crate::model::journal_record::{UnconfirmedMessage, UnsentLine};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::private_codec;
 use crate::model::rows::Receipt;
-use crate::model::{AccountNotice, Chat, DisplayName, ErrorCode, JournalRecord, Notice, SessionEvent};
-use crate::session::context::{Core, Effect, Part, Whereabouts};
+use crate::model::{AccountNotice, Chat, DisplayName, ErrorCode, Notice, SessionEvent};
+use crate::session::context::{Core, Effect, Part, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
@@ -46,7 +46,7 @@ const CARD_WITHIN: Duration = Duration::from_secs(5);
 /// The private messages from this node, and where their receivers are.
 #[derive(Clone, Debug)]
 pub(crate) struct PrivateMessages {
-    queues: PrivateQueues,
+    pub(crate) queues: PrivateQueues,
     /// The display name that each user's mailbox has got in this run.
     introduced: BTreeMap<UserName, DisplayName>,
     /// Until when a message with a group's key waits for the card of each node.
@@ -59,11 +59,6 @@ impl PrivateMessages {
         let mut queues = PrivateQueues::default();
         queues.restore(outbox);
         PrivateMessages { queues, introduced: BTreeMap::new(), cards_due: BTreeMap::new() }
-    }
-
-    /// Whether a message to this user has not been sent yet.
-    pub(crate) fn has_unsent(&self, to: UserName) -> bool {
-        self.queues.has_unsent(to)
     }
 
     /// Returns the messages that have not been sent yet, with the numbers of their lines.
@@ -82,11 +77,6 @@ impl PrivateMessages {
         self.queues.unlocated().map(line).collect()
     }
 
-    /// Moves the messages to a user who has another name from now on.
-    pub(crate) fn rename(&mut self, from: UserName, to: UserName) {
-        self.queues.rename(from, to);
-    }
-
     /// Replaces the content of a message that is not confirmed. Returns whether there is one.
     pub(crate) fn replace(&mut self, to: UserName, id: MessageId, content: &Bytes) -> bool {
         let Some(message) = self.queues.find(to, id) else { return false };
@@ -99,7 +89,6 @@ impl PrivateMessages {
     pub(crate) fn write(
         &mut self,
         core: &mut Core,
-        now: Instant,
         re: Option<u64>,
         to: UserName,
         text: Bytes,
@@ -109,7 +98,7 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
-        } else if core.host.is_some() && core.known_users.key(to).is_none() {
+        } else if core.config.host.is_some() && core.known_users.key(to).is_none() {
             core.error(
                 re,
                 ErrorCode::NoSuchUser,
@@ -125,19 +114,16 @@ impl PrivateMessages {
             let text = format!("too many messages are waiting for {to}; message not sent");
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
-            self.queues.skip_to(core.time_of_day(now));
+            self.queues.skip_to(core.time_of_day());
             let id = self.queues.next_id(to, || core.endpoint.reserve_id());
             if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
-                self.look_for(core, now, to);
+                self.look_for(core, to);
             }
             // The question to the tracker stays open, but its answer may take longer than the program runs.
             let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.is_signed_in();
-            if is_stuck
-                && core.keeps_unsent()
-                && core.other_with_name(to).is_none()
-                && self.accept(core, now, to)
+            if is_stuck && core.keeps_unsent() && core.other_with_name(to).is_none() && self.accept(core, to)
             {
-                core.notice(None, Notice::Account(AccountNotice::MessageWaits { user: to }));
+                core.notice(None, AccountNotice::MessageWaits { user: to });
             }
         } else if core.config.input_can_wait {
             return Some(text);
@@ -148,26 +134,21 @@ impl PrivateMessages {
     }
 
     /// Looks again for the users whose messages wait, if `is_due` returns true for them and the time of their retry.
-    pub(crate) fn look_again(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        is_due: impl Fn(UserName, Instant) -> bool,
-    ) {
+    pub(crate) fn look_again(&mut self, core: &mut Core, is_due: impl Fn(UserName, Instant) -> bool) {
         if core.phase.is_writing() {
-            self.queues.paused(is_due).into_iter().for_each(|to| self.look_for(core, now, to));
+            self.queues.paused(is_due).into_iter().for_each(|to| self.look_for(core, to));
         }
     }
 
     /// Sends the queued messages if the user can be reached, and has the user located otherwise.
-    fn look_for(&mut self, core: &mut Core, now: Instant, to: UserName) {
+    fn look_for(&mut self, core: &mut Core, to: UserName) {
         if let Some(node) = core.endpoint.find(to) {
-            self.send(core, now, &node);
+            self.send(core, &node);
         } else if core.config.trackers.is_empty() || to.is_marked() {
             // Trackers know names without marks only.
-            self.await_receiver(core, now, to);
+            self.await_receiver(core, to);
         } else if self.queues.must_yield(to) {
-            self.queues.pause(now, to);
+            self.queues.pause(core.now, to);
         } else {
             self.queues.set_stage(to, QueueStage::Asking);
             core.push(Effect::Locate(to));
@@ -175,34 +156,34 @@ impl PrivateMessages {
     }
 
     /// Waits for a user who is out of reach while there is no tracker. The search for peers may still find the user.
-    fn await_receiver(&mut self, core: &mut Core, now: Instant, to: UserName) {
+    fn await_receiver(&mut self, core: &mut Core, to: UserName) {
         let sought = match self.queues.stage(to) {
             Some(QueueStage::Seeking { until }) => Some(until),
             Some(QueueStage::Away { .. }) => None,
-            _ => core.endpoint.is_searching().then_some(now + SOUGHT_FOR),
+            _ => core.endpoint.is_searching().then_some(core.now + SOUGHT_FOR),
         };
-        if let Some(until) = sought.filter(|&until| until > now) {
+        if let Some(until) = sought.filter(|&until| until > core.now) {
             self.queues.set_stage(to, QueueStage::Seeking { until });
         } else if let Some(other) = core.other_with_name(to) {
-            self.refuse_unsent(core, now, to, other_key(to, other));
+            self.refuse_unsent(core, to, other_key(to, other));
         } else if core.known_users.key(to).is_some() {
-            self.hold(core, now, to);
+            self.hold(core, to);
         } else {
-            self.refuse_unsent(core, now, to, not_found(core, to));
+            self.refuse_unsent(core, to, not_found(core, to));
         }
     }
 
     /// Passes a user's queued messages to the endpoint, as far as it has room.
-    fn send(&mut self, core: &mut Core, now: Instant, node: &Correspondent) {
+    fn send(&mut self, core: &mut Core, node: &Correspondent) {
         core.push(Effect::RetryLines);
         let to = node.name;
         while let Some(message) = self.queues.next(to) {
             // A visitor gets a key only together with its host. This node may not have known it as one.
             let has_key = message.re.is_none() && private_codec::is_follow_text(&message.text);
             if has_key && may_show_card(core, node.incarnation) {
-                let until = *self.cards_due.entry(node.incarnation).or_insert(now + CARD_WITHIN);
-                if now < until {
-                    return self.queues.set_stage(to, QueueStage::Full { again: now + AGAIN_AFTER });
+                let until = *self.cards_due.entry(node.incarnation).or_insert(core.now + CARD_WITHIN);
+                if core.now < until {
+                    return self.queues.set_stage(to, QueueStage::Full { again: core.now + AGAIN_AFTER });
                 }
             }
             self.cards_due.remove(&node.incarnation);
@@ -210,24 +191,23 @@ impl PrivateMessages {
                 let id = message.id;
                 self.queues.settle(to, id);
                 self.queues.set_stage(to, QueueStage::InFlight);
-                core.record_fate(to, id, Receipt::Failed);
-                core.append(JournalRecord::Settled { id });
+                core.give_up_private(to, id);
                 continue;
             }
             let payload = private_codec::encode(message.id, &message.text);
-            match core.endpoint.send_private(now, node, payload) {
+            match core.send_private(node, payload) {
                 Ok(id) => {
                     core.note_key_of(node.incarnation);
                     if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
-                        core.record_sent(now, re, to, id, text);
+                        core.record_sent(re, to, id, text);
                     }
                 }
                 Err(SendError::Busy) => {
-                    self.queues.set_stage(to, QueueStage::Full { again: now + AGAIN_AFTER });
+                    self.queues.set_stage(to, QueueStage::Full { again: core.now + AGAIN_AFTER });
                     return;
                 }
                 Err(SendError::Size | SendError::NotAMember) => {
-                    return self.refuse_unsent(core, now, to, not_here(to));
+                    return self.refuse_unsent(core, to, not_here(to));
                 }
             }
         }
@@ -238,7 +218,6 @@ impl PrivateMessages {
         &mut self,
         core: &mut Core,
         outbox: &mut Outbox,
-        now: Instant,
         to: UserName,
         whereabouts: Whereabouts,
     ) {
@@ -247,17 +226,17 @@ impl PrivateMessages {
             return;
         }
         let refusal = match whereabouts {
-            Whereabouts::InReach(node) => return self.send(core, now, &node),
+            Whereabouts::InReach(node) => return self.send(core, &node),
             Whereabouts::Away(key) | Whereabouts::OutOfReach(Some(key), Silent | CutOff(_)) => {
-                return self.write_letters(core, outbox, now, to, key);
+                return self.write_letters(core, outbox, to, key);
             }
             // Messages that were answered with `sent` must arrive.
             Whereabouts::OutOfReach(Some(key), Unreachable(_)) if self.queues.has_sent(to) => {
-                return self.write_letters(core, outbox, now, to, key);
+                return self.write_letters(core, outbox, to, key);
             }
-            Whereabouts::Unknown(_) if core.known_users.key(to).is_some() => return self.hold(core, now, to),
+            Whereabouts::Unknown(_) if core.known_users.key(to).is_some() => return self.hold(core, to),
             Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
-                return self.hold(core, now, to);
+                return self.hold(core, to);
             }
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
@@ -276,7 +255,7 @@ impl PrivateMessages {
                 format!("{to} is in none of your groups, and no tracker answers; message not sent"),
             ),
         };
-        self.refuse_unsent(core, now, to, refusal);
+        self.refuse_unsent(core, to, refusal);
     }
 
     /// Gives up the messages that were accepted while no tracker could say that their receiver does not exist.
@@ -286,15 +265,17 @@ impl PrivateMessages {
             && let Some(PrivateMessage { re, text, .. }) = self.queues.settle(to, id)
         {
             let text = format!("unknown user {to}; {} is given up", private_codec::text(id, text).excerpt());
-            core.record_fate(to, id, Receipt::Failed);
-            core.append(JournalRecord::Settled { id });
+            core.give_up_private(to, id);
             core.emit(SessionEvent::Error { re, code: ErrorCode::NoSuchUser, id: Some(id), text });
         }
     }
 
     /// Refuses unsent messages, because their receiver cannot be reached. Sent messages continue to wait.
-    fn refuse_unsent(&mut self, core: &mut Core, now: Instant, to: UserName, (code, text): Refusal) {
-        self.queues.refuse(now, to).iter().for_each(|message| core.error(message.re, code, text.clone()));
+    fn refuse_unsent(&mut self, core: &mut Core, to: UserName, (code, text): Refusal) {
+        self.queues
+            .refuse(core.now, to)
+            .iter()
+            .for_each(|message| core.error(message.re, code, text.clone()));
         core.push(Effect::RetryLines);
     }
 
@@ -310,19 +291,18 @@ impl PrivateMessages {
     }
 
     /// A conversation is over before all of it was confirmed.
-    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, now: Instant, to: UserName) {
-        for PrivateMessage { re, id, text, .. } in self.queues.interrupt(now, to) {
+    pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, to: UserName) {
+        for PrivateMessage { re, id, text, .. } in self.queues.interrupt(core.now, to) {
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
             core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
-            core.record_fate(to, id, Receipt::Failed);
+            core.give_up_private(to, id);
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
-            core.append(JournalRecord::Settled { id });
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }
     }
@@ -364,11 +344,11 @@ impl Part for PrivateMessages {
     }
 
     /// Keeps the unsent messages for the next run, or refuses them, so that each line gets its answer.
-    fn give_up(&mut self, core: &mut Core, now: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         for (to, _) in self.queues.waiting() {
             let is_known = core.known_users.key(to).is_some() && !core.config.is_guest;
             if is_known || (core.keeps_unsent() && !core.config.trackers.is_empty()) {
-                self.accept(core, now, to);
+                self.accept(core, to);
             }
         }
         for (message, stage) in self.queues.give_up() {
@@ -385,8 +365,9 @@ impl Part for PrivateMessages {
         }
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        self.look_again(core, now, |_, again| again <= now);
+    fn handle_timeout(&mut self, core: &mut Core) {
+        let now = core.now;
+        self.look_again(core, |_, again| again <= now);
     }
 }
 
@@ -395,9 +376,6 @@ fn may_show_card(core: &Core, node: Incarnation) -> bool {
     core.endpoint.card(node).is_none()
         && core.endpoint.shared_capabilities(node).is_none_or(|shared| shared.has(CARDS))
 }
-
-/// The error for messages that are not sent.
-type Refusal = (ErrorCode, String);
 
 fn other_key(to: UserName, other: UserName) -> Refusal {
     let text = format!(

@@ -178,7 +178,7 @@ impl PrivateQueues {
     }
 
     /// Returns the sent messages to each absent user, unless a mailbox has them all.
-    pub(super) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
+    pub(crate) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
         let mut stranded = Vec::new();
         for (&to, queue) in &self.queues {
             if queue.is_away() && queue.messages.iter().any(|message| message.status != KnownStatus::Stored) {

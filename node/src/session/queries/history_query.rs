@@ -2,9 +2,6 @@
 
 use std::collections::VecDeque;
 
-use decury::base::id::GroupName;
-use decury::base::time::Instant;
-
 use crate::model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
 use crate::model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
 use crate::session::context::{Core, Part};
@@ -66,14 +63,9 @@ impl HistoryQueries {
         }
     }
 
-    pub(crate) fn handle_history(
-        &mut self,
-        core: &mut Core,
-        answer: HistoryResult,
-        is_member: impl Fn(GroupName) -> bool,
-    ) {
+    pub(crate) fn handle_history(&mut self, core: &mut Core, answer: HistoryResult) {
         let Some(PendingQuery { re, chats }) = self.queries.pop_front() else { return };
-        let is_mine = |chat: &Chat| chat.group().is_some_and(&is_member);
+        let is_mine = |chat: &Chat| chat.group().is_some_and(|group| core.groups.is_member(group));
         match answer {
             Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, messages }),
             Ok(None) => match chats.iter().copied().find(is_mine) {
@@ -104,7 +96,7 @@ impl Part for HistoryQueries {
     }
 
     /// Answers all pending history requests with an error, because the session ends.
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         while let Some(query) = self.queries.pop_front() {
             core.abandoned(query.re);
         }

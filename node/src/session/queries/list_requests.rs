@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
@@ -34,20 +33,20 @@ const USERS_LISTED: usize = 200;
 
 impl ListRequests {
     /// Lists all groups.
-    pub(crate) fn list_groups(&mut self, core: &mut Core, now: Instant, re: Option<u64>) {
+    pub(crate) fn list_groups(&mut self, core: &mut Core, re: Option<u64>) {
         if let Some(groups) = groups_by_peers(core) {
             return show_groups(core, re, groups);
         }
         if core.lacks_tracker() {
             core.notice(None, Notice::TrackerAwaited { group: None });
         }
-        self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Groups), re);
+        self.groups.insert(core.ask(Asker::Lists, TrackerQuestion::Groups), re);
     }
 
     /// Lists the members of a group that this node is not in.
-    pub(crate) fn list_members(&mut self, core: &mut Core, now: Instant, re: Option<u64>, group: GroupName) {
+    pub(crate) fn list_members(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
         if core.is_signed_in() {
-            self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Members { group }), re);
+            self.groups.insert(core.ask(Asker::Lists, TrackerQuestion::Members { group }), re);
         } else if core.config.trackers.is_empty() {
             emit_members(core, re, group, Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)));
         } else {
@@ -56,27 +55,20 @@ impl ListRequests {
     }
 
     /// Rejects a line for a group that this node is not in. The error says whether the group exists.
-    pub(crate) fn reject(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        re: Option<u64>,
-        group: GroupName,
-        leaves: bool,
-    ) {
+    pub(crate) fn reject(&mut self, core: &mut Core, re: Option<u64>, group: GroupName, leaves: bool) {
         let is_known = core.endpoint.find_group(group, None).is_some();
         if !is_known && core.is_signed_in() {
-            self.groups.insert(core.ask(now, Asker::Lists, TrackerQuestion::Exists { group, leaves }), re);
+            self.groups.insert(core.ask(Asker::Lists, TrackerQuestion::Exists { group, leaves }), re);
         } else {
             core.not_inside(re, group, is_known || !core.config.trackers.is_empty(), leaves);
         }
     }
 
     /// Lists users: those that the tracker (if this node is signed in) and the peers know, and those seen before.
-    pub(crate) fn list_users(&mut self, core: &mut Core, now: Instant, search: UserSearch) {
+    pub(crate) fn list_users(&mut self, core: &mut Core, search: UserSearch) {
         if core.is_signed_in() {
             let question = TrackerQuestion::Users { after: search.after };
-            self.searches.insert(core.ask(now, Asker::Lists, question), search);
+            self.searches.insert(core.ask(Asker::Lists, question), search);
         } else {
             emit_users(core, &search, &[], false);
         }
@@ -115,7 +107,7 @@ impl Part for ListRequests {
     }
 
     /// Answers all pending questions with an error, because the session ends.
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         let searches = std::mem::take(&mut self.searches).into_values().map(|search| search.re);
         for re in std::mem::take(&mut self.groups).into_values().chain(searches) {
             core.unanswered(re);
@@ -166,7 +158,7 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
         }
         (_, Some(known)) => known.members,
         (Err(QuestionFailure::Refused(TrackerRefusal::NoSuchGroup)), None) => {
-            return core.no_such_group(re, group);
+            return core.not_inside(re, group, false, false);
         }
         (_, None) => return core.not_a_member(re, group),
     };

@@ -74,35 +74,27 @@ impl Progress {
     }
 
     /// Reports how far a message has come, in the first of these groups that knows it.
-    pub(crate) fn emit_info(
-        &mut self,
-        core: &mut Core,
-        keeper: &Keeper,
-        now: Instant,
-        (re, id): (Option<u64>, MessageId),
-        mut groups: impl Iterator<Item = GroupName>,
-    ) {
-        let Some(group) = groups.find(|group| {
+    pub(crate) fn emit_info(&mut self, core: &mut Core, keeper: &Keeper, re: Option<u64>, id: MessageId) {
+        let Some(group) = core.groups.joined().find(|group| {
             core.endpoint.has_delivered(*group, id) || !spread(core, keeper, *group, id).is_empty()
         }) else {
             return self.ask_store(core, AskedInfo { re, id, members: Vec::new() });
         };
         if lacks_news(core, group, id) {
-            core.endpoint.ask_for_spread(now, group);
+            core.endpoint.ask_for_spread(core.now, group);
             if core.endpoint.is_asking_for_spread(group) {
                 self.awaited = Some((re, group, id));
-                self.look_at = Some(now + ANSWERS_EVERY);
+                self.look_at = Some(core.now + ANSWERS_EVERY);
                 return;
             }
         }
-        self.answer_info(core, keeper, now, (re, group, id));
+        self.answer_info(core, keeper, (re, group, id));
     }
 
     fn answer_info(
         &mut self,
         core: &mut Core,
         keeper: &Keeper,
-        now: Instant,
         (re, group, id): (Option<u64>, GroupName, MessageId),
     ) {
         let mut members = spread(core, keeper, group, id);
@@ -110,7 +102,7 @@ impl Progress {
         if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
             return self.ask_store(core, AskedInfo { re, id, members });
         }
-        for away in core.away(now, group) {
+        for away in core.away(group) {
             if members.iter().all(|(user, _)| *user != away.name) {
                 members.push((away.name, Spread::Sent));
             }
@@ -141,20 +133,20 @@ impl Progress {
     }
 
     /// Reports what has changed since the last look.
-    pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper, now: Instant) {
+    pub(crate) fn look(&mut self, core: &mut Core, keeper: &Keeper) {
         self.watched.retain_mut(|message| message.look(core, keeper));
         for message in &self.watched {
             if lacks_news(core, message.group, message.id) {
-                core.endpoint.ask_for_spread(now, message.group);
+                core.endpoint.ask_for_spread(core.now, message.group);
             }
         }
         if let Some(info) = self.awaited.take_if(|(_, group, _)| !core.endpoint.is_asking_for_spread(*group))
         {
-            self.answer_info(core, keeper, now, info);
+            self.answer_info(core, keeper, info);
             core.push(Effect::RetryLines);
         }
-        let watch_at = (!self.watched.is_empty()).then_some(now + LOOK_EVERY);
-        self.look_at = self.awaited.map(|_| now + ANSWERS_EVERY).or(watch_at);
+        let watch_at = (!self.watched.is_empty()).then_some(core.now + LOOK_EVERY);
+        self.look_at = self.awaited.map(|_| core.now + ANSWERS_EVERY).or(watch_at);
     }
 }
 
@@ -163,7 +155,7 @@ impl Part for Progress {
         self.has_room()
     }
 
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         for AskedInfo { re, .. } in std::mem::take(&mut self.asked) {
             core.abandoned(re);
         }
@@ -176,8 +168,8 @@ impl Part for Progress {
         self.look_at.map(|at| Wakeup { at, reason: "session: see how far messages have come" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.look_at.is_some_and(|at| at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.look_at.is_some_and(|at| at <= core.now) {
             core.push(Effect::ProgressDue);
         }
     }

@@ -2,13 +2,11 @@
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
-use decury::base::time::Instant;
-
 use super::history_query::unreadable;
 use crate::model::journal_record::{LookedUp, Lookup, StoreTrouble};
 use crate::model::payload::extra::Extra;
 use crate::model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
-use crate::session::context::{Core, Effect, Part};
+use crate::session::context::{Core, Effect, Part, Refusal};
 
 /// The response whose message the store is looking for.
 #[derive(Clone, Debug, Default)]
@@ -43,12 +41,7 @@ impl Responses {
     }
 
     /// Handles the store's answer. [`Effect::Respond`] follows, unless the line is refused.
-    pub(crate) fn handle_found(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        found: Result<LookedUp, StoreTrouble>,
-    ) {
+    pub(crate) fn handle_found(&mut self, core: &mut Core, found: Result<LookedUp, StoreTrouble>) {
         let Some(Pending { re, message, response, missing }) = self.pending.take() else { return };
         let is_private_reply = matches!(response, Response::Reply(_));
         let (original, version) = match found {
@@ -67,7 +60,7 @@ impl Responses {
         if let Some((code, text)) = refusal(core, &original, &response) {
             return core.error(re, code, text);
         }
-        self.version = core.time_of_day(now).max(version.max(self.version).saturating_add(1));
+        self.version = core.time_of_day().max(version.max(self.version).saturating_add(1));
         let extra = match response {
             Response::Info => return core.push(Effect::Info(re, original.id)),
             Response::Reply(text) | Response::GroupReply { text, .. } => Extra::Reply(original.id, text),
@@ -97,7 +90,7 @@ fn is_private(message: MessageRef) -> String {
     )
 }
 
-fn refusal(core: &Core, original: &Original, response: &Response) -> Option<(ErrorCode, String)> {
+fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refusal> {
     let from = original.from;
     Some(match response {
         _ if original.is_withdrawn => {
@@ -126,7 +119,7 @@ impl Part for Responses {
         self.pending.is_none()
     }
 
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         self.pending.take().into_iter().for_each(|pending| core.abandoned(pending.re));
     }
 }

@@ -105,14 +105,14 @@ impl Part for ShownEvents {
         self.record_at.map(|at| Wakeup { at, reason: "session: record what was shown" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if self.record_at.is_some_and(|at| at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.record_at.is_some_and(|at| at <= core.now) {
             // A slow disk gets no further records about this before it has saved the last ones.
             if core.journal.is_stored(self.recorded) {
                 self.record(core);
             }
             let is_done = self.pending.is_empty() && self.last.is_empty();
-            self.record_at = (!is_done).then_some(now + RECORD_AFTER);
+            self.record_at = (!is_done).then_some(core.now + RECORD_AFTER);
         }
     }
 }

@@ -5,9 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use decury::base::address::Addresses;
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
-use decury::base::member::NodeContact;
 use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, StoredMessage};
 use decury::identity::UserKey;
@@ -54,14 +52,8 @@ impl Holdings {
     }
 
     /// Notes a message that has not come in its view.
-    pub(crate) fn handle_earlier(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        message: &StoredMessage,
-    ) {
-        self.note_change(now, group);
+    pub(crate) fn handle_earlier(&mut self, core: &mut Core, group: GroupName, message: &StoredMessage) {
+        self.note_change(core.now, group);
         if message.from == core.config.name {
             return self.handle_recovered(core, group, message.id);
         }
@@ -84,13 +76,7 @@ impl Holdings {
         }
     }
 
-    pub(crate) fn handle_stored(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        group: GroupName,
-        mut stored: ByAuthor,
-    ) {
+    pub(crate) fn handle_stored(&mut self, core: &mut Core, group: GroupName, mut stored: ByAuthor) {
         let members = core.endpoint.members(group);
         self.authors
             .retain(|&(its, node), _| its != group || members.iter().any(|it| it.id.incarnation == node));
@@ -98,7 +84,7 @@ impl Holdings {
             let author = self.authors.entry((group, member.id.incarnation)).or_default();
             let ranges = stored.remove(&member.name).into_iter().flatten().rev().take(REPORTED_MAX);
             author.ranges = ranges.map(|range| (range, author.ranges.contains(&(range, true)))).collect();
-            author.again = Some((now, PAUSE));
+            author.again = Some((core.now, PAUSE));
         }
         for (its, key) in std::mem::take(&mut self.untold) {
             // Another report is due if messages have come while the store was reading.
@@ -115,10 +101,10 @@ impl Holdings {
                 core.push(Effect::Dispatch(entry.name, key, Box::new(ParcelContent::Holding(holding))));
             }
         }
-        self.handle_timeout(core, now);
+        self.handle_timeout(core);
     }
 
-    pub(crate) fn handle_datagram(&mut self, core: &mut Core, now: Instant, datagram: &ReceivedDatagram) {
+    pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
         let Some(holding) = Holding::decode(&datagram.payload) else { return };
         let (from, group) = (datagram.from, holding.group);
         if holding.is_echo {
@@ -126,14 +112,14 @@ impl Holdings {
             for (_, is_known) in author.ranges.iter_mut().filter(|it| !it.1 && holding.ranges.contains(&it.0))
             {
                 *is_known = true;
-                author.again = Some((now, PAUSE));
+                author.again = Some((core.now, PAUSE));
             }
             let is_told =
                 author.ranges.iter().all(|(_, is_known)| *is_known) && !self.due.contains_key(&group);
             if is_told && let Some(certificate) = core.endpoint.certificate(from) {
                 self.untold.remove(&(group, certificate.user));
             }
-            self.handle_timeout(core, now);
+            self.handle_timeout(core);
         } else if let Some(member) = core.endpoint.members(group).iter().find(|it| it.id.incarnation == from)
             && core.journal.is_stored(core.journal.records().saturating_sub(BACKLOG_MAX))
             // The store would ignore a receipt for a message that is not delivered here yet.
@@ -146,7 +132,7 @@ impl Holdings {
                 reported.push_back((member.name, range));
             }
             reported.drain(..reported.len().saturating_sub(REPORTED_MAX));
-            send(core, now, from, &Holding { is_echo: true, ..holding });
+            send(core, from, &Holding { is_echo: true, ..holding });
         }
     }
 }
@@ -162,28 +148,27 @@ impl Part for Holdings {
         Some(Wakeup { at, reason: "session: tell authors what is stored" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        for (&group, _) in self.due.iter().filter(|(_, at)| **at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        for (&group, _) in self.due.iter().filter(|(_, at)| **at <= core.now) {
             core.journal.request(StoreTask::Holdings(group));
         }
-        self.due.retain(|_, at| *at > now);
+        self.due.retain(|_, at| *at > core.now);
         for (&(group, node), author) in &mut self.authors {
-            let Some((_, pause)) = author.again.take_if(|(at, _)| *at <= now) else { continue };
+            let Some((_, pause)) = author.again.take_if(|(at, _)| *at <= core.now) else { continue };
             let unknown = author.ranges.iter().filter(|(_, is_known)| !is_known).map(|(range, _)| *range);
             let holding = Holding { group, is_echo: false, ranges: unknown.take(RANGES_MAX).collect() };
             if !holding.ranges.is_empty() {
-                send(core, now, node, &holding);
-                author.again = Some((now + pause, PAUSE_MAX.min(2 * pause)));
+                send(core, node, &holding);
+                author.again = Some((core.now + pause, PAUSE_MAX.min(2 * pause)));
             }
         }
     }
 }
 
 /// A node of the library has the capability too, but no card. Its program would get the datagram.
-fn send(core: &mut Core, now: Instant, node: Incarnation, holding: &Holding) {
+fn send(core: &mut Core, node: Incarnation, holding: &Holding) {
     let is_capable = core.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(RECEIPTS));
     if is_capable && core.endpoint.card(node).is_some() {
-        let to = NodeContact { incarnation: node, addresses: Addresses::new() };
-        core.endpoint.send_datagram(now, &to, holding.encode());
+        core.send_datagram(node, holding.encode());
     }
 }

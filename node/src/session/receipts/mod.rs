@@ -65,21 +65,14 @@ impl Receipts {
     }
 
     /// Notes a live message that was written on this node.
-    pub(crate) fn handle_own(
-        &mut self,
-        core: &Core,
-        keeper: &Keeper,
-        now: Instant,
-        group: GroupName,
-        id: MessageId,
-    ) {
+    pub(crate) fn handle_own(&mut self, core: &Core, keeper: &Keeper, group: GroupName, id: MessageId) {
         let Some(view) = self.views.get_mut(&group) else { return };
         if view.written.is_none() {
             let receivers = keeper
                 .spread(group, id)
                 .map(|(absent, _)| absent)
                 .chain([&view.members, core.timeline.absent(group)].concat())
-                .chain(core.outside_view(now, group));
+                .chain(core.outside_view(group));
             view.confirmed =
                 receivers.filter(|user| *user != core.config.name).map(|user| (user, 0)).collect();
         }
@@ -87,11 +80,11 @@ impl Receipts {
             self.unshared.insert(group);
         }
         view.written.get_or_insert(MessageRange::of(id)).last = id.count;
-        self.next = Some((self.next.map_or(now + PAUSE, |(at, _)| at.min(now + PAUSE)), PAUSE));
+        self.next = Some((self.next.map_or(core.now + PAUSE, |(at, _)| at.min(core.now + PAUSE)), PAUSE));
     }
 
     /// Says in which groups the user's last message is on this computer alone, although other members are expected.
-    pub(crate) fn warn_of_unshared(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn warn_of_unshared(&mut self, core: &mut Core) {
         for group in std::mem::take(&mut self.unshared) {
             let is_stored = |view: &CurrentView| {
                 view.written
@@ -99,7 +92,7 @@ impl Receipts {
             };
             let is_shared = self.views.get(&group).is_some_and(is_stored)
                 || core.company_elsewhere(group).next().is_some();
-            if !is_shared && !core.away(now, group).is_empty() {
+            if !is_shared && !core.away(group).is_empty() {
                 core.notice(None, Notice::OnlyHere { group });
             }
         }
@@ -154,10 +147,10 @@ impl Part for Receipts {
         self.next.map(|(at, _)| Wakeup { at, reason: "session: see who has the user's messages" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
-        if let Some((_, pause)) = self.next.filter(|&(at, _)| at <= now) {
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if let Some((_, pause)) = self.next.filter(|&(at, _)| at <= core.now) {
             let pause = PAUSE_MAX.min(2 * pause);
-            self.next = Some((now + pause, pause));
+            self.next = Some((core.now + pause, pause));
             core.push(Effect::ReceiptsDue);
         }
     }

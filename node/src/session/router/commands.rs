@@ -42,33 +42,34 @@ impl Session {
     ///
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
+        self.core.now = now;
         self.groups.written_to = match &request.command {
             Command::Send { group, .. } | Command::Reply { group, .. } => group.map(Chat::Group),
             Command::Private { to, .. } => Some(Chat::User(*to)),
             Command::SendFile { chats, .. } => {
                 let is_meant =
-                    |chat: &Chat| !matches!(chat, Chat::Group(it) if self.groups.get(*it).is_none());
+                    |chat: &Chat| !matches!(chat, Chat::Group(it) if self.core.groups.get(*it).is_none());
                 chats.iter().copied().find(is_meant)
             }
             _ => self.groups.written_to,
         };
         if request.command.changes_group() {
             self.groups.begin_choice(request.re);
-            self.execute(now, request);
+            self.execute(request);
             self.groups.end_choice(&mut self.core);
         } else {
-            self.execute(now, request);
+            self.execute(request);
         }
-        self.settle(now);
+        self.settle();
     }
 
-    fn execute(&mut self, now: Instant, request: InputLine) {
+    fn execute(&mut self, request: InputLine) {
         self.core.timeline.handle_command();
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
-        if request.command.keyed_group().is_some_and(|group| self.groups.is_leaving(group)) {
+        if request.command.keyed_group().is_some_and(|group| self.core.groups.is_leaving(group)) {
             self.postpone(re, request.command);
         } else {
-            self.route(now, request);
+            self.route(request);
         }
         if let Some(group) = self.waiting.group_at(waiting) {
             // The next lines are meant for this group, although the line has to wait.
@@ -79,69 +80,63 @@ impl Session {
         }
     }
 
-    fn route(&mut self, now: Instant, InputLine { re, command }: InputLine) {
+    fn route(&mut self, InputLine { re, command }: InputLine) {
         let core = &mut self.core;
         match command {
-            Command::Join { group, order } => self.act_on(now, re, Some(group), GroupAction::Join(order)),
-            Command::Switch { group } => self.act_on(now, re, Some(group), GroupAction::Switch),
+            Command::Join { group, order } => self.act_on(re, Some(group), GroupAction::Join(order)),
+            Command::Switch { group } => self.act_on(re, Some(group), GroupAction::Switch),
             Command::CreateSecret { group, order } => {
                 if self.groups.create_key(core, re, group, order) {
-                    self.act_on(now, re, Some(group), GroupAction::Join(order));
+                    self.act_on(re, Some(group), GroupAction::Join(order));
                 }
             }
-            Command::Invite { group } => self.act_on(now, re, group, GroupAction::Invite),
-            Command::Accept { invitation } => self.accept(now, re, &invitation),
+            Command::Invite { group } => self.act_on(re, group, GroupAction::Invite),
+            Command::Accept { invitation } => self.accept(re, &invitation),
             Command::TalkTo { user } => self.groups.talk_to(core, re, user),
             Command::Read { chat, id } => core.mark_read(re, chat, id),
-            Command::People(command) => self.route_people(now, re, command),
+            Command::People(command) => self.route_people(re, command),
             Command::Report(event) => core.emit(*event),
-            Command::Send { group, text } => self.send(now, re, group, text),
-            Command::Private { to, text } => self.write(now, re, to, text),
-            Command::Members { group } => self.act_on(now, re, group, GroupAction::Members),
-            Command::Why { group } => self.act_on(now, re, group, GroupAction::Why),
+            Command::Send { group, text } => self.send(re, group, text),
+            Command::Private { to, text } => self.write(re, to, text),
+            Command::Members { group } => self.act_on(re, group, GroupAction::Members),
+            Command::Why { group } => self.act_on(re, group, GroupAction::Why),
             Command::Info { message: MessageRef::Id(id) } => core.push(Effect::Info(re, id)),
             Command::Info { message } => self.respond(re, None, Some(message), Response::Info),
             Command::Notify { of, chat } => self.choose_alerts(re, of, chat),
             Command::NotifyChoices => core.notice(re, Notice::AlertChoices(AlertRules::default())),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
-            Command::Reply { group, to, text } => self.reply(now, re, group, to, text),
+            Command::Reply { group, to, text } => self.reply(re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { chat, format, path } => self.export(re, chat, format, path),
-            Command::SendFile { chats, path } => {
-                self.files.prepare(re, &chats, path, |group| self.groups.get(group).is_some());
-            }
-            Command::Files => {
-                let mut files = self.files.list();
-                files.retain(|file| !core.is_blocked(file.from, None));
-                core.emit(SessionEvent::Files { re, files });
-            }
-            Command::AcceptFile { number, path } => self.files.accept(core, now, re, number, path),
-            Command::CancelFile { number } => self.files.cancel(core, now, re, number),
+            Command::SendFile { chats, path } => self.files.prepare(core, re, &chats, path),
+            Command::Files => self.files.list(core, re),
+            Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
+            Command::CancelFile { number } => self.files.cancel(core, re, number),
             Command::Find { words } => self.search(re, words),
-            Command::Keep { group, is_on } => self.act_on(now, re, Some(group), GroupAction::Keep { is_on }),
-            Command::Leave { group } => self.act_on(now, re, group, GroupAction::Leave),
-            Command::Groups => self.lists.list_groups(core, now, re),
+            Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
+            Command::Leave { group } => self.act_on(re, group, GroupAction::Leave),
+            Command::Groups => self.lists.list_groups(core, re),
             Command::Users { pattern, after } => {
-                self.lists.list_users(core, now, UserSearch { re, pattern, after });
+                self.lists.list_users(core, UserSearch { re, pattern, after });
             }
             Command::DeleteAccount { name, is_confirmed } => {
                 self.deletion.request(core, re, name, is_confirmed)
             }
             Command::Peer { host: HostName::Address(address) } => {
-                self.peers.try_address(core, now, re, address);
+                self.peers.try_address(core, re, address);
             }
-            Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, now, re, name),
-            Command::Verify { user, code } => self.verify(now, re, user, code.as_deref()),
-            Command::Device(command) => self.pairing.execute(core, now, re, command),
+            Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, re, name),
+            Command::Verify { user, code } => self.verify(re, user, code.as_deref()),
+            Command::Device(command) => self.pairing.execute(core, re, command),
             Command::Figures => core.emit(SessionEvent::Figures {
                 re,
-                figures: core.figures(now),
+                figures: core.figures(),
                 traffic: core.endpoint.traffic(),
             }),
-            Command::Fault { change } => self.faults.change(core, now, re, change),
+            Command::Fault { change } => self.faults.change(core, re, change),
             Command::Help { topic, text } => core.emit(SessionEvent::Help { re, topic, text }),
             Command::Refuse { code, text } | Command::RefuseJoin { code, text } => core.error(re, code, text),
-            Command::Quit => core.phase.finish(now),
+            Command::Quit => core.phase.finish(core.now),
         }
     }
 
@@ -149,16 +144,17 @@ impl Session {
     ///
     /// Its number must be above those of all such lines. Call this only while [`Session::wants_aside`] returns true.
     pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
+        self.core.now = now;
         self.core.is_attended = true;
-        self.execute(now, request);
-        self.settle(now);
+        self.execute(request);
+        self.settle();
     }
 
     /// Whether [`Session::submit_aside`] may be called now.
     ///
     /// Unlike piped input, such a line does not wait for lines about groups that this node is joining.
     pub fn wants_aside(&self) -> bool {
-        self.has_room() && !self.waiting.awaits_room(|group| self.groups.is_member(group))
+        self.has_room() && !self.waiting.awaits_room(&self.core)
     }
 
     /// Lets a line wait, to be executed anew.
@@ -167,21 +163,19 @@ impl Session {
     }
 
     /// Executes a line that has waited. It may have to wait again.
-    pub(super) fn retry(&mut self, now: Instant, line: WaitingLine) {
+    pub(super) fn retry(&mut self, line: WaitingLine) {
         match line {
-            WaitingLine::Task(GroupCommand { re, group, action }) => {
-                self.act_on(now, re, Some(group), action)
-            }
-            WaitingLine::Private { re, to, text } => self.write(now, re, to, text),
-            WaitingLine::Again(line) => self.execute(now, line),
+            WaitingLine::Task(GroupCommand { re, group, action }) => self.act_on(re, Some(group), action),
+            WaitingLine::Private { re, to, text } => self.write(re, to, text),
+            WaitingLine::Again(line) => self.execute(line),
         }
     }
 
     /// Writes a private message. It is sent, queued or refused.
-    pub(crate) fn write(&mut self, now: Instant, re: Option<u64>, to: UserName, text: Bytes) {
+    pub(crate) fn write(&mut self, re: Option<u64>, to: UserName, text: Bytes) {
         self.core.meet_absent(to);
         let to = self.core.known_users.current_name(to);
-        if let Some(text) = self.private.write(&mut self.core, now, re, to, text) {
+        if let Some(text) = self.private.write(&mut self.core, re, to, text) {
             self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
         }
     }
@@ -193,7 +187,8 @@ impl Session {
                 || self.core.names().called(user.as_str()).contains(&user)
         };
         match chat {
-            Some(Chat::Group(group)) if self.groups.get(group).is_none() => match group.as_str().parse() {
+            Some(Chat::Group(group)) if self.core.groups.get(group).is_none() => match group.as_str().parse()
+            {
                 // The `@` is optional.
                 Ok(user) if is_known(user) => self.choose_alerts(re, of, Some(Chat::User(user))),
                 _ => self.core.error(re, ErrorCode::NotAMember, format!("you are not in #{group}")),
@@ -205,27 +200,25 @@ impl Session {
                     format!("you have met no one called {user}; !u lists the users"),
                 );
             }
-            _ => self.core.notice(re, Notice::Alerts { of, chat }),
+            _ => {
+                if let Some(rules) = &mut self.core.config.alerts {
+                    rules.set(chat, of);
+                }
+                self.core.notice(re, Notice::Alerts { of, chat });
+            }
         }
     }
 
     /// Sends a text to a group, by default to the current conversation.
-    fn send(&mut self, now: Instant, re: Option<u64>, group: Option<GroupName>, text: Bytes) {
+    fn send(&mut self, re: Option<u64>, group: Option<GroupName>, text: Bytes) {
         match (group, self.groups.current_chat()) {
-            (None, Some(Chat::User(to))) => self.write(now, re, to, text),
-            _ => self.act_on(now, re, group, GroupAction::Send(group_codec::encode(&text))),
+            (None, Some(Chat::User(to))) => self.write(re, to, text),
+            _ => self.act_on(re, group, GroupAction::Send(group_codec::encode(&text))),
         }
     }
 
     /// Answers a message in its group, or in private if it was private.
-    fn reply(
-        &mut self,
-        now: Instant,
-        re: Option<u64>,
-        group: Option<GroupName>,
-        to: MessageRef,
-        text: Bytes,
-    ) {
+    fn reply(&mut self, re: Option<u64>, group: Option<GroupName>, to: MessageRef, text: Bytes) {
         let place = group.or(self.groups.current());
         let MessageRef::Id(id) = to else {
             let response = match self.groups.current_chat() {
@@ -235,8 +228,9 @@ impl Session {
             return self.respond(re, place.map(Chat::Group), Some(to), response);
         };
         // The answer must not reach others than the message, so the message must be one of the group.
-        let lacking = place
-            .filter(|group| self.groups.is_member(*group) && !self.core.endpoint.has_delivered(*group, id));
+        let lacking = place.filter(|group| {
+            self.core.groups.is_member(*group) && !self.core.endpoint.has_delivered(*group, id)
+        });
         match (group, lacking) {
             (None, _) if place.is_none() || lacking.is_some() => {
                 self.respond(re, None, Some(to), Response::Reply(text))
@@ -244,51 +238,51 @@ impl Session {
             (_, Some(group)) => {
                 self.core.error(re, ErrorCode::BadCommand, format!("there is no message {id} in #{group}"))
             }
-            (_, None) => self.act_on(now, re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
+            (_, None) => self.act_on(re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
         }
     }
 
     /// Joins the group of an invitation through the node that wrote it.
-    fn accept(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
+    fn accept(&mut self, re: Option<u64>, invitation: &Invitation) {
         let &Invitation { inviter, group, order, .. } = invitation;
         let is_mine = inviter == self.core.endpoint.incarnation();
         if self.groups.is_superseded(&self.core, invitation) {
-            return self.replace_invitation(now, re, invitation);
+            return self.replace_invitation(re, invitation);
         }
         if !self.groups.accept_key(&mut self.core, re, invitation) {
             return;
         }
         if !is_mine {
-            self.seek_inviter(now, invitation);
+            self.seek_inviter(invitation);
         }
-        if is_mine || self.groups.get(group).is_some() {
-            return self.act_on(now, re, Some(group), GroupAction::Join(Some(order)));
+        if is_mine || self.core.groups.get(group).is_some() {
+            return self.act_on(re, Some(group), GroupAction::Join(Some(order)));
         }
-        self.groups.join_invited(&mut self.core, now, re, invitation);
+        self.groups.join_invited(&mut self.core, re, invitation);
     }
 
     /// Looks for the node that wrote an invitation, directly and at its tracker.
-    fn seek_inviter(&mut self, now: Instant, invitation: &Invitation) {
+    fn seek_inviter(&mut self, invitation: &Invitation) {
         let (core, group) = (&mut self.core, invitation.group);
-        self.peers.look_for_inviter(core, now, group, Some(invitation.inviter), &invitation.addresses);
+        self.peers.look_for_inviter(core, group, Some(invitation.inviter), &invitation.addresses);
         tracker_token::accept(core, invitation);
-        if self.groups.is_empty() || self.groups.has_only_pending(group) {
-            self.adoption.begin(core, now, invitation);
+        if core.groups.is_empty() || self.groups.has_only_pending(core, group) {
+            self.adoption.begin(core, invitation);
         }
         self.groups.renew_pending(core, invitation);
     }
 
     /// Accepts an invitation in the place of one that no member has answered.
-    fn replace_invitation(&mut self, now: Instant, re: Option<u64>, invitation: &Invitation) {
+    fn replace_invitation(&mut self, re: Option<u64>, invitation: &Invitation) {
         let &Invitation { group, order, key, .. } = invitation;
-        if let Some(key) = key.filter(|_| self.groups.may_carry_over(group, order)) {
-            self.facts.replace_key(&mut self.core, now, group, key, order);
-            self.seek_inviter(now, invitation);
-            self.groups.rejoin_invited(&mut self.core, now, re, invitation);
+        if let Some(key) = key.filter(|_| self.groups.may_carry_over(&self.core, group, order)) {
+            self.facts.replace_key(&mut self.core, group, key, order);
+            self.seek_inviter(invitation);
+            self.groups.rejoin_invited(&mut self.core, re, invitation);
         } else {
-            if self.groups.is_member(group) {
-                self.core.notice(None, Notice::People(PeopleNotice::NotCarriedOver(group)));
-                self.groups.leave_on_request(&mut self.core, now, None, group);
+            if self.core.groups.is_member(group) {
+                self.core.notice(None, PeopleNotice::NotCarriedOver(group));
+                self.groups.leave_on_request(&mut self.core, None, group);
             }
             self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
         }
@@ -302,7 +296,7 @@ impl Session {
         if chats.is_empty() {
             let Some(current) = self.groups.current_chat() else {
                 let text = "no current group; use !h GROUP or !h USER";
-                return self.core.error(re, ErrorCode::NoCurrentGroup, text.to_owned());
+                return self.core.error(re, ErrorCode::NoCurrentGroup, text);
             };
             chats.push(current);
         }
@@ -317,7 +311,7 @@ impl Session {
     ///
     /// Like a request for the history, this waits for what the user typed before.
     fn search(&mut self, re: Option<u64>, words: Vec<String>) {
-        let is_behind = self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
+        let is_behind = self.core.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
         if is_behind || !self.history.has_room() {
             return self.postpone(re, Command::Find { words });
         }
@@ -334,7 +328,7 @@ impl Session {
         else {
             return;
         };
-        let is_joining = |group| !self.groups.is_member(group) && self.groups.get(group).is_some();
+        let is_joining = |group| !self.core.groups.is_member(group) && self.core.groups.get(group).is_some();
         let is_behind = matches!(chat, Chat::Group(group) if is_joining(group))
             || self.is_history_behind(chat)
             || !self.files.is_idle(&self.core);
@@ -350,25 +344,25 @@ impl Session {
     /// Whether a message that the user typed for this conversation is not in its history yet.
     pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
         let is_sending = match chat {
-            Chat::Group(group) if !self.groups.is_member(group) => return false,
+            Chat::Group(group) if !self.core.groups.is_member(group) => return false,
             Chat::Group(group) => self.core.awaits_delivery(group),
-            Chat::User(user) => self.private.has_unsent(user),
+            Chat::User(user) => self.private.queues.has_unsent(user),
         };
         is_sending || self.waiting.has_message(chat)
     }
 
     /// Verifies a user, and passes a new name on.
-    fn verify(&mut self, now: Instant, re: Option<u64>, user: UserName, code: Option<&str>) {
+    fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
         if let Some(marked) = self.core.verify(re, user, code) {
-            self.rename(now, marked);
+            self.rename(marked);
         }
     }
 
     /// Passes on that a name has lost its mark.
-    pub(super) fn rename(&mut self, now: Instant, from: UserName) {
+    pub(super) fn rename(&mut self, from: UserName) {
         let to = from.unmarked();
-        self.private.rename(from, to);
+        self.private.queues.rename(from, to);
         self.groups.show_renamed(&mut self.core, to);
-        self.inbox.rewind(&mut self.core, now);
+        self.inbox.rewind(&mut self.core);
     }
 }

@@ -12,43 +12,45 @@ use crate::model::{Notice, StoreReply, StoreTask};
 use crate::session::Session;
 use crate::session::context::Effect;
 use crate::session::files::{FileReply, FileTask};
+use crate::session::groups::Groups;
 use crate::session::keeper::report::REPORT;
 
 impl Session {
-    /// Detects a pause: a call that comes much later than the session requested. Must run before any other deadline.
-    fn detect_sleep(&mut self, now: Instant) {
-        let Some(shortest) = self.sleep.note_call(&self.core, now) else { return };
+    /// Begins a call from the driver, and detects a pause: a call that comes much later than the session has requested.
+    fn enter(&mut self, now: Instant) {
+        self.core.now = now;
+        let Some(shortest) = self.sleep.note_call(&self.core) else { return };
         let due = Wakeup::earliest(self.poll_timeout(), self.poll_stream_timeout());
-        if let Some(slept) = due.map(|due| now.since(due.at)).filter(|slept| *slept >= shortest) {
-            self.groups.handle_sleep(slept);
+        if let Some(slept) = due.map(|due| self.core.now.since(due.at)).filter(|slept| *slept >= shortest) {
+            Groups::handle_sleep(&mut self.core, slept);
             // The others may have given this node up meanwhile, and it would not notice.
             self.devices.tell_anew(&mut self.core);
-            self.sync.compare_anew(now);
-            self.sleep.wake_up(&mut self.core, now, slept, self.groups.joined());
+            self.sync.compare_anew(self.core.now);
+            self.sleep.wake_up(&mut self.core, slept);
         }
     }
 
     /// Handles a datagram from the UDP socket or from the tracker, unless a fault keeps it.
-    pub(super) fn handle_arrival(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
+    pub(super) fn handle_arrival(&mut self, from: SocketAddr, bytes: &mut [u8]) {
         let from = self.core.endpoint.cast_source(bytes).unwrap_or(from);
         let users = self.faults.users_at(&self.core, from);
-        if self.faults.handle_datagram(now, from, &users, bytes) {
-            self.receive(now, from, bytes);
+        if self.faults.handle_datagram(self.core.now, from, &users, bytes) {
+            self.receive(from, bytes);
         }
     }
 
     /// Handles a datagram. After the end it is ignored, because a message confirmed now would never be shown.
-    fn receive(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
+    fn receive(&mut self, from: SocketAddr, bytes: &mut [u8]) {
         if !self.core.phase.has_ended() {
-            self.core.endpoint.handle_datagram(now, from, bytes);
+            self.core.endpoint.handle_datagram(self.core.now, from, bytes);
             while let Some(datagram) = self.core.endpoint.poll_datagram() {
                 match datagram.payload.first() {
-                    Some(&HOLDING) => self.holdings.handle_datagram(&mut self.core, now, &datagram),
-                    Some(&REPORT) => self.keeper.handle_datagram(&mut self.core, now, &datagram),
-                    _ => self.files.handle_datagram(&mut self.core, now, &datagram),
+                    Some(&HOLDING) => self.holdings.handle_datagram(&mut self.core, &datagram),
+                    Some(&REPORT) => self.keeper.handle_datagram(&mut self.core, &datagram),
+                    _ => self.files.handle_datagram(&mut self.core, &datagram),
                 }
             }
-            self.foreign_traffic.check(&mut self.core, now);
+            self.foreign_traffic.check(&mut self.core);
         }
     }
 
@@ -61,10 +63,11 @@ impl Session {
 
     /// Handles the answer to such a task.
     pub fn handle_file_reply(&mut self, now: Instant, reply: FileReply) {
+        self.core.now = now;
         if !self.core.phase.has_ended() {
-            self.files.handle_reply(&mut self.core, now, reply);
+            self.files.handle_reply(&mut self.core, reply);
         }
-        self.settle(now);
+        self.settle();
     }
 
     /// Returns the next task for the store.
@@ -74,30 +77,29 @@ impl Session {
 
     /// Handles an answer of the store.
     pub fn handle_store_reply(&mut self, now: Instant, reply: StoreReply) {
+        self.core.now = now;
         let core = &mut self.core;
         match reply {
             StoreReply::Stored(records) => {
                 core.journal.note_stored(records);
-                core.confirm_stored(now);
-                self.inbox.handle_stored(core, now);
-                self.carrier.handle_stored(core, now);
+                core.confirm_stored();
+                self.inbox.handle_stored(core);
+                self.carrier.handle_stored(core);
             }
             StoreReply::Waiting(records) => core.journal.release(records),
-            StoreReply::History(answer) => {
-                self.history.handle_history(core, answer, |group| self.groups.is_member(group));
-            }
+            StoreReply::History(answer) => self.history.handle_history(core, answer),
             StoreReply::Found(found) => self.history.handle_found(core, found),
-            StoreReply::LookedUp(found) => self.responses.handle_found(core, now, found),
+            StoreReply::LookedUp(found) => self.responses.handle_found(core, found),
             StoreReply::Rows(_) if core.phase.is_over() => {}
             StoreReply::Rows(rows) => {
                 core.timeline.handle_rows(rows);
-                self.draw_screens(now);
+                self.draw_screens();
             }
             StoreReply::Quote(chat, quote) => core.handle_quote(chat, quote),
             StoreReply::Receipts(receipts) => self.progress.handle_receipts(core, receipts),
-            StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, now, group, stored),
+            StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, group, stored),
             StoreReply::Served(node, number, answer) => {
-                self.sync.source.handle_served(core, &self.groups, now, (node, number), *answer);
+                self.sync.source.handle_served(core, (node, number), *answer);
             }
             StoreReply::Compared(number, difference) => {
                 self.sync.handle_compared(number, difference.map(|it| *it))
@@ -108,50 +110,51 @@ impl Session {
                     core.show(chat, origin, message);
                 }
                 if origin.is_late() {
-                    self.sync.handle_added(core, now, chat, count);
+                    self.sync.handle_added(core, chat, count);
                 }
             }
             StoreReply::Repeated(chat, id) => core.drop_repeated(chat, id),
             StoreReply::Unread(_, _, None) => {}
             StoreReply::Unread(chat, ids, Some(latest)) => {
-                self.notifications.handle_unread(core, now, chat, ids, &latest)
+                self.notifications.handle_unread(core, chat, ids, &latest)
             }
             StoreReply::Backlog(group, to, backlog) => {
-                self.keeper.handle_backlog(core, &mut self.outbox, now, (group, to), backlog)
+                self.keeper.handle_backlog(core, &mut self.outbox, (group, to), backlog)
             }
-            StoreReply::Reviewed(review) => self.handle_review(now, *review),
+            StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),
             StoreReply::Working { lost } => core.notice(None, Notice::StoreBack { lost }),
         }
         self.core.push(Effect::RetryLines);
-        self.settle(now);
+        self.settle();
     }
 }
 
 impl Machine for Session {
     fn handle_datagram(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
-        self.detect_sleep(now);
+        self.enter(now);
         // No network delivers from such an address, but nothing else keeps others from writing it on a datagram.
         if outside_node(&from).is_none() {
-            self.handle_arrival(now, from, bytes);
+            self.handle_arrival(from, bytes);
         }
-        self.settle(now);
+        self.settle();
     }
 
     fn handle_timeout(&mut self, now: Instant) {
-        self.detect_sleep(now);
+        self.enter(now);
         while let Some((from, mut bytes)) = self.faults.poll_arrival(now) {
-            self.receive(now, from, &mut bytes);
+            self.receive(from, &mut bytes);
         }
         if self.core.endpoint.poll_timeout().is_some_and(|wakeup| wakeup.at <= now) {
             self.core.endpoint.handle_timeout(now);
         }
-        self.for_each_part(|part, core| part.handle_timeout(core, now));
-        self.settle(now);
+        self.for_each_part(|part, core| part.handle_timeout(core));
+        self.settle();
     }
 
     fn poll_transmit(&mut self, now: Instant) -> Option<Transmit> {
+        self.core.now = now;
         loop {
             let transmit = self.core.endpoint.poll_transmit(now)?;
             let Some(node) = outside_node(&transmit.to) else { return Some(transmit) };
@@ -170,30 +173,32 @@ impl Machine for Session {
 
 impl StreamMachine for Session {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
+        self.core.now = now;
         self.core.tracker.handle_opened(now, stream, peer);
-        self.settle(now);
+        self.settle();
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        self.detect_sleep(now);
-        self.sign_in.handle_bytes(&mut self.core, now);
+        self.enter(now);
+        self.sign_in.handle_bytes(&mut self.core);
         self.core.tracker.handle_bytes(now, stream, bytes);
-        self.settle(now);
+        self.settle();
     }
 
     fn handle_closed(&mut self, now: Instant, stream: StreamId) {
-        self.detect_sleep(now);
+        self.enter(now);
         self.core.tracker.handle_closed(now, stream);
-        self.settle(now);
+        self.settle();
     }
 
     fn handle_stream_timeout(&mut self, now: Instant) {
-        self.detect_sleep(now);
+        self.enter(now);
         self.core.tracker.handle_stream_timeout(now);
-        self.settle(now);
+        self.settle();
     }
 
     fn poll_stream(&mut self, now: Instant) -> Option<StreamAction> {
+        self.core.now = now;
         self.core.tracker.poll_stream(now)
     }
 

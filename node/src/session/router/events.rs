@@ -19,7 +19,7 @@ const HELD_MAX: usize = 256;
 
 impl Session {
     /// Returns the next event that can be reported: a queued one, or else one from the endpoint.
-    pub(crate) fn next_event(&mut self, now: Instant) -> Option<SessionEvent> {
+    pub(crate) fn next_event(&mut self) -> Option<SessionEvent> {
         while !matches!(self.core.phase, SessionPhase::Starting { .. }) {
             let next = self.core.poll_event();
             // Events that cannot be reported yet stay in the endpoint. Otherwise a private message would be
@@ -28,45 +28,43 @@ impl Session {
                 return next;
             }
             if let Some(event) = self.core.endpoint.poll_event() {
-                self.handle_endpoint(now, event);
-            } else if !self.group_mail.deliver(&mut self.core, &mut self.inbox, now, &self.groups)
-                && !self.sync.advance(&mut self.core, &self.groups, now)
+                self.handle_endpoint(event);
+            } else if !self.group_mail.deliver(&mut self.core, &mut self.inbox)
+                && !self.sync.advance(&mut self.core)
             {
                 return self.core.poll_event();
             }
-            self.settle(now);
+            self.settle();
         }
         None
     }
 
-    pub(super) fn handle_endpoint(&mut self, now: Instant, event: Event) {
+    pub(super) fn handle_endpoint(&mut self, event: Event) {
         let core = &mut self.core;
         match event {
             // The next stay continues this one's history, so it would not bring the message again.
-            Event::Message(message) if self.groups.is_following(core, message.group) => {
-                self.deliver(now, message)
-            }
+            Event::Message(message) if self.groups.is_following(core, message.group) => self.deliver(message),
             Event::Message(Message { group, .. })
             | Event::View { group, .. }
             | Event::HistoryGap { group }
             | Event::HistoryKnown { group, .. }
             | Event::MergeRefused { group }
                 if self.groups.is_unreported(group) => {}
-            Event::Message(message) => self.deliver(now, message),
-            Event::Joined { group, view } => self.handle_joined(now, group, view),
+            Event::Message(message) => self.deliver(message),
+            Event::Joined { group, view } => self.handle_joined(group, view),
             Event::View { group, view, joined, left, cause } => {
-                self.groups.report(core, now, group, &view);
+                self.groups.report(core, group, &view);
                 self.groups.record_presence(core, group, &view, &left, cause);
-                core.enrol_view(now, group, Some(&view));
-                self.note_view(now, group, &view, if cause == Cause::Leave { &left } else { &[] });
+                core.enrol_view(group, Some(&view));
+                self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
-                if self.groups.is_member(group) {
-                    self.facts.handle_view(&mut self.core, &self.groups, now, group, &view);
+                if self.core.groups.is_member(group) {
+                    self.facts.handle_view(&mut self.core, group, &view);
                 }
-                self.sleep.note_view(&mut self.core, now, group, cause);
+                self.sleep.note_view(&mut self.core, group, cause);
             }
-            Event::Left { group, clean } => self.groups.handle_end(core, now, group, clean),
-            Event::Refused { group, reason } => self.groups.handle_refused(core, now, group, reason),
+            Event::Left { group, clean } => self.groups.handle_end(core, group, clean),
+            Event::Refused { group, reason } => self.groups.handle_refused(core, group, reason),
             Event::Suspected { group, member: user } => {
                 core.notice(None, Notice::PeerSuspected { group, user })
             }
@@ -79,31 +77,31 @@ impl Session {
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => {
                 core.notice(None, Notice::HistoryGap { group });
-                core.settle_by_clock(now, group);
-                self.sync.pull_again(now, Chat::Group(group), 0);
+                core.settle_by_clock(group);
+                self.sync.pull_again(core.now, Chat::Group(group), 0);
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
             Event::Private { from, id, sent_at, payload } => {
-                self.handle_payload(now, from, (id, sent_at), payload);
+                self.handle_payload(from, (id, sent_at), payload);
                 self.core.journal.accept_when_stored(id);
-                self.core.confirm_stored(now);
+                self.core.confirm_stored();
             }
             Event::Confirmed { to, id } => {
                 self.carrier.handle_confirmed(core, id);
                 self.private.handle_confirmed(core, to, id);
             }
             Event::Unconfirmed { to, .. } => {
-                self.sync.handle_unconfirmed(now, to);
+                self.sync.handle_unconfirmed(core.now, to);
                 self.facts.handle_unconfirmed(core, to);
                 self.carrier.handle_unconfirmed(core, to);
                 if to == core.config.name {
                     self.devices.tell_anew(core);
                 }
-                self.private.handle_unconfirmed(core, now, to);
+                self.private.handle_unconfirmed(core, to);
             }
             Event::PrivateWritable { to } => {
-                self.private.look_again(core, now, |other, _| other == to);
-                self.sync.source.send(core, now);
+                self.private.look_again(core, |other, _| other == to);
+                self.sync.source.send(core);
                 core.push(Effect::ShareFacts);
             }
         }
@@ -112,7 +110,6 @@ impl Session {
     /// Handles what a node has sent in private. `id_here` counts in this conversation; a message has an id of its own too.
     fn handle_payload(
         &mut self,
-        now: Instant,
         from: UserName,
         (id_here, sent_at): (MessageId, Option<Instant>),
         payload: Bytes,
@@ -123,29 +120,27 @@ impl Session {
         let node = Correspondent { name: from, incarnation, addresses: Addresses::new() };
         match (Payload::decode(payload), key) {
             (Ok(Payload::Message(id, text)), _) => {
-                if core.accept_private(now, Origin::Direct(id_here.sender), from, id, text) {
-                    core.note_received(now, None, id_here, sent_at);
+                if core.accept_private(Origin::Direct(id_here.sender), from, id, text) {
+                    core.note_received(None, id_here, sent_at);
                 }
             }
-            (Ok(Payload::Note(note)), Some(key)) => self.handle_note(now, from, key, note),
-            (Ok(Payload::Sync(note)), Some(_)) => {
-                self.sync.handle_note(core, &self.groups, now, (from, incarnation), note)
-            }
-            (Ok(Payload::Carrier(note)), Some(key)) => self.carrier.handle_note(core, now, node, key, note),
+            (Ok(Payload::Note(note)), Some(key)) => self.handle_note(from, key, note),
+            (Ok(Payload::Sync(note)), Some(_)) => self.sync.handle_note(core, (from, incarnation), note),
+            (Ok(Payload::Carrier(note)), Some(key)) => self.carrier.handle_note(core, node, key, note),
             (Ok(Payload::Device(DeviceNote::Pair(secret, number))), Some(_)) => {
-                self.pairing.handle_request(core, now, node, secret, number);
+                self.pairing.handle_request(core, node, secret, number);
             }
             (Ok(Payload::Device(note)), Some(key))
-                if key == core.me && from == core.config.name && core.host.is_none() =>
+                if key == core.me && from == core.config.name && core.config.host.is_none() =>
             {
-                self.handle_device_note(now, incarnation, note);
+                self.handle_device_note(incarnation, note);
             }
             (Ok(_), _) => log::debug!("dropped a private payload from {from}: it is not for this node"),
             (Err(why), _) => log::debug!("dropped a private payload from {from}: {why}"),
         }
     }
 
-    fn deliver(&mut self, now: Instant, message: Message) {
+    fn deliver(&mut self, message: Message) {
         let Message {
             group,
             from,
@@ -161,7 +156,7 @@ impl Session {
             payload,
             ..
         } = message;
-        self.core.note_received(now, Some(group), id, sent_at);
+        self.core.note_received(Some(group), id, sent_at);
         let origin = if caught_up {
             self.core.note_seen(from);
             Origin::CaughtUp
@@ -169,50 +164,50 @@ impl Session {
             Origin::Live(LiveDelivery { position, uniform, placed, sent_at, opens_view: false })
         };
         let message = StoredMessage { id, from, clock, payload, proven, proof };
-        self.core.accept(now, Chat::Group(group), origin, vec![(message, Times::default())]);
+        self.core.accept(Chat::Group(group), origin, vec![(message, Times::default())]);
     }
 
     /// Handles this node's first view of a group.
-    fn handle_joined(&mut self, now: Instant, group: GroupName, view: ViewInfo) {
-        if self.groups.handle_admitted(group) {
-            self.note_view(now, group, &view, &[]);
+    fn handle_joined(&mut self, group: GroupName, view: ViewInfo) {
+        if self.groups.handle_admitted(&self.core, group) {
+            self.note_view(group, &view, &[]);
             let core = &mut self.core;
             let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
-            self.groups.handle_joined(core, now, group, view.clone());
+            self.groups.handle_joined(core, group, view.clone());
             self.groups.record_presence(core, group, &view, &[], Cause::Join);
-            core.enrol_view(now, group, Some(&view));
+            core.enrol_view(group, Some(&view));
             self.facts.show_title(core, group);
-            self.facts.handle_view(core, &self.groups, now, group, &view);
+            self.facts.handle_view(core, group, &view);
             if has_letters || core.is_subscribed(group) {
-                self.inbox.rewind(core, now);
+                self.inbox.rewind(core);
             }
             core.push(Effect::RetryLines);
             core.push(Effect::ShareSubscribers);
-            self.subscribe_by_default(now);
+            self.subscribe_by_default();
         }
     }
 
     /// Notes who is here now. The users in `left` had all messages when they left.
-    fn note_view(&mut self, now: Instant, group: GroupName, view: &ViewInfo, left: &[UserName]) {
+    fn note_view(&mut self, group: GroupName, view: &ViewInfo, left: &[UserName]) {
         self.receipts.handle_view(&mut self.core, &self.keeper, group, Some(view));
-        self.holdings.note_change(now, group);
+        self.holdings.note_change(self.core.now, group);
         self.core.note_view(group, view);
-        self.core.show_card(now);
-        self.nearby.update(&self.core, now);
+        self.core.show_card();
+        self.nearby.update(&self.core);
         self.groups.note_members(&mut self.core, group, view);
-        self.private.look_again(&mut self.core, now, |to, _| view.names().any(|name| name == to));
-        self.keeper.handle_view(&mut self.core, now, group, view, left);
+        self.private.look_again(&mut self.core, |to, _| view.names().any(|name| name == to));
+        self.keeper.handle_view(&mut self.core, group, view, left);
     }
 
     /// Subscribes to the groups that this node is in, if the user wants that without `!keep`.
-    pub(super) fn subscribe_by_default(&mut self, now: Instant) {
+    pub(super) fn subscribe_by_default(&mut self) {
         let core = &mut self.core;
         if !core.config.subscribes || self.keep_checks.obstacle(core).is_some() {
             return;
         }
-        for group in self.groups.joined() {
+        for group in core.groups.joined() {
             if !core.is_subscribed(group) && !self.devices.choices.refuses_mail(group) {
-                self.keeper.set_own(core, now, group, self.groups.id(group));
+                self.keeper.set_own(core, group, core.groups.id(group));
             }
         }
     }

@@ -1,7 +1,6 @@
 //! Executes a command for a group, as far as this node's state in that group allows.
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 use decury::order::Order;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
@@ -9,57 +8,49 @@ use crate::model::SessionEvent;
 use crate::model::choice::Choice;
 use crate::model::payload::group_codec;
 use crate::session::Session;
-use crate::session::groups::{GroupState, JoinIntent};
+use crate::session::context::{GroupState, JoinIntent};
 use crate::session::keeper::keep_check::NoStorage;
 use crate::session::queries::list_requests::own_members;
 
 impl Session {
     /// Executes an action on a group, by default the current one, or lets the line wait.
-    pub(super) fn act_on(
-        &mut self,
-        now: Instant,
-        re: Option<u64>,
-        group: Option<GroupName>,
-        action: GroupAction,
-    ) {
+    pub(super) fn act_on(&mut self, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
         let Some(group) = self.groups.target(&mut self.core, re, group) else { return };
         let line = GroupCommand { re, group, action };
-        match self.groups.get(group) {
-            None => self.act_outside(now, line),
+        match self.core.groups.get(group) {
+            None => self.act_outside(line),
             Some(&GroupState::Member { order, since, .. }) if self.core.journal.is_released(since) => {
-                self.act_inside(now, line, order);
+                self.act_inside(line, order);
             }
-            Some(_) => self.act_in_transition(now, line),
+            Some(_) => self.act_in_transition(line),
         }
     }
 
-    fn act_outside(&mut self, now: Instant, GroupCommand { re, group, action }: GroupCommand) {
+    fn act_outside(&mut self, GroupCommand { re, group, action }: GroupCommand) {
         let core = &mut self.core;
         match action {
-            GroupAction::Join(order) => {
-                self.groups.join_on_request(core, now, group, JoinIntent::new(re, order))
-            }
-            GroupAction::Leave if core.journal.returns_to(group) => self.groups.forget(core, re, group),
-            GroupAction::Leave => self.lists.reject(core, now, re, group, true),
+            GroupAction::Join(order) => self.groups.join_on_request(core, group, JoinIntent::new(re, order)),
+            GroupAction::Leave if core.returns_to(group) => self.groups.forget(core, re, group),
+            GroupAction::Leave => self.lists.reject(core, re, group, true),
             GroupAction::Switch | GroupAction::Why | GroupAction::Invite => {
-                self.lists.reject(core, now, re, group, false);
+                self.lists.reject(core, re, group, false);
             }
             GroupAction::Send(_) | GroupAction::Keep { .. } | GroupAction::Manage(_) => {
                 core.not_a_member(re, group)
             }
-            GroupAction::Members => self.lists.list_members(core, now, re, group),
+            GroupAction::Members => self.lists.list_members(core, re, group),
         }
     }
 
     /// Handles a command for a group that is being joined or left. Most commands wait.
-    fn act_in_transition(&mut self, now: Instant, line: GroupCommand) {
+    fn act_in_transition(&mut self, line: GroupCommand) {
         let (core, re, group) = (&mut self.core, line.re, line.group);
         if let GroupAction::Join(order) = line.action
-            && self.groups.adopt(core, now, group, JoinIntent::new(re, order))
+            && self.groups.adopt(core, group, JoinIntent::new(re, order))
         {
             return;
         }
-        match (&line.action, self.groups.get(group)) {
+        match (&line.action, core.groups.get(group)) {
             // The next lines must wait for this group and must not go to the former one.
             (GroupAction::Switch, Some(state)) if state.is_joining() => self.groups.switch(core, re, group),
             (GroupAction::Leave, Some(GroupState::Waiting(_))) => self.groups.forget(core, re, group),
@@ -67,7 +58,7 @@ impl Session {
         }
     }
 
-    fn act_inside(&mut self, now: Instant, GroupCommand { re, group, action }: GroupCommand, order: Order) {
+    fn act_inside(&mut self, GroupCommand { re, group, action }: GroupCommand, order: Order) {
         let core = &mut self.core;
         let waiting = |action| WaitingLine::Task(GroupCommand { re, group, action });
         match action {
@@ -84,23 +75,22 @@ impl Session {
                 });
             }
             GroupAction::Send(payload) => {
-                if let Some(payload) = self.groups.send(core, now, re, group, payload) {
+                if let Some(payload) = self.groups.send(core, re, group, payload) {
                     self.waiting.defer(core, waiting(GroupAction::Send(payload)));
                 }
             }
             GroupAction::Keep { is_on } => {
                 let verdict = match is_on {
-                    true => self.keep_checks.poll(core, now, group),
+                    true => self.keep_checks.poll(core, group),
                     false => Some(if core.config.is_guest { Err(NoStorage::Guest) } else { Ok(()) }),
                 };
                 match verdict {
                     None => self.waiting.defer(core, waiting(action)),
                     Some(Err(obstacle)) => obstacle.report(core, re, group),
                     Some(Ok(())) => {
-                        self.devices.choices.choose(core, now, Choice::Keep(group, is_on));
+                        self.devices.choices.choose(core, Choice::Keep(group, is_on));
                         let wish = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
                         self.act_on(
-                            now,
                             re,
                             Some(group),
                             GroupAction::Send(group_codec::encode_subscription(wish)),
@@ -108,18 +98,18 @@ impl Session {
                     }
                 }
             }
-            GroupAction::Manage(what) => self.manage(now, re, group, what),
+            GroupAction::Manage(what) => self.manage(re, group, what),
             GroupAction::Members => {
                 let members = own_members(core, group, self.reachability.absent_from(group));
-                core.emit(SessionEvent::Members { re, group, members, away: core.away(now, group) });
+                core.emit(SessionEvent::Members { re, group, members, away: core.away(group) });
             }
             GroupAction::Why => {
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })
             }
             GroupAction::Leave => {
-                self.keeper.withdraw_subscription(core, now, group);
-                self.sync.announce_leave(core, &self.groups, now, group);
-                self.groups.leave_on_request(core, now, re, group);
+                self.keeper.withdraw_subscription(core, group);
+                self.sync.announce_leave(core, group);
+                self.groups.leave_on_request(core, re, group);
             }
         }
     }

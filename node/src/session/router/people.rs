@@ -1,7 +1,6 @@
 //! Passes commands about people, and news about them, to the parts that handle these.
 
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 
 use super::waiting_lines::GroupAction;
@@ -22,47 +21,47 @@ impl Session {
         self.core.names()
     }
 
-    pub(super) fn route_people(&mut self, now: Instant, re: Option<u64>, command: PeopleCommand) {
+    pub(super) fn route_people(&mut self, re: Option<u64>, command: PeopleCommand) {
         match command {
-            PeopleCommand::Nick(name) => self.core.set_nick(now, re, name),
-            PeopleCommand::Block(user, is_on) => self.core.block(now, re, user, is_on),
+            PeopleCommand::Nick(name) => self.core.set_nick(re, name),
+            PeopleCommand::Block(user, is_on) => self.core.block(re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
-            PeopleCommand::Manage(group, what) => self.act_on(now, re, group, GroupAction::Manage(what)),
-            PeopleCommand::Door(request) => self.answer_door(now, re, request),
+            PeopleCommand::Manage(group, what) => self.act_on(re, group, GroupAction::Manage(what)),
+            PeopleCommand::Door(request) => self.answer_door(re, request),
         }
     }
 
     /// Decides about a member whom a removal has left out. All other requests are about browsers.
-    fn answer_door(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
+    fn answer_door(&mut self, re: Option<u64>, request: DoorRequest) {
         let core = &mut self.core;
         if let DoorRequest::Admit(typed) = &request
             && let Some(member) = self.facts.find_left_out(core, typed)
         {
-            self.facts.let_in(core, now, re, member);
-            self.facts.post(core, &mut self.outbox, now);
+            self.facts.let_in(core, re, member);
+            self.facts.post(core, &mut self.outbox);
         } else if let DoorRequest::Deny(typed) = &request
             && let Some((group, name, key)) = self.facts.find_left_out(core, typed)
         {
             let removal = Management::Remove(core.name_of(name, key));
-            self.act_on(now, re, Some(group), GroupAction::Manage(removal));
+            self.act_on(re, Some(group), GroupAction::Manage(removal));
         } else {
             core.emit(SessionEvent::Door { re, request });
         }
     }
 
     /// Changes a group that this node is in.
-    pub(super) fn manage(&mut self, now: Instant, re: Option<u64>, group: GroupName, what: Management) {
-        let Session { core, groups, outbox, facts, .. } = self;
-        let Some(view) = groups.view(core, group) else { return core.not_a_member(re, group) };
+    pub(super) fn manage(&mut self, re: Option<u64>, group: GroupName, what: Management) {
+        let Session { core, outbox, facts, .. } = self;
+        let Some(view) = core.view(group) else { return core.not_a_member(re, group) };
         let request = Request { re, group, view };
         match what {
             Management::Title(title) => {
-                let message = facts.retitle(core, now, group, title);
-                self.act_on(now, re, Some(group), GroupAction::Send(message));
+                let message = facts.retitle(core, group, title);
+                self.act_on(re, Some(group), GroupAction::Send(message));
             }
-            Management::Remove(user) => facts.remove(core, outbox, now, &request, user),
-            Management::Admin(user) => facts.appoint(core, now, &request, user),
-            Management::Secure(without) => facts.secure(core, now, &request, &without),
+            Management::Remove(user) => facts.remove(core, outbox, &request, user),
+            Management::Admin(user) => facts.appoint(core, &request, user),
+            Management::Secure(without) => facts.secure(core, &request, &without),
             Management::Visitors(is_on) => {
                 core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
             }
@@ -101,7 +100,7 @@ impl Session {
         }
         let is_behind = match chat {
             Some(chat) => self.is_history_behind(chat),
-            None => self.groups.joined().any(|group| self.is_history_behind(Chat::Group(group))),
+            None => self.core.groups.joined().any(|group| self.is_history_behind(Chat::Group(group))),
         };
         if is_behind || !self.responses.is_idle(&self.core) {
             let command = Command::People(PeopleCommand::Respond { chat, message: Some(message), response });
@@ -113,11 +112,7 @@ impl Session {
     }
 
     /// Reports what the store has made of an amendment, and erases the same text from what waits to be sent or shown.
-    pub(super) fn handle_review(
-        &mut self,
-        now: Instant,
-        Review { original, quote, changes, erased, file, .. }: Review,
-    ) {
+    pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, file, .. }: Review) {
         let (core, chat, id) = (&mut self.core, original.chat, original.id);
         for (id, content) in &erased {
             match chat {
@@ -130,7 +125,7 @@ impl Session {
                 }
             }
         }
-        file.into_iter().for_each(|hash| self.files.withdraw(core, now, &original, hash));
+        file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
         for (from, change) in changes {
             if !core.is_blocked(from, None) && !core.is_blocked(original.from, None) {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });
@@ -139,16 +134,14 @@ impl Session {
     }
 
     /// Handles a note from the user with this key.
-    pub(super) fn handle_note(&mut self, now: Instant, from: UserName, key: UserKey, note: Note) {
+    pub(super) fn handle_note(&mut self, from: UserName, key: UserKey, note: Note) {
         let core = &mut self.core;
         match note {
             Note::Name(name) if core.known_users.key(from) == Some(key) => {
-                core.note_name(from, key, Stamp { micros: core.time_of_day(now), name: Some(name) });
+                core.note_name(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
             }
             Note::Name(_) => {}
-            Note::Facts(id, facts) => {
-                self.facts.receive(core, &self.groups, now, ReceivedFacts { from: key, id, facts })
-            }
+            Note::Facts(id, facts) => self.facts.receive(core, ReceivedFacts { from: key, id, facts }),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }
     }

@@ -5,20 +5,22 @@ use std::net::SocketAddr;
 use decury::base::time::Instant;
 use decury::endpoint::Event;
 
-use crate::model::{Notice, PeopleNotice};
+use crate::model::PeopleNotice;
 use crate::session::Session;
 use crate::session::context::{Ending, Part, SessionPhase};
 
 impl Session {
     /// Takes the next step that waits for a time, or for other work to end. Returns false if there is none.
-    pub(super) fn advance(&mut self, now: Instant) -> bool {
+    pub(super) fn advance(&mut self) -> bool {
         match self.core.phase {
-            SessionPhase::Starting { until } if until <= now => self.start(None),
-            _ if self.is_deletion_due() => self.deletion.send(&mut self.core, now),
-            SessionPhase::Finishing { until, end } if until <= now || self.is_idle() => {
-                self.leave_all(now, end)
+            SessionPhase::Starting { until } if until <= self.core.now => self.start(None),
+            _ if self.is_deletion_due() => self.deletion.send(&mut self.core),
+            SessionPhase::Finishing { until, end } if until <= self.core.now || self.is_idle() => {
+                self.leave_all(end)
             }
-            SessionPhase::Leaving { end } if end <= now || self.has_left() => self.end(now, Ending::Asked),
+            SessionPhase::Leaving { end } if end <= self.core.now || self.has_left() => {
+                self.end(Ending::Asked)
+            }
             _ => return false,
         }
         true
@@ -38,7 +40,7 @@ impl Session {
     ///
     /// A group accepts the messages sent to it before this node leaves it.
     fn has_left(&self) -> bool {
-        self.groups.is_empty()
+        self.core.groups.is_empty()
             && !self.core.endpoint.has_unconfirmed()
             && self.core.journal.is_accepted()
             && self.core.journal.is_reviewed()
@@ -49,33 +51,33 @@ impl Session {
         let earlier = self.core.start(tracker);
         self.for_each_part(|part, core| part.announce(core));
         for user in self.core.people.blocked() {
-            self.core.notice(None, Notice::People(PeopleNotice::Blocked(user, true)));
+            self.core.notice(None, PeopleNotice::Blocked(user, true));
         }
         self.core.requeue(earlier);
     }
 
     /// Starts to leave all groups. Every unanswered line gets its answer.
-    pub(crate) fn leave_all(&mut self, now: Instant, end: Instant) {
+    pub(crate) fn leave_all(&mut self, end: Instant) {
         // Private messages are about to be accepted or refused.
-        self.waiting.save(&mut self.core, &self.groups, Vec::new());
+        self.waiting.save(&mut self.core, Vec::new());
         self.receipts.look(&mut self.core, &self.keeper);
-        self.receipts.warn_of_unshared(&mut self.core, now);
+        self.receipts.warn_of_unshared(&mut self.core);
         self.core.phase = SessionPhase::Leaving { end };
-        self.for_each_part(|part, core| part.give_up(core, now));
+        self.for_each_part(|part, core| part.give_up(core));
     }
 
     /// Ends all conversations, and then the session. Messages that have arrived but were not accepted stay unconfirmed.
-    pub(super) fn end(&mut self, now: Instant, ending: Ending) {
+    pub(super) fn end(&mut self, ending: Ending) {
         while let Some(event) = self.core.endpoint.poll_event() {
             // The front end was too slow to take these before.
             if matches!(event, Event::Message(_) | Event::Confirmed { .. } | Event::Unconfirmed { .. }) {
-                self.handle_endpoint(now, event);
-                self.follow_records(now);
+                self.handle_endpoint(event);
+                self.follow_records();
             }
         }
         self.receipts.look(&mut self.core, &self.keeper);
         self.core.endpoint.close_conversations();
         self.private.end(&mut self.core);
-        self.core.end(now, ending);
+        self.core.end(ending);
     }
 }

@@ -1,35 +1,33 @@
 //! Shows each record to the parts that follow it, on its way to the store. So a part learns of the messages of all routes.
 
-use decury::base::time::Instant;
-
 use crate::model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
 use crate::session::Session;
 
 impl Session {
-    pub(crate) fn follow_records(&mut self, now: Instant) {
+    pub(crate) fn follow_records(&mut self) {
         while let Some(task) = self.core.journal.poll_new() {
             if let StoreTask::Append(record) = &task {
-                self.sync.handle_record(&mut self.core, &self.groups, now, record);
+                self.sync.handle_record(&mut self.core, record);
                 match record {
-                    JournalRecord::Accepted(accepted) => self.follow_messages(now, accepted),
-                    _ => self.devices.handle_record(&mut self.core, &self.groups, now, record),
+                    JournalRecord::Accepted(accepted) => self.follow_messages(accepted),
+                    _ => self.devices.handle_record(&mut self.core, record),
                 }
             }
             self.core.journal.pass_on(task);
         }
     }
 
-    fn follow_messages(&mut self, now: Instant, &Accepted { chat, origin, ref messages, .. }: &Accepted) {
+    fn follow_messages(&mut self, &Accepted { chat, origin, ref messages, .. }: &Accepted) {
         let (core, Chat::Group(group)) = (&mut self.core, chat) else { return };
         for (message, times) in messages {
-            self.keeper.handle_message(core, now, (group, origin), message, *times);
+            self.keeper.handle_message(core, (group, origin), message, *times);
             if !matches!(origin, Origin::Live(_)) {
                 self.groups.note_shared(group);
-                self.holdings.handle_earlier(core, now, group, message);
+                self.holdings.handle_earlier(core, group, message);
             } else if message.id.sender.incarnation == core.endpoint.incarnation() {
-                self.receipts.handle_own(core, &self.keeper, now, group, message.id);
+                self.receipts.handle_own(core, &self.keeper, group, message.id);
             }
-            self.facts.handle_message(core, now, group, message);
+            self.facts.handle_message(core, group, message);
         }
     }
 }

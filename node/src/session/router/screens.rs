@@ -9,7 +9,7 @@ use decury::machine::Wakeup;
 use crate::model::mentions::Me;
 use crate::model::payload;
 use crate::model::rows::{Key, Receipt};
-use crate::model::{AlertRules, Chat, StoreTask};
+use crate::model::{Chat, StoreTask};
 use crate::session::queries::list_requests::own_members;
 use crate::session::{Notification, Session};
 use crate::timeline::{Pending, Present, Request, ScreenId, Update};
@@ -20,8 +20,9 @@ const PENDING_MAX: usize = 128;
 impl Session {
     /// Handles a request of a screen, at any time.
     pub fn handle_request(&mut self, now: Instant, screen: ScreenId, request: Request) {
+        self.core.now = now;
         self.core.timeline.handle_request(screen, request);
-        self.settle(now);
+        self.settle();
     }
 
     /// Returns the next update for a screen.
@@ -29,42 +30,32 @@ impl Session {
         self.core.timeline.poll_update()
     }
 
-    /// Makes the session notify by these rules, which `!notify` changes.
-    pub fn notify(&mut self, rules: AlertRules) {
-        self.notifications.rules = Some(rules);
-    }
-
     /// Returns the next notification for the desktop.
     pub fn poll_notification(&mut self) -> Option<Notification> {
         self.notifications.poll()
     }
 
-    /// Makes the event of each reply wait until the store has found the message that it answers.
-    pub fn resolve_quotes(&mut self) {
-        self.core.resolve_quotes();
-    }
-
     /// The screens keep their last scene while the session leaves its groups.
     pub(super) fn screens_timeout(&self) -> Option<Wakeup> {
         let holds = |(group, _)| !self.core.endpoint.held(group).is_empty();
-        let holds_message = || self.groups.memberships().any(holds);
+        let holds_message = || self.groups.memberships(&self.core).any(holds);
         let at = self.core.timeline.due(holds_message).filter(|_| !self.core.phase.is_over())?;
         Some(Wakeup { at, reason: "session: refresh the screens" })
     }
 
-    pub(crate) fn refresh_screens(&mut self, now: Instant) {
+    pub(crate) fn refresh_screens(&mut self) {
         while let Some((chat, id)) = self.core.timeline.poll_read() {
             self.core.mark_read(None, chat, id);
         }
-        if self.screens_timeout().is_none_or(|wakeup| now < wakeup.at) {
+        if self.screens_timeout().is_none_or(|wakeup| self.core.now < wakeup.at) {
             return;
         }
         self.receipts.look(&mut self.core, &self.keeper);
         let pending = self.pending();
         let me = Me::new(Some(self.core.config.name), self.names());
-        match self.core.timeline.refresh(now, me, self.core.people.blocked(), pending) {
+        match self.core.timeline.refresh(self.core.now, me, self.core.people.blocked(), pending) {
             Some(query) => self.core.journal.request(StoreTask::Rows(Box::new(query))),
-            None => self.draw_screens(now),
+            None => self.draw_screens(),
         }
     }
 
@@ -81,9 +72,9 @@ impl Session {
         sent.chain(unsent).filter_map(shown).take(PENDING_MAX).collect()
     }
 
-    pub(super) fn draw_screens(&mut self, now: Instant) {
+    pub(super) fn draw_screens(&mut self) {
         let core = &self.core;
-        let groups: BTreeMap<_, _> = self.groups.memberships().collect();
+        let groups: BTreeMap<_, _> = self.groups.memberships(&self.core).collect();
         let mut lacking = Vec::new();
         for (chat, id) in core.timeline.followed() {
             let Chat::Group(group) = chat else { continue };
@@ -94,16 +85,16 @@ impl Session {
         let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
         let present = Present {
             me: core.config.name,
-            is_visitor: core.host.is_some(),
+            is_visitor: core.config.host.is_some(),
             names: core.names().clone(),
             blocked: core.people.blocked(),
             verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
             members: groups.keys().map(members).collect(),
-            away: groups.keys().map(|&group| (group, core.away(now, group))).collect(),
+            away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
             groups,
             lacking,
         };
-        self.core.timeline.draw(now, &present);
+        self.core.timeline.draw(self.core.now, &present);
     }
 }

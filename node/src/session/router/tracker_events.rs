@@ -3,7 +3,6 @@
 use std::net::{IpAddr, SocketAddr};
 
 use decury::base::id::GroupName;
-use decury::base::time::Instant;
 use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
 
 use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent};
@@ -17,20 +16,18 @@ use decury_tracker::client::{
 };
 
 impl Session {
-    pub(super) fn handle_tracker(&mut self, now: Instant, event: TrackerClientEvent) {
+    pub(super) fn handle_tracker(&mut self, event: TrackerClientEvent) {
         let core = &mut self.core;
         match event {
             TrackerClientEvent::SignedIn { tracker, observed } => {
-                self.handle_signed_in(now, tracker, observed, true)
+                self.handle_signed_in(tracker, observed, true)
             }
-            TrackerClientEvent::Back { tracker, observed } => {
-                self.handle_signed_in(now, tracker, observed, false)
-            }
+            TrackerClientEvent::Back { tracker, observed } => self.handle_signed_in(tracker, observed, false),
             TrackerClientEvent::Unreachable { tracker, why } => {
                 log::info!("no tracker at {tracker}: {why}");
                 match why {
                     ConnectionTrouble::Stream(error) => {
-                        self.foreign_traffic.report(core, now, tracker, error.other_version())
+                        self.foreign_traffic.report(core, tracker, error.other_version())
                     }
                     ConnectionTrouble::Closing(Closing::TooManyConnections) => {
                         core.notice(None, Notice::TrackerFull { tracker });
@@ -45,61 +42,61 @@ impl Session {
                 core.append(JournalRecord::TrackerMet { tracker, key })
             }
             TrackerClientEvent::NoAccount => {
-                core.notice(None, Notice::Account(AccountNotice::NotStored { user: core.config.name }));
+                core.notice(None, AccountNotice::NotStored { user: core.config.name });
             }
             TrackerClientEvent::Lost { .. } => core.notice(None, Notice::TrackerLost),
             TrackerClientEvent::Refused(refusal) => {
                 let is_adopted = self.adoption.handle_refused(core);
                 if let Some(ending) = self.sign_in.handle_refused(core, refusal, is_adopted) {
-                    self.end(now, ending);
+                    self.end(ending);
                 }
             }
             TrackerClientEvent::Answer { number, question, result } => {
-                self.handle_answer(now, Answer { number, question, result });
+                self.handle_answer(Answer { number, question, result });
             }
-            TrackerClientEvent::Notice(notice) => self.handle_tracker_notice(now, notice),
+            TrackerClientEvent::Notice(notice) => self.handle_tracker_notice(notice),
         }
     }
 
-    fn handle_signed_in(&mut self, now: Instant, tracker: SocketAddr, observed: IpAddr, first: bool) {
-        self.sign_in.handle_signed_in();
+    fn handle_signed_in(&mut self, tracker: SocketAddr, observed: IpAddr, first: bool) {
+        self.sign_in.signed_in_before = true;
         self.addresses.observe(&mut self.core, observed);
         self.adoption.handle_signed_in(&mut self.core);
         match self.core.phase {
             SessionPhase::Starting { .. } => self.start(Some(tracker)),
             _ => self.core.notice(None, Notice::TrackerBack { tracker, first }),
         }
-        self.sleep.handle_timeout(&mut self.core, now);
-        self.groups.handle_signed_in(&mut self.core, now);
-        self.facts.post(&mut self.core, &mut self.outbox, now);
-        self.subscribe_by_default(now);
+        self.sleep.handle_timeout(&mut self.core);
+        self.groups.handle_signed_in(&mut self.core);
+        self.facts.post(&mut self.core, &mut self.outbox);
+        self.subscribe_by_default();
     }
 
-    fn handle_answer(&mut self, now: Instant, answer: Answer) {
+    fn handle_answer(&mut self, answer: Answer) {
         let core = &mut self.core;
         let Some(asker) = core.take_asker(answer.number) else { return };
         match asker {
-            Asker::Groups => self.handle_join_answer(now, answer),
+            Asker::Groups => self.handle_join_answer(answer),
             Asker::Lists => match answer.question {
                 // This node has joined the group meanwhile, and knows better.
-                TrackerQuestion::Members { group } if self.groups.is_member(group) => {
+                TrackerQuestion::Members { group } if core.groups.is_member(group) => {
                     if let Some(re) = self.lists.take(answer.number) {
                         let members = own_members(core, group, self.reachability.absent_from(group));
-                        core.emit(SessionEvent::Members { re, group, members, away: core.away(now, group) });
+                        core.emit(SessionEvent::Members { re, group, members, away: core.away(group) });
                     }
                 }
                 _ => self.lists.handle_answer(core, answer),
             },
-            Asker::Reachability => self.reachability.handle_answer(core, now, answer),
-            Asker::Keeper => self.keeper.handle_answer(core, now, answer),
-            Asker::KeepChecks => self.keep_checks.handle_answer(core, now, answer),
-            Asker::Outbox => self.outbox.handle_answer(core, now, answer),
-            Asker::Inbox => self.inbox.handle_answer(core, now, answer),
-            Asker::Deletion => self.deletion.handle_answer(core, now, answer.result),
+            Asker::Reachability => self.reachability.handle_answer(core, answer),
+            Asker::Keeper => self.keeper.handle_answer(core, answer),
+            Asker::KeepChecks => self.keep_checks.handle_answer(core, answer),
+            Asker::Outbox => self.outbox.handle_answer(core, answer),
+            Asker::Inbox => self.inbox.handle_answer(core, answer),
+            Asker::Deletion => self.deletion.handle_answer(core, answer.result),
         }
     }
 
-    fn handle_join_answer(&mut self, now: Instant, answer: Answer) {
+    fn handle_join_answer(&mut self, answer: Answer) {
         let TrackerQuestion::Join { group, .. } = answer.question else { return };
         let joined = answer.result.and_then(|reply| match reply {
             Reply::Joined(joined) if joined.group == group => Ok(joined),
@@ -107,44 +104,44 @@ impl Session {
         });
         let group = self.core.secrets.named(group);
         for contact in joined.iter().flat_map(|joined| &joined.contacts) {
-            self.expect_node(now, group, contact);
+            self.expect_node(group, contact);
         }
-        self.groups.handle_join_answer(&mut self.core, now, group, joined);
+        self.groups.handle_join_answer(&mut self.core, group, joined);
     }
 
     /// Watches a node that the tracker lists in one of this node's groups.
-    fn expect_node(&mut self, now: Instant, group: GroupName, contact: &TrackerContact) {
+    fn expect_node(&mut self, group: GroupName, contact: &TrackerContact) {
         self.faults.note_user(contact.incarnation, contact.name);
-        if self.groups.get(group).is_some() {
-            self.reachability.expect_node(&self.core, now, group, contact);
+        if self.core.groups.get(group).is_some() {
+            self.reachability.expect_node(&self.core, group, contact);
         }
     }
 
-    fn handle_tracker_notice(&mut self, now: Instant, notice: TrackerNotice) {
+    fn handle_tracker_notice(&mut self, notice: TrackerNotice) {
         let core = &mut self.core;
         match notice {
             TrackerNotice::Contact { group, contact } => {
                 let group = core.secrets.named(group);
-                self.private.look_again(core, now, |to, _| to == contact.name);
-                self.expect_node(now, group, &contact);
-                if self.groups.get(group).is_some() {
-                    self.core.endpoint.add_contacts(now, group, &[node_contact(&contact)]);
+                self.private.look_again(core, |to, _| to == contact.name);
+                self.expect_node(group, &contact);
+                if self.core.groups.get(group).is_some() {
+                    self.core.endpoint.add_contacts(self.core.now, group, &[node_contact(&contact)]);
                 }
             }
             TrackerNotice::MemberGone { group, incarnation } => {
                 self.reachability.forget(core.secrets.named(group), incarnation);
-                core.endpoint.probe(now, incarnation);
+                core.endpoint.probe(core.now, incarnation);
             }
             TrackerNotice::Sought { contact } => {
-                core.endpoint.look_for(now, contact.incarnation, &contact.addresses);
+                core.endpoint.look_for(core.now, contact.incarnation, &contact.addresses);
             }
-            TrackerNotice::MailWaiting { messages } => self.inbox.handle_waiting(core, now, messages),
+            TrackerNotice::MailWaiting { messages } => self.inbox.handle_waiting(core, messages),
             TrackerNotice::Outdated => core.notice(None, Notice::TrackerOutdated),
             // The tracker client keeps these apart.
             TrackerNotice::Relayed { .. } => {}
             TrackerNotice::GroupReplaced { group, .. } => {
                 let group = core.secrets.named(group);
-                self.groups.handle_replaced(core, now, group);
+                self.groups.handle_replaced(core, group);
             }
         }
     }

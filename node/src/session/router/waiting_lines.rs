@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::SendError;
 use decury::order::Order;
 
@@ -12,7 +11,6 @@ use crate::model::journal_record::UnsentLine;
 use crate::model::payload::group_codec;
 use crate::model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
 use crate::session::context::{Core, Part};
-use crate::session::groups::Groups;
 
 /// The number of lines that can wait. Further lines fail with `busy`.
 const WAITING_MAX: usize = 64;
@@ -39,15 +37,16 @@ impl WaitingLines {
     }
 
     /// Keeps a person's messages in the store for as long as they wait for their groups, and the `private` ones too.
-    pub(super) fn save(&mut self, core: &mut Core, groups: &Groups, private: Vec<UnsentLine>) {
+    pub(super) fn save(&mut self, core: &mut Core, private: Vec<UnsentLine>) {
         if core.phase.is_over() || (self.saved.is_empty() && !core.keeps_unsent()) {
             return;
         }
         let mut unsent = private;
         for (group, payload) in self.lines.iter().filter_map(WaitingLine::group_message) {
             // A line behind a departure or an invitation is meant for another group of the same name.
-            let is_meant = !groups.is_leaving(group) && !self.lines.iter().any(|line| line.replaces(group));
-            let Some(state) = groups.get(group).filter(|_| is_meant) else { continue };
+            let is_meant =
+                !core.groups.is_leaving(group) && !self.lines.iter().any(|line| line.replaces(group));
+            let Some(state) = core.groups.get(group).filter(|_| is_meant) else { continue };
             // A pipe that waits for room in the window would write each of its lines twice.
             if !state.is_member() || !core.config.input_can_wait || self.is_saved(group, payload) {
                 let key = core.secrets.key(group);
@@ -83,9 +82,9 @@ impl WaitingLines {
     }
 
     /// Whether a line waits for room, rather than for a join or the history.
-    pub(super) fn awaits_room(&self, is_member: impl Fn(GroupName) -> bool) -> bool {
+    pub(super) fn awaits_room(&self, core: &Core) -> bool {
         let waits_for_room = |line: &WaitingLine| match line {
-            WaitingLine::Task(task) => is_member(task.group),
+            WaitingLine::Task(task) => core.groups.is_member(task.group),
             WaitingLine::Private { .. } => true,
             WaitingLine::Again(_) => false,
         };
@@ -140,7 +139,7 @@ impl WaitingLines {
 }
 
 impl Part for WaitingLines {
-    fn give_up(&mut self, core: &mut Core, _: Instant) {
+    fn give_up(&mut self, core: &mut Core) {
         for line in self.take() {
             match line.group_message() {
                 Some((group, payload)) if self.is_saved(group, payload) && !core.journal.is_in_trouble() => {

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 
@@ -127,13 +126,7 @@ impl Page {
     }
 
     /// Passes the page to the store, and returns the lowest sort time in it. A group must have no unread event.
-    pub(super) fn store(
-        mut self,
-        core: &mut Core,
-        now: Instant,
-        scope: Scope,
-        is_fresh: bool,
-    ) -> Option<u64> {
+    pub(super) fn store(mut self, core: &mut Core, scope: Scope, is_fresh: bool) -> Option<u64> {
         let chat = self.chat;
         let moved = self.moved.iter().map(|moved| moved.sort_time);
         if let Some((lowest, highest)) = moved.clone().min().zip(moved.max()) {
@@ -146,7 +139,7 @@ impl Page {
         let own =
             self.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
         let returned: Vec<MessageId> = own.map(|(message, _)| message.id).collect();
-        core.accept(now, chat, Origin::Synced { is_fresh }, self.messages);
+        core.accept(chat, Origin::Synced { is_fresh }, self.messages);
         if let Chat::User(user) = chat {
             for id in returned {
                 core.record_fate(user, id, Receipt::Delivered);

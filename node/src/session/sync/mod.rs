@@ -21,7 +21,6 @@ use crate::model::payload::sync::{News, Query, Scope, SyncNote};
 use crate::model::sync::Difference;
 use crate::model::{Accepted, Chat, JournalRecord, Notice, Origin};
 use crate::session::context::{Core, Effect, Part, SessionPhase};
-use crate::session::groups::Groups;
 use peers::{Due, PAUSE, Peer, PeerId, chat_of, schedule, scope_of};
 use pull::{Pull, PullError, Turn};
 use source::Source;
@@ -57,9 +56,9 @@ pub(crate) struct StoreSync {
 
 impl StoreSync {
     /// Notes which nodes have come into reach, or gone.
-    pub(crate) fn look(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+    pub(crate) fn look(&mut self, core: &mut Core) {
         let mut former = std::mem::take(&mut self.peers);
-        for (id, mut peer) in peers::in_reach(core, groups, now, &self.announced) {
+        for (id, mut peer) in peers::in_reach(core, &self.announced) {
             match former.remove(&id) {
                 Some(known) if known.member == peer.member => peer = Peer { node: peer.node, ..known },
                 known => peer.tally = known.map(|known| known.tally).unwrap_or_default(),
@@ -72,7 +71,7 @@ impl StoreSync {
         }
         self.source.forget_absent(core);
         for (node, (user, query)) in std::mem::take(&mut self.postponed) {
-            self.handle_query(core, groups, now, (user, node), query);
+            self.handle_query(core, (user, node), query);
         }
     }
 
@@ -91,13 +90,7 @@ impl StoreSync {
     }
 
     /// Schedules the news that follows from messages, and from reading them. A pull passes on its own.
-    pub(crate) fn handle_record(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        record: &JournalRecord,
-    ) {
+    pub(crate) fn handle_record(&mut self, core: &mut Core, record: &JournalRecord) {
         let (chat, news) = match *record {
             JournalRecord::Accepted(Accepted { chat, origin, ref messages, .. }) if !origin.is_synced() => {
                 let time = messages.first().and_then(|(_, times)| times.sort_time.or(times.written));
@@ -108,7 +101,7 @@ impl StoreSync {
                     for (_, peer) in
                         self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key != core.me)
                     {
-                        schedule(&mut peer.news, now + PAUSE, News::since(news.from));
+                        schedule(&mut peer.news, core.now + PAUSE, News::since(news.from));
                     }
                 }
                 (chat, news)
@@ -121,10 +114,10 @@ impl StoreSync {
         }
         if chat.group().is_none() && !self.peers.iter().any(|(id, peer)| id.0 == chat && peer.key == core.me)
         {
-            self.look(core, groups, now);
+            self.look(core);
         }
         for (_, peer) in self.peers.iter_mut().filter(|(id, peer)| id.0 == chat && peer.key == core.me) {
-            schedule(&mut peer.news, now + GATHER_FOR, news);
+            schedule(&mut peer.news, core.now + GATHER_FOR, news);
         }
     }
 
@@ -134,18 +127,12 @@ impl StoreSync {
     }
 
     /// Tells the members of a group that the user leaves it for good.
-    pub(crate) fn announce_leave(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        group: GroupName,
-    ) {
-        let Some(id) = groups.id(group) else { return };
+    pub(crate) fn announce_leave(&mut self, core: &mut Core, group: GroupName) {
+        let Some(id) = core.groups.id(group) else { return };
         for (_, peer) in
             self.peers.iter().filter(|(its, peer)| its.0 == Chat::Group(group) && peer.member.is_some())
         {
-            _ = core.endpoint.send_private(now, &peer.node, SyncNote::Leaving(id).encode());
+            _ = core.send_private(&peer.node, SyncNote::Leaving(id).encode());
         }
     }
 
@@ -153,8 +140,6 @@ impl StoreSync {
     pub(crate) fn handle_note(
         &mut self,
         core: &mut Core,
-        groups: &Groups,
-        now: Instant,
         (user, node): (UserName, Incarnation),
         note: SyncNote,
     ) {
@@ -163,22 +148,22 @@ impl StoreSync {
         }
         match note {
             SyncNote::Ask(number, scope, query) => {
-                self.handle_query(core, groups, now, (user, node), (number, scope, query))
+                self.handle_query(core, (user, node), (number, scope, query))
             }
             SyncNote::Piece(number, bytes, is_last) => {
                 if let Some(pull) = self.pulls.get_mut(&node) {
-                    pull.handle_piece(core, now, number, &bytes, is_last);
+                    pull.handle_piece(core, number, &bytes, is_last);
                 }
             }
-            SyncNote::Changed(scope, news) => match self.peer_in(core, groups, now, (user, node), scope) {
+            SyncNote::Changed(scope, news) => match self.peer_in(core, (user, node), scope) {
                 Some(peer) if news.is_live => {
                     peer.fresh = Some(peer.fresh.map_or(news, |known| known.and(news)))
                 }
-                Some(peer) => schedule(&mut peer.pull, now + PAUSE, news),
+                Some(peer) => schedule(&mut peer.pull, core.now + PAUSE, news),
                 None => {}
             },
             SyncNote::Leaving(id) => {
-                if let Some(group) = groups.with_id(id)
+                if let Some(group) = core.groups.with_id(id)
                     && let Some(key) = core.endpoint.certificate(node).map(|its| its.user)
                 {
                     let was_expected = core.is_expected(group, user);
@@ -194,14 +179,12 @@ impl StoreSync {
     fn handle_query(
         &mut self,
         core: &mut Core,
-        groups: &Groups,
-        now: Instant,
         (user, node): (UserName, Incarnation),
         query: (u32, Scope, Query),
     ) {
-        let known = self.peer_in(core, groups, now, (user, node), query.1).map(|peer| {
+        let known = self.peer_in(core, (user, node), query.1).map(|peer| {
             if peer.pulled_at.is_none() {
-                schedule(&mut peer.pull, now + PAUSE, News::since(0));
+                schedule(&mut peer.pull, core.now + PAUSE, News::since(0));
             }
             peer.node.clone()
         });
@@ -209,7 +192,7 @@ impl StoreSync {
         let found = || core.endpoint.find(user).filter(|found| found.incarnation == node);
         self.postponed.remove(&node);
         if let Some(asker) = known.or_else(own).or_else(found) {
-            self.source.handle_query(core, groups, now, asker, query);
+            self.source.handle_query(core, asker, query);
         } else if core.endpoint.certificate(node).is_some() {
             self.postponed.insert(node, (user, query));
         }
@@ -219,22 +202,20 @@ impl StoreSync {
     fn peer_in(
         &mut self,
         core: &mut Core,
-        groups: &Groups,
-        now: Instant,
         (user, node): (UserName, Incarnation),
         scope: Scope,
     ) -> Option<&mut Peer> {
         if scope.is_own() != core.devices.contains(node) {
             return None;
         }
-        let id = (chat_of(core, groups, user, scope)?, node);
+        let id = (chat_of(core, user, scope)?, node);
         if let (Scope::OwnPrivate(name, key), Chat::User(user)) = (scope, id.0)
             && !self.peers.contains_key(&id)
             && self.announced.len() < KNOWN_USERS_MAX
         {
             core.note_key(name.unmarked(), key);
             self.announced.insert(user);
-            self.look(core, groups, now);
+            self.look(core);
         }
         self.peers.get_mut(&id)
     }
@@ -257,52 +238,50 @@ impl StoreSync {
     }
 
     /// Counts the earlier messages that the store has added.
-    pub(crate) fn handle_added(&mut self, core: &mut Core, now: Instant, chat: Chat, count: usize) {
+    pub(crate) fn handle_added(&mut self, core: &mut Core, chat: Chat, count: usize) {
         let pulls = self.pulls.values().filter(|pull| pull.peer().0 == chat);
         if let Some(pull) = pulls.max_by_key(|pull| pull.recorded)
             && let Some(peer) = self.peers.get_mut(&pull.peer())
         {
-            peer.tally.add(core, now, (chat, peer.node.name), count, pull.expected);
+            peer.tally.add(core, (chat, peer.node.name), count, pull.expected);
         }
     }
 
     /// Takes the next step. Call this only when the endpoint has no event. Returns false if there is none.
-    pub(crate) fn advance(&mut self, core: &mut Core, groups: &Groups, now: Instant) -> bool {
+    pub(crate) fn advance(&mut self, core: &mut Core) -> bool {
         if !matches!(core.phase, SessionPhase::Running) {
             return false;
         }
-        core.settle_rosters(now);
+        core.settle_rosters();
         while let Some((chat, from)) = core.sort_times.poll_unsure() {
             let from = self.unsure.get(&chat).map_or(from, |(_, known)| from.min(*known));
-            self.unsure.insert(chat, (now + QUIET_FOR, from));
+            self.unsure.insert(chat, (core.now + QUIET_FOR, from));
         }
-        self.send_news(core, groups, now);
+        self.send_news(core);
         for node in Vec::from_iter(self.pulls.keys().copied()) {
-            if self.continue_pull(core, groups, now, node) {
+            if self.continue_pull(core, node) {
                 return true;
             }
         }
-        self.pulls.len() < PULLS_MAX
-            && self.pulls.values().all(Pull::is_stalled)
-            && self.begin_pull(core, groups, now)
+        self.pulls.len() < PULLS_MAX && self.pulls.values().all(Pull::is_stalled) && self.begin_pull(core)
     }
 
     /// Returns whether the pull from this node has done anything.
-    fn continue_pull(&mut self, core: &mut Core, groups: &Groups, now: Instant, node: Incarnation) -> bool {
+    fn continue_pull(&mut self, core: &mut Core, node: Incarnation) -> bool {
         let Some(pull) = self.pulls.get_mut(&node) else { return false };
         let (id, news) = (pull.peer(), pull.news);
         let is_awaited = || self.peers.values().any(Peer::is_due);
         let must_yield =
-            self.peers.get(&id).and_then(|peer| peer.pulled_at).is_some_and(|at| now.since(at) > TURN)
+            self.peers.get(&id).and_then(|peer| peer.pulled_at).is_some_and(|at| core.now.since(at) > TURN)
                 && is_awaited();
-        let turn = pull.advance(core, groups, now, &mut self.asked, must_yield);
-        let lowered = pull.take_lowered();
+        let turn = pull.advance(core, &mut self.asked, must_yield);
+        let lowered = std::mem::take(&mut pull.lowered);
         if !lowered.is_empty() {
             core.push(Effect::ShareFacts);
         }
         for (peer_id, peer) in self.peers.iter_mut().filter(|(its, _)| its.0 == id.0) {
             for &(_, floor) in lowered.iter().filter(|(key, _)| *key == peer.key) {
-                schedule(&mut peer.news, now, News::since(floor));
+                schedule(&mut peer.news, core.now, News::since(floor));
             }
             if turn.is_last()
                 && *peer_id != id
@@ -311,7 +290,11 @@ impl StoreSync {
                 // Below its floor, a member may ask for withdrawals. That is part of a whole comparison.
                 let floor = id.0.group().and_then(|group| core.rosters.get(group, peer.key)?.floor);
                 let is_below = floor.is_some_and(|floor| from < floor);
-                schedule(&mut peer.news, now, if is_below { News::since(0) } else { News { from, ..news } });
+                schedule(
+                    &mut peer.news,
+                    core.now,
+                    if is_below { News::since(0) } else { News { from, ..news } },
+                );
             }
         }
         if !turn.is_last() {
@@ -329,26 +312,26 @@ impl StoreSync {
             }
             Turn::Failed(why) => {
                 log::info!("sync with {} has failed, and will be tried again: {why}", peer.node.name);
-                let at = peer.back_off(now);
+                let at = peer.back_off(core.now);
                 schedule(&mut peer.pull, at, news);
             }
-            _ => schedule(&mut peer.pull, now + PAUSE, news),
+            _ => schedule(&mut peer.pull, core.now + PAUSE, news),
         }
         true
     }
 
     /// Begins the pull that has waited longest.
-    fn begin_pull(&mut self, core: &Core, groups: &Groups, now: Instant) -> bool {
+    fn begin_pull(&mut self, core: &Core) -> bool {
         let due =
             self.peers.iter_mut().filter(|((_, node), peer)| peer.is_due() && !self.pulls.contains_key(node));
         let possible =
-            due.filter_map(|(&(chat, _), peer)| Some((chat, scope_of(core, groups, chat, peer.key)?, peer)));
+            due.filter_map(|(&(chat, _), peer)| Some((chat, scope_of(core, chat, peer.key)?, peer)));
         let Some((chat, scope, peer)) = possible.min_by_key(|(.., peer)| peer.pulled_at) else {
             return false;
         };
         let news = peer.fresh.take().or_else(|| Some(peer.pull.take()?.news)).unwrap_or(News::since(0));
-        peer.pulled_at = Some(now);
-        peer.tally.begin(now);
+        peer.pulled_at = Some(core.now);
+        peer.tally.begin(core.now);
         // Catching up brings nothing that comes through another computer.
         let defers_unknown = peer.pause <= DEFERRED_UP_TO && !scope.is_own() && !news.is_live;
         let pull = Pull::new(chat, scope, peer.node.clone(), peer.key, news, defers_unknown);
@@ -356,18 +339,14 @@ impl StoreSync {
         true
     }
 
-    fn send_news(&mut self, core: &mut Core, groups: &Groups, now: Instant) {
+    fn send_news(&mut self, core: &mut Core) {
         for (&(chat, _), peer) in &mut self.peers {
             if let Some(Due { at: None, news }) = peer.news
-                && let Some(scope) = scope_of(core, groups, chat, peer.key)
+                && let Some(scope) = scope_of(core, chat, peer.key)
             {
                 peer.news = None;
-                if core
-                    .endpoint
-                    .send_private(now, &peer.node, SyncNote::Changed(scope, news).encode())
-                    .is_err()
-                {
-                    let at = peer.back_off(now);
+                if core.send_private(&peer.node, SyncNote::Changed(scope, news).encode()).is_err() {
+                    let at = peer.back_off(core.now);
                     schedule(&mut peer.news, at, news);
                 }
             }
@@ -387,23 +366,23 @@ impl Part for StoreSync {
         Some(Wakeup { at, reason: "session: sync" })
     }
 
-    fn handle_timeout(&mut self, core: &mut Core, now: Instant) {
+    fn handle_timeout(&mut self, core: &mut Core) {
         for (chat, (at, from)) in std::mem::take(&mut self.unsure) {
-            if now < at {
+            if core.now < at {
                 self.unsure.insert(chat, (at, from));
             } else {
-                self.pull_again(now, chat, from);
+                self.pull_again(core.now, chat, from);
             }
         }
         for due in self.peers.values_mut().flat_map(|peer| [&mut peer.pull, &mut peer.news]).flatten() {
-            due.at.take_if(|at| *at <= now);
+            due.at.take_if(|at| *at <= core.now);
         }
         for pull in self.pulls.values_mut() {
-            pull.handle_timeout(core, now);
+            pull.handle_timeout(core);
         }
     }
 
-    fn give_up(&mut self, _: &mut Core, _: Instant) {
+    fn give_up(&mut self, _: &mut Core) {
         *self = StoreSync::default();
     }
 }

@@ -12,7 +12,6 @@ use super::tally::Tally;
 use crate::model::Chat;
 use crate::model::payload::sync::{News, Scope};
 use crate::session::context::Core;
-use crate::session::groups::Groups;
 
 /// The time from meeting a node to the first query, in which views settle. Each failure doubles it, up to a limit.
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
@@ -81,14 +80,14 @@ impl Peer {
 }
 
 /// Returns how the user with this key names a conversation, unless this node is between two views or two keys.
-pub(super) fn scope_of(core: &Core, groups: &Groups, chat: Chat, with: UserKey) -> Option<Scope> {
+pub(super) fn scope_of(core: &Core, chat: Chat, with: UserKey) -> Option<Scope> {
     match chat {
         Chat::User(user) if with == core.me => {
             Some(Scope::OwnPrivate(user.unmarked(), core.known_users.key(user)?))
         }
         Chat::User(_) => Some(Scope::Private),
         Chat::Group(group) => {
-            let (id, view) = (groups.id(group)?, groups.view(core, group)?.id);
+            let (id, view) = (core.groups.id(group)?, core.view(group)?.id);
             let scope = if with == core.me { Scope::OwnGroup(id) } else { Scope::Group(id, view) };
             (core.rosters.settled_view(group) == Some(view)).then_some(scope)
         }
@@ -96,9 +95,9 @@ pub(super) fn scope_of(core: &Core, groups: &Groups, chat: Chat, with: UserKey) 
 }
 
 /// Returns the conversation that a user means.
-pub(super) fn chat_of(core: &Core, groups: &Groups, user: UserName, scope: Scope) -> Option<Chat> {
+pub(super) fn chat_of(core: &Core, user: UserName, scope: Scope) -> Option<Chat> {
     match scope {
-        Scope::Group(id, _) | Scope::OwnGroup(id) => groups.with_id(id).map(Chat::Group),
+        Scope::Group(id, _) | Scope::OwnGroup(id) => core.groups.with_id(id).map(Chat::Group),
         Scope::Private => Some(Chat::User(user)),
         Scope::OwnPrivate(name, key) => Some(Chat::User(core.name_of(name, key))),
     }
@@ -107,28 +106,23 @@ pub(super) fn chat_of(core: &Core, groups: &Groups, user: UserName, scope: Scope
 /// Returns the key of a known user with whom private messages are synced. A visitor's conversations are not.
 pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) -> Option<UserKey> {
     let key = core.endpoint.certificate(node)?.user;
-    let has_visitor = core.host.is_some() || core.host_tag(node).is_some();
+    let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
     let is_known = core.known_users.key(user) == Some(key) && key != core.me;
     (is_known && !has_visitor && !core.is_blocked(user, Some(key))).then_some(key)
 }
 
 /// Returns the nodes that share a conversation with this one, and can sync it.
-pub(super) fn in_reach(
-    core: &Core,
-    groups: &Groups,
-    now: Instant,
-    announced: &BTreeSet<UserName>,
-) -> BTreeMap<PeerId, Peer> {
+pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<PeerId, Peer> {
     let mut peers = BTreeMap::new();
-    for group in groups.joined() {
-        for member in groups.view(core, group).into_iter().flat_map(|view| view.members) {
+    for group in core.groups.joined() {
+        for member in core.view(group).into_iter().flat_map(|view| view.members) {
             if let Some(key) = member.key.filter(|key| *key != core.me)
                 && let Some(node) = core.endpoint.correspondent(group, member.id)
                 && core.is_capable(node.incarnation)
             {
                 peers.insert(
                     (Chat::Group(group), node.incarnation),
-                    Peer::new(now, node, key, Some(member.id)),
+                    Peer::new(core.now, node, key, Some(member.id)),
                 );
             }
         }
@@ -142,24 +136,26 @@ pub(super) fn in_reach(
             && (core.devices.is_empty() || members.contains(&key))
         {
             let id = (Chat::User(user), node.incarnation);
-            let mut peer = Peer::new(now, node, key, None);
+            let mut peer = Peer::new(core.now, node, key, None);
             // With a mere acquaintance, the side that has messages begins.
-            let is_member = groups.joined().any(|group| core.rosters.get(group, key).is_some());
+            let is_member = core.groups.joined().any(|group| core.rosters.get(group, key).is_some());
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
             // The other user may have asked before, and was not told what has come from another computer since.
             if core.devices.has_met_any() {
-                schedule(&mut peer.news, now + PAUSE, News::since(0));
+                schedule(&mut peer.news, core.now + PAUSE, News::since(0));
             }
             peers.insert(id, peer);
         }
     }
     for own in core.devices.nodes.values().filter(|own| own.status.is_some()) {
-        let shared =
-            groups.joined().filter(|group| groups.id(*group).is_some_and(|id| own.company(id).is_some()));
+        let shared = core
+            .groups
+            .joined()
+            .filter(|group| core.groups.id(*group).is_some_and(|id| own.company(id).is_some()));
         let users = core.sort_times.correspondents().chain(announced.iter().copied());
         let users = users.filter(|user| core.known_users.key(*user).is_some());
         for chat in shared.map(Chat::Group).chain(users.map(Chat::User)) {
-            peers.insert((chat, own.node.incarnation), Peer::new(now, own.node.clone(), core.me, None));
+            peers.insert((chat, own.node.incarnation), Peer::new(core.now, own.node.clone(), core.me, None));
         }
     }
     peers

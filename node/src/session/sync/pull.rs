@@ -17,7 +17,6 @@ use crate::model::payload::sync::{
 use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
 use crate::model::{Chat, JournalRecord, StoreTask};
 use crate::session::context::Core;
-use crate::session::groups::Groups;
 
 /// The time in which the next piece of an answer must come.
 const PIECE_WITHIN: Duration = Duration::from_secs(30);
@@ -134,7 +133,7 @@ pub(super) struct Pull {
     /// The lowest sort time at which this store has changed.
     pub(super) changed_from: Option<u64>,
     /// The users whose floors the source has lowered.
-    lowered: Vec<(UserKey, u64)>,
+    pub(super) lowered: Vec<(UserKey, u64)>,
     /// Whether it leaves messages that the group does not know to the next view change, and whether it has met any.
     ///
     /// Catching up brings them in their order, so that all front ends show them.
@@ -188,10 +187,6 @@ impl Pull {
         (self.chat, self.source.incarnation)
     }
 
-    pub(super) fn take_lowered(&mut self) -> Vec<(UserKey, u64)> {
-        std::mem::take(&mut self.lowered)
-    }
-
     /// Whether the source has been silent for so long that it may be gone.
     pub(super) fn is_stalled(&self) -> bool {
         matches!(self.stage, Stage::Asked(Asked { is_stalled: true, .. }))
@@ -203,10 +198,10 @@ impl Pull {
         Some(asked.heard_at + if asked.is_stalled { PIECE_WITHIN } else { patience })
     }
 
-    pub(super) fn handle_timeout(&mut self, core: &Core, now: Instant) {
-        let is_due = self.deadline(core).is_some_and(|at| at <= now);
+    pub(super) fn handle_timeout(&mut self, core: &Core) {
+        let is_due = self.deadline(core).is_some_and(|at| at <= core.now);
         match &mut self.stage {
-            Stage::Asked(asked) if now.since(asked.heard_at) >= PIECE_WITHIN => {
+            Stage::Asked(asked) if core.now.since(asked.heard_at) >= PIECE_WITHIN => {
                 self.fail(PullError::Unanswered)
             }
             Stage::Asked(asked) if is_due => asked.is_stalled = true,
@@ -221,16 +216,9 @@ impl Pull {
     /// Stores a page or asks the next question, whose number follows `number`.
     ///
     /// The store writes one page while the source reads the next.
-    pub(super) fn advance(
-        &mut self,
-        core: &mut Core,
-        groups: &Groups,
-        now: Instant,
-        number: &mut u32,
-        must_yield: bool,
-    ) -> Turn {
+    pub(super) fn advance(&mut self, core: &mut Core, number: &mut u32, must_yield: bool) -> Turn {
         let is_stored = core.journal.is_stored(self.recorded);
-        let is_current = scope_of(core, groups, self.chat, self.key) == Some(self.scope);
+        let is_current = scope_of(core, self.chat, self.key) == Some(self.scope);
         match self.stage {
             Stage::Failed(why) if is_stored => return Turn::Failed(why),
             _ if is_stored && !is_current => return Turn::Interrupted,
@@ -241,7 +229,7 @@ impl Pull {
             let is_quiet = self.chat.group().is_none_or(|group| core.endpoint.is_caught_up(group));
             let Some(mut page) = self.page.take_if(|_| is_stored && is_quiet) else { return Turn::Waited };
             self.has_deferred |= page.drop_early(core, self.scope, self.defers_unknown);
-            let lowest = page.store(core, now, self.scope, self.news.is_live);
+            let lowest = page.store(core, self.scope, self.news.is_live);
             self.changed_from = self.changed_from.into_iter().chain(lowest).min();
             self.recorded = core.journal.records();
             return Turn::Worked;
@@ -257,11 +245,11 @@ impl Pull {
             };
         }
         *number = number.wrapping_add(1);
-        self.ask(core, now, *number);
+        self.ask(core, *number);
         Turn::Worked
     }
 
-    fn ask(&mut self, core: &mut Core, now: Instant, number: u32) {
+    fn ask(&mut self, core: &mut Core, number: u32) {
         let query = match self.steps.pop_if(|_| self.wanted.is_empty()) {
             Some(Step::Read) => Query::Read,
             Some(Step::Roster) => Query::Roster,
@@ -278,13 +266,13 @@ impl Pull {
             }
         };
         let note = SyncNote::Ask(number, self.scope, query.clone());
-        self.stage = match core.endpoint.send_private(now, &self.source, note.encode()) {
+        self.stage = match core.send_private(&self.source, note.encode()) {
             Ok(_) => Stage::Asked(Asked {
                 number,
                 query,
-                at: now,
+                at: core.now,
                 bytes: Vec::new(),
-                heard_at: now,
+                heard_at: core.now,
                 is_stalled: false,
             }),
             Err(error) => Stage::Failed(PullError::Unsent(error)),
@@ -296,14 +284,7 @@ impl Pull {
         self.stage = Stage::Comparing { number, step, rest };
     }
 
-    pub(super) fn handle_piece(
-        &mut self,
-        core: &mut Core,
-        now: Instant,
-        number: u32,
-        piece: &[u8],
-        is_last: bool,
-    ) {
+    pub(super) fn handle_piece(&mut self, core: &mut Core, number: u32, piece: &[u8], is_last: bool) {
         let Stage::Asked(asked) = &mut self.stage else { return };
         if asked.number != number {
             return;
@@ -312,21 +293,20 @@ impl Pull {
             return self.fail(PullError::Malformed);
         }
         asked.bytes.extend_from_slice(piece);
-        asked.heard_at = now;
+        asked.heard_at = core.now;
         asked.is_stalled = false;
         if !is_last {
             return;
         }
         let Stage::Asked(asked) = std::mem::replace(&mut self.stage, Stage::Ready) else { return };
-        let taken = now.since(asked.at);
+        let taken = core.now.since(asked.at);
         if taken > ANSWER_WITHIN {
             self.bytes = FEWEST_BYTES.max(self.bytes / 2);
         } else if taken < ANSWER_WITHIN / 2 && asked.bytes.len() as u32 > self.bytes / 4 {
             self.bytes = PAGE_BYTES.min(2 * self.bytes);
         }
         let answer = Answer::decode(&asked.bytes).ok_or(PullError::Malformed);
-        if let Err(why) = answer.and_then(|answer| self.handle_answer(core, now, number, asked.query, answer))
-        {
+        if let Err(why) = answer.and_then(|answer| self.handle_answer(core, number, asked.query, answer)) {
             self.fail(why);
         }
     }
@@ -335,7 +315,6 @@ impl Pull {
     fn handle_answer(
         &mut self,
         core: &mut Core,
-        now: Instant,
         number: u32,
         query: Query,
         answer: Answer,
@@ -352,7 +331,7 @@ impl Pull {
                 core.expect_back(group, self.key, !is_guest);
                 let own = entries.iter().find(|(key, _)| *key == core.me);
                 self.steps.extend(own.and_then(|(_, entry)| entry.floor).map(Step::Withdrawals));
-                self.lowered = core.merge_roster(now, group, self.key, &entries);
+                self.lowered = core.merge_roster(group, self.key, &entries);
             }
             (Query::Parts { span, size }, Answer::Parts { parts, has_more }) => {
                 let rest = rest(span, parts.iter().map(|part| part.from), has_more)?;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation};
-use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 
 use super::peers::{chat_of, correspondent_key, scope_of};
@@ -14,7 +13,6 @@ use crate::model::payload::sync::{
 use crate::model::sync::Serving;
 use crate::model::{Chat, StoreTask};
 use crate::session::context::Core;
-use crate::session::groups::Groups;
 
 /// The open queries of other nodes.
 #[derive(Clone, Debug, Default)]
@@ -36,18 +34,18 @@ struct Asker {
 
 impl Asker {
     /// Returns the conversation and the node's floor in it, or the answer for a node that gets nothing now.
-    fn access(&self, core: &Core, groups: &Groups) -> Result<(Chat, u64), Answer> {
-        let chat = chat_of(core, groups, self.node.name, self.scope).ok_or(Answer::Later)?;
+    fn access(&self, core: &Core) -> Result<(Chat, u64), Answer> {
+        let chat = chat_of(core, self.node.name, self.scope).ok_or(Answer::Later)?;
         let key = core.endpoint.certificate(self.node.incarnation).ok_or(Answer::Later)?.user;
         // A text whose withdrawal is not saved would still be in the file.
-        if scope_of(core, groups, chat, key) != Some(self.scope) || core.journal.is_in_trouble() {
+        if scope_of(core, chat, key) != Some(self.scope) || core.journal.is_in_trouble() {
             return Err(Answer::Later);
         }
         let floor = match chat {
             _ if key == core.me => core.devices.contains(self.node.incarnation).then_some(0),
             Chat::User(user) => correspondent_key(core, user, self.node.incarnation).map(|_| 0),
             Chat::Group(group) => {
-                let mut members = groups.view(core, group).into_iter().flat_map(|view| view.members);
+                let mut members = core.view(group).into_iter().flat_map(|view| view.members);
                 let member = members.find(|member| member.id.incarnation == self.node.incarnation);
                 member.and_then(|member| core.rosters.get(group, member.key?)?.floor)
             }
@@ -55,8 +53,8 @@ impl Asker {
         Ok((chat, floor.ok_or(Answer::Nothing)?))
     }
 
-    fn begin(&mut self, core: &mut Core, groups: &Groups) {
-        let answer = match (self.access(core, groups), &self.query) {
+    fn begin(&mut self, core: &mut Core) {
+        let answer = match (self.access(core), &self.query) {
             (Err(answer), _) => answer,
             (Ok((Chat::Group(group), _)), Query::Roster) => Answer::Roster {
                 entries: core
@@ -83,12 +81,12 @@ impl Asker {
     }
 
     /// Returns whether anything is left to do.
-    fn send(&mut self, core: &mut Core, now: Instant) -> bool {
+    fn send(&mut self, core: &mut Core) -> bool {
         while !self.unsent.is_empty() {
             let piece = self.unsent.slice(..self.unsent.len().min(PIECE_BYTES));
             let rest = self.unsent.slice(piece.len()..);
             let note = SyncNote::Piece(self.number, piece, rest.is_empty());
-            match core.endpoint.send_private(now, &self.node, note.encode()) {
+            match core.send_private(&self.node, note.encode()) {
                 Ok(_) => self.unsent = rest,
                 // A conversation with one node of a user ends that with another, so retries would end each other for ever.
                 Err(SendError::Busy) => {
@@ -123,33 +121,29 @@ impl Source {
     pub(super) fn handle_query(
         &mut self,
         core: &mut Core,
-        groups: &Groups,
-        now: Instant,
         node: Correspondent,
         (number, scope, query): (u32, Scope, Query),
     ) {
         let is_reading = self.askers.get(&node.incarnation).is_some_and(|asker| asker.is_reading);
         let mut asker = Asker { node, number, scope, query, is_reading, unsent: Bytes::new() };
         if !is_reading {
-            asker.begin(core, groups);
+            asker.begin(core);
         }
         self.askers.insert(asker.node.incarnation, asker);
-        self.send(core, now);
+        self.send(core);
     }
 
     pub(crate) fn handle_served(
         &mut self,
         core: &mut Core,
-        groups: &Groups,
-        now: Instant,
         (node, number): (Incarnation, u32),
         mut answer: Answer,
     ) {
         let Some(asker) = self.askers.get_mut(&node).filter(|asker| asker.is_reading) else { return };
         asker.is_reading = false;
         // The store may have read messages of a later view, in which the asker may be removed.
-        match asker.access(core, groups) {
-            _ if asker.number != number => asker.begin(core, groups),
+        match asker.access(core) {
+            _ if asker.number != number => asker.begin(core),
             Err(refusal) => asker.unsent = refusal.encode(),
             Ok((chat, _)) => {
                 if let Answer::Messages { runs, .. } = &mut answer {
@@ -163,12 +157,12 @@ impl Source {
                 asker.unsent = answer.encode();
             }
         }
-        self.send(core, now);
+        self.send(core);
     }
 
     /// Sends as many pieces as the endpoint has room for.
-    pub(crate) fn send(&mut self, core: &mut Core, now: Instant) {
-        self.askers.retain(|_, asker| asker.send(core, now));
+    pub(crate) fn send(&mut self, core: &mut Core) {
+        self.askers.retain(|_, asker| asker.send(core));
     }
 
     pub(super) fn forget_absent(&mut self, core: &Core) {

@@ -37,14 +37,13 @@ impl Tally {
     pub(super) fn add(
         &mut self,
         core: &mut Core,
-        now: Instant,
         (chat, source): (Chat, UserName),
         count: usize,
         expected: u32,
     ) {
         self.count = self.count.saturating_add(count as u32);
-        if self.report_at.is_some_and(|at| at <= now) {
-            self.report_at = Some(now + REPORT_EVERY);
+        if self.report_at.is_some_and(|at| at <= core.now) {
+            self.report_at = Some(core.now + REPORT_EVERY);
             let source = other(core, source);
             let expected = self.before.saturating_add(expected).max(self.count);
             core.notice(None, Notice::Syncing(SyncProgress { chat, source, count: self.count, expected }));

@@ -10,7 +10,7 @@ use super::stories::{away, numbers, stored, write};
 use super::world::{SessionWorld, TestDisk, address, group};
 use super::*;
 use crate::model::{Change, Chat, MessageRef, PeopleCommand, Response};
-use crate::session::groups::GroupState;
+use crate::session::context::GroupState;
 
 const MINUTE: u64 = 60_000_000;
 
@@ -201,8 +201,9 @@ fn a_lid_that_closes_while_the_node_returns_to_a_group_does_not_end_that() {
     world.delay = Duration::from_millis(50);
     let ann = world.restart(ANN);
     boot(&mut world, ann, None);
-    while !matches!(world.nodes[ann].session.groups.get(group("camp")), Some(GroupState::Joining { .. })) {
-        assert!(!world.nodes[ann].session.groups.is_member(group("camp")));
+    while !matches!(world.nodes[ann].session.core.groups.get(group("camp")), Some(GroupState::Joining { .. }))
+    {
+        assert!(!world.nodes[ann].session.core.groups.is_member(group("camp")));
         world.pass(Duration::from_millis(1));
     }
     world.nodes[ann].asleep = true;

@@ -83,10 +83,10 @@ fn the_key_goes_only_to_the_computer_whose_digits_the_user_types() {
     else {
         panic!("no code")
     };
-    let (now, incarnation) = (world.now, world.nodes[BOB].session.endpoint().incarnation());
+    let incarnation = world.nodes[BOB].session.endpoint().incarnation();
     let asker = Correspondent { name: "bob".parse().unwrap(), incarnation, addresses: Default::default() };
     let session = &mut world.nodes[ANN].session;
-    session.pairing.handle_request(&mut session.core, now, asker, shown.secret, 123_456);
+    session.pairing.handle_request(&mut session.core, asker, shown.secret, 123_456);
 
     assert_eq!(code(&answer(&mut world, DeviceCommand::Confirm(654_321))), Some(ErrorCode::KeyMismatch));
     let answer = answer(&mut world, DeviceCommand::Confirm(123_456));

@@ -65,14 +65,14 @@ fn a_member_that_leaves_frees_its_place() {
 fn the_answer_to_another_letter_does_not_store_a_message() {
     let mut world = with_accounts(&["ann", "bob"]);
     quit(&mut world, 1);
-    let (to, key, now) = ("bob".parse().unwrap(), world.nodes[1].session.core.me, world.now);
+    let (to, key) = ("bob".parse().unwrap(), world.nodes[1].session.core.me);
     world.type_line(0, "!p bob one");
     let Session { private, outbox, core, .. } = &mut world.nodes[0].session;
-    private.write_letters(core, outbox, now, to, key);
+    private.write_letters(core, outbox, to, key);
     let id = MessageId { sender: MemberId { incarnation: Incarnation(9), join: 0 }, count: 1 };
     let part = Box::new(LetterPart { id, part: 0, parts: 1, sealed: Default::default() });
     let question = TrackerQuestion::Post { to, part };
-    outbox.handle_answer(core, now, Answer { number: u32::MAX, question, result: Ok(Reply::Done) });
+    outbox.handle_answer(core, Answer { number: u32::MAX, question, result: Ok(Reply::Done) });
     world.stop_tracker();
     world.pass(SECOND);
     assert!(!world.nodes[0].events.iter().any(is_stored));

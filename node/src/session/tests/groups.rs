@@ -8,7 +8,7 @@ use super::{SECOND, answered, code, is_notice};
 use crate::model::sample::{in_group, in_private};
 use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use crate::session::Session;
-use crate::session::groups::GroupState;
+use crate::session::context::GroupState;
 
 #[test]
 fn members_of_a_group_exchange_messages() {
@@ -293,11 +293,11 @@ fn a_joining_node_asks_again_if_another_group_has_got_the_name() {
     world.nodes[0].asleep = true;
     world.type_line(1, "!j lobby fifo");
     world.pass(SECOND / 4);
-    let (now, lobby) = (world.now, group("lobby"));
+    let lobby = group("lobby");
     let Session { groups, core, .. } = &mut world.nodes[1].session;
-    assert!(matches!(groups.get(lobby), Some(GroupState::Joining { .. })));
-    groups.handle_replaced(core, now, lobby);
-    assert!(!matches!(groups.get(lobby), Some(GroupState::Joining { .. })));
+    assert!(matches!(core.groups.get(lobby), Some(GroupState::Joining { .. })));
+    groups.handle_replaced(core, lobby);
+    assert!(!matches!(core.groups.get(lobby), Some(GroupState::Joining { .. })));
 }
 
 #[test]

@@ -18,7 +18,7 @@ pub(super) const CID: usize = 2;
 /// Does what the runtime does with a new session. A visitor's has a `host`.
 pub(super) fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
     if let Some(key) = host.map(|host| world.nodes[host].session.core.me) {
-        world.nodes[node].session.confine(key);
+        world.nodes[node].session.core.config.host = Some(key);
     }
     world.nodes[node].session.set_epoch(world.now, EPOCH);
     node
@@ -161,7 +161,7 @@ fn a_visitor_refuses_the_key_from_members_who_know_no_hosts() {
     // Her card stays as it is until the next view, so the others take her for an ordinary member.
     world.pass(SECOND);
     let bob = world.nodes[BOB].session.core.me;
-    world.nodes[pia].session.confine(bob);
+    world.nodes[pia].session.core.config.host = Some(bob);
     remove(&mut world, ANN, "bob");
     assert!(key(&world, pia) == first && key(&world, CID) != first);
 }

@@ -57,7 +57,7 @@ pub(super) fn wake(world: &mut SessionWorld, former: usize) -> usize {
 }
 
 pub(super) fn listen(world: &mut SessionWorld, node: usize) {
-    world.nodes[node].session.notify(AlertRules::default());
+    world.nodes[node].session.core.config.alerts = Some(AlertRules::default());
 }
 
 pub(super) fn notifications(world: &mut SessionWorld, node: usize) -> Vec<String> {

@@ -44,7 +44,7 @@ fn take_over(world: &mut SessionWorld, node: usize) -> Scope {
     world.nodes[node].takes_events = false;
     let session = &world.nodes[node].session;
     Scope::Group(
-        session.groups.id(group("camp")).unwrap(),
+        session.core.groups.id(group("camp")).unwrap(),
         session.endpoint().view(group("camp")).unwrap().id,
     )
 }

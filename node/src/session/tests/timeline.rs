@@ -235,7 +235,7 @@ fn a_reply_quotes_a_message_outside_of_its_window_and_of_its_run() {
     write(&mut world, BOB, 3);
     stop(&mut world, ANN);
     let ann = come_back(&mut world, ANN, None);
-    world.nodes[ann].session.resolve_quotes();
+    world.nodes[ann].session.core.config.resolves_quotes = true;
     world.submit(
         CID,
         Command::Reply { group: None, to: crate::model::MessageRef::Id(id), text: "yes".into() },

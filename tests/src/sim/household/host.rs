@@ -66,6 +66,7 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
         tracker_choice: if setup.tracker.is_some() { TrackerChoice::Remembered } else { TrackerChoice::Open },
         peers: peers.map(|peer| peer.address().into()).collect(),
         seed: boot.seed,
+        alerts: Some(AlertRules::default()),
         ..config_of_options(&options, boot.name, boot.protection.clone())
     }
 }
@@ -87,7 +88,6 @@ impl MemberHost {
             session.limit_capabilities(WITHOUT_SYNC);
         }
         session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
-        session.notify(AlertRules::default());
         diary.borrow_mut().begin_run(host, disk.clone(), is_new);
         MemberHost {
             setup,

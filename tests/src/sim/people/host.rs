@@ -104,14 +104,14 @@ impl PersonHost {
                 !journal.users[&FOUNDER].removed.contains(&visit.host)
             }
         });
-        let config = config(&boot, &setup);
+        let config = SessionConfig {
+            host: visit.map(|visit| secret(visit.host).key()),
+            epoch: Some(Setup::epoch(host)),
+            ..config(&boot, &setup)
+        };
         let screens = Screens::new(&config, journal.ledger.clone());
         drop(journal);
-        let mut session = Session::new(config, restored, boot.now);
-        if let Some(visit) = visit {
-            session.confine(secret(visit.host).key());
-        }
-        session.set_epoch(boot.now, Setup::epoch(host));
+        let session = Session::new(config, restored, boot.now);
         PersonHost {
             setup,
             journal: shared,

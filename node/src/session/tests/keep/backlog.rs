@@ -53,7 +53,7 @@ fn a_report_about_a_namesake_settles_nothing() {
     let report = ReceivedDatagram { from: cid.endpoint.incarnation(), payload };
     world.kill(1);
     let ann = &mut world.nodes[0].session;
-    ann.keeper.handle_datagram(&mut ann.core, world.now, &report);
+    ann.keeper.handle_datagram(&mut ann.core, &report);
     let bob = store_and_return(&mut world, 2);
     assert_eq!(world.nodes[bob].texts(), ["one"]);
 }

@@ -459,11 +459,7 @@ fn only_a_member_can_report_a_subscription() {
     for (sender, subscriptions) in [(2, 0), (1, 1)] {
         let from = world.nodes[sender].session.core.endpoint.incarnation();
         let ann = &mut world.nodes[0].session;
-        ann.keeper.handle_datagram(
-            &mut ann.core,
-            world.now,
-            &ReceivedDatagram { from, payload: payload.clone() },
-        );
+        ann.keeper.handle_datagram(&mut ann.core, &ReceivedDatagram { from, payload: payload.clone() });
         world.pass(SECOND);
         assert_eq!(subscribers(&world).len(), subscriptions);
     }

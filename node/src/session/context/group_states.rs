@@ -1,9 +1,70 @@
 //! This node's state in each group that it is in, joining or leaving.
 
-use decury::base::id::GroupId;
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupId, GroupName};
 use decury::base::time::Instant;
+use decury::endpoint::ViewInfo;
 use decury::machine::Wakeup;
 use decury::order::Order;
+
+use super::{Core, Effect};
+
+/// The states of all groups. Only `groups` changes them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GroupStates(pub(crate) BTreeMap<GroupName, GroupState>);
+
+impl GroupStates {
+    /// Returns the state of a group, unless this node has nothing to do with it.
+    pub(crate) fn get(&self, group: GroupName) -> Option<&GroupState> {
+        self.0.get(&group)
+    }
+
+    /// Whether this node has nothing to do with any group.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the groups that this node is in.
+    pub(crate) fn joined(&self) -> impl Iterator<Item = GroupName> + use<> {
+        select(&self.0, GroupState::is_member)
+    }
+
+    /// Returns the id of a group that this node is in.
+    pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
+        match self.get(group) {
+            Some(&GroupState::Member { id, .. }) => Some(id),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn with_id(&self, id: GroupId) -> Option<GroupName> {
+        self.joined().find(|group| self.id(*group) == Some(id))
+    }
+
+    pub(crate) fn is_member(&self, group: GroupName) -> bool {
+        self.get(group).is_some_and(GroupState::is_member)
+    }
+
+    /// Whether this node is leaving a group for good.
+    pub(crate) fn is_leaving(&self, group: GroupName) -> bool {
+        matches!(self.get(group), Some(GroupState::Leaving(Leave::Requested { .. } | Leave::GivenUp)))
+    }
+
+    /// Whether this node is still joining a group.
+    pub(crate) fn is_joining(&self) -> bool {
+        self.0.values().any(GroupState::is_joining)
+    }
+}
+
+impl Core {
+    /// Returns the view of a group, if this node is in it under its present key.
+    pub(crate) fn view(&self, group: GroupName) -> Option<ViewInfo> {
+        let is_changing_key =
+            self.effects.iter().any(|it| matches!(it, Effect::Follow(its, _) if *its == group));
+        self.endpoint.view(group).filter(|_| self.groups.is_member(group) && !is_changing_key)
+    }
+}
 
 /// A request to be in a group.
 #[derive(Clone, Copy, Debug)]
@@ -15,7 +76,7 @@ pub(crate) struct JoinIntent {
     /// Whether peers have said that they are in the group, and none of them was.
     pub(crate) is_misled: bool,
     /// Whether to ask no one, because another node has the user's place.
-    pub(super) is_alone: bool,
+    pub(crate) is_alone: bool,
 }
 
 impl JoinIntent {
@@ -24,7 +85,7 @@ impl JoinIntent {
     }
 
     /// Returns the order that the group had when this node was in it, if the node returns by itself.
-    pub(super) fn former_order(&self) -> Option<Order> {
+    pub(crate) fn former_order(&self) -> Option<Order> {
         self.order.filter(|_| self.re.is_none())
     }
 }
@@ -109,4 +170,12 @@ impl GroupState {
                 | GroupState::Leaving(Leave::Retry(_))
         )
     }
+}
+
+/// Returns the groups whose entries match now, so that the map can change while they are handled.
+pub(crate) fn select<T>(
+    map: &BTreeMap<GroupName, T>,
+    matches: impl Fn(&T) -> bool,
+) -> std::vec::IntoIter<GroupName> {
+    Vec::from_iter(map.iter().filter(|(_, entry)| matches(entry)).map(|(group, _)| *group)).into_iter()
 }
