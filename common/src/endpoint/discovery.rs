@@ -73,9 +73,8 @@ impl Endpoint {
         let mut found = BTreeSet::new();
         for (node, peer) in self.gossip.peers().filter(|(node, _)| !self.mesh.suspects(*node)) {
             for listing in peer.groups() {
-                let Some(view) = self.open_group(listing.group).and_then(|group| group.view()) else {
-                    continue;
-                };
+                let Some(group) = self.open_group(listing.group) else { continue };
+                let Some(view) = group.view() else { continue };
                 let other = view.members.iter().find(|member| member.name == peer.name());
                 let lives = other.is_some_and(|other| {
                     // A restarted node has its former address, and is no second person.
@@ -84,7 +83,7 @@ impl Endpoint {
                 });
                 let is_member = view.members.iter().any(|member| member.id.incarnation == node);
                 if view.order == listing.order && lives && !is_member {
-                    found.insert((listing.group, peer.name()));
+                    found.insert((group.name(), peer.name()));
                 }
             }
         }
@@ -158,7 +157,7 @@ impl Endpoint {
         };
         for group in self.groups.values().filter(|group| !group.is_secret()) {
             if let Some(view) = self.view(group.name()) {
-                add(group.name(), view.order, &mut view.names());
+                add(self.public_name(group.name()), view.order, &mut view.names());
             }
         }
         let named = |member: &NamedNode| self.translated(member.incarnation, member.name);
@@ -289,7 +288,7 @@ impl Endpoint {
     pub(super) fn look_for_members(&mut self, now: Instant, membership_changed: &mut Vec<GroupId>) {
         while let Some((node, peer, may_have_joined)) = self.gossip.poll_unread() {
             for group in self.groups.values_mut().filter(|group| !group.knows(node)) {
-                let (name, order) = (group.name(), group.order());
+                let (name, order) = (self.rules.public_name(group.name()), group.order());
                 let is_listed =
                     || peer.groups().iter().any(|listing| (listing.group, listing.order) == (name, order));
                 // Peers do not list secret groups, so they are asked.
@@ -315,7 +314,12 @@ impl Endpoint {
             let members = members
                 .map(|member| NamedNode { incarnation: member.id.incarnation, name: member.name })
                 .collect();
-            Some(GroupInfo { version: 0, group: group.name(), order: view.order, members })
+            Some(GroupInfo {
+                version: 0,
+                group: self.rules.public_name(group.name()),
+                order: view.order,
+                members,
+            })
         });
         self.gossip.set_groups(now, listings.collect());
     }

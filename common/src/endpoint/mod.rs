@@ -13,6 +13,7 @@ mod events;
 mod flow;
 mod former_groups;
 mod group_history;
+mod group_rules;
 mod inspection;
 mod opening;
 mod reachability;
@@ -134,6 +135,7 @@ pub struct Endpoint {
     datagrams: AppDatagrams,
     cards: cards::Cards,
     names: UserNames,
+    rules: group_rules::GroupRules,
     former: FormerGroups,
     history: HistorySettings,
     /// Groups that the application has left before any member was found.
@@ -174,6 +176,7 @@ impl Endpoint {
             datagrams: AppDatagrams::default(),
             cards: cards::Cards::default(),
             names: UserNames::default(),
+            rules: group_rules::GroupRules::default(),
             channel: Channel::new(config.protection.clone(), config.limits),
             mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
             groups: BTreeMap::new(),
@@ -536,6 +539,7 @@ impl Endpoint {
             };
             let received = Received { from, arrival, section, frame };
             match self.groups.get_mut(&section.group) {
+                Some(group) if self.rules.shuns(group.name(), &self.channel, from) => {}
                 Some(group) => {
                     let anew = group.handle_frame(now, &self.mesh, received);
                     let list = if anew { &mut membership_changed } else { &mut data_only };

@@ -76,6 +76,6 @@ impl Endpoint {
 
     /// Returns a group that is not secret. Peers can only mean such a group by a name.
     pub(super) fn open_group(&self, name: GroupName) -> Option<&Group> {
-        self.group(name).filter(|group| !group.is_secret())
+        self.groups.values().find(|group| !group.is_secret() && self.public_name(group.name()) == name)
     }
 }

@@ -100,8 +100,14 @@ impl Endpoint {
         }
         let round_trip = self.mesh.repeat_after(Duration::ZERO);
         let says_rests = self.mesh.rests() && self.channel.understands(node, QUIET);
-        self.groups.values_mut().any(|group| group.write(now, node, &self.mesh, packer))
-            || self.conversations.write(now, node, round_trip, packer)
+        for group in self.groups.values_mut() {
+            if self.rules.shuns(group.name(), &self.channel, node) {
+                group.discard(now, node, || self.channel.packer(node));
+            } else if group.write(now, node, &self.mesh, packer) {
+                return true;
+            }
+        }
+        self.conversations.write(now, node, round_trip, packer)
             || self.gossip.write(now, node, says_rests, round_trip, packer)
             || self.datagrams.write(node, packer)
     }

@@ -8,6 +8,7 @@
 
 mod author_proof;
 mod group_key;
+mod key_change;
 mod key_pair;
 mod member;
 mod node_keys;
@@ -16,6 +17,8 @@ mod user_key;
 
 pub use author_proof::{Author, AuthorProof, MessageHash};
 pub use group_key::{GroupKey, KeyProof};
+#[doc(hidden)]
+pub use key_change::KeyChange;
 pub use key_pair::KeyPair;
 pub use member::Member;
 pub use node_keys::{Certificate, NodeKeys, NodeProof, PublicNodeKey};

@@ -41,7 +41,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(SYNC)
     .with(QUIET)
     .with(IP_MULTICAST)
-    .with(REPLICA_LEADER);
+    .with(REPLICA_LEADER)
+    .with(IDENTITIES);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -59,6 +60,8 @@ pub const QUIET: Capabilities = Capabilities::numbered(6);
 pub const IP_MULTICAST: Capabilities = Capabilities::numbered(7);
 /// The capability of a node's replicas to elect a leader, and to talk in private conversations.
 pub const REPLICA_LEADER: Capabilities = Capabilities::numbered(8);
+/// The capability of the programs to read notes about retired keys, and about groups that share a name.
+pub const IDENTITIES: Capabilities = Capabilities::numbered(9);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -16,7 +16,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::Parser;
-use decury::base::id::{BadName, GroupName};
+use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_cli::data_dir;
 use decury_tracker::protocol::token::TrackerToken;
@@ -25,7 +25,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use crate::backup::BackupCommand;
 use crate::identity::IdentityCommand;
 use crate::model::DeviceCode;
-use crate::model::{Alerts, FaultRule, HostName, Invitation, Program};
+use crate::model::{Alerts, FaultRule, HostName, Invitation, Program, Title};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
@@ -299,12 +299,14 @@ pub enum Ui {
 }
 
 /// A group to join at the start.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinArg {
     /// Which.
     pub group: GroupName,
     /// The order to create it with.
     pub order: Option<Order>,
+    /// The name as the user has written it, if the group's is derived from that.
+    pub title: Option<Title>,
 }
 
 impl FromStr for Ui {
@@ -330,8 +332,11 @@ impl FromStr for JoinArg {
             None => (text, None),
         };
         let group = group.strip_prefix('#').unwrap_or(group);
-        let group = group.parse().map_err(|bad: BadName| bad.explain(group))?;
-        Ok(JoinArg { group, order })
+        match (group.parse::<GroupName>(), Title::as_name(group)) {
+            (Ok(group), _) => Ok(JoinArg { group, order, title: None }),
+            (_, Some((group, title))) => Ok(JoinArg { group, order, title: Some(title) }),
+            (Err(bad), None) => Err(bad.explain(group)),
+        }
     }
 }
 
@@ -561,13 +566,12 @@ mod tests {
             (&["--tracker", "x:0"], "HOST:PORT"),
             (&["--bind", "here"], "IP address"),
             (&["--host=here"], "HOST:PORT"),
-            (&["--join", "a b"], "1 to 50 letters"),
+            (&["--join", ""], "1 to 50 letters"),
             (&["--join", "a:sorted"], "fifo, causal"),
             (&["--ui", "web"], "auto, line, tui or json"),
             (&["--history", "64"], "write 64M"),
             (&["--name", "a/b"], "'/' is not allowed"),
             (&["--name", "José:"], "cannot have"),
-            (&["--join", "café:total"], "'é' is not allowed"),
             (&["--tracker", "x:70000"], "up to 65535"),
             (&["--peer", "x:0"], "port 0 cannot be reached"),
             (&["--bind", "127.0.0.1:70000"], "up to 65535"),

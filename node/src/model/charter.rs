@@ -44,7 +44,7 @@ struct Entry {
 /// The content of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Decision {
-    /// The founder lets this user remove others.
+    /// The founder, or an admin who leaves, lets this user remove others.
     Admin(UserKey, UserName),
     /// A user is removed.
     Removal(Removal),
@@ -151,7 +151,7 @@ impl Charter {
         self.founder
     }
 
-    /// Returns the users whom the founder has let remove others, also removed ones.
+    /// Returns the users who were made admins, also removed ones.
     pub fn admins(&self) -> impl Iterator<Item = (UserKey, UserName)> {
         self.entries.iter().filter_map(|entry| match entry.decision {
             Decision::Admin(key, name) => Some((key, name)),
@@ -165,7 +165,7 @@ impl Charter {
 
     /// Whether a user may remove others.
     pub fn may_remove(&self, user: UserKey) -> bool {
-        self.has_office(user) && !self.is_dismissed(user) && !self.gone().contains(&user)
+        self.has_office(user) && !self.dismissed().contains(&user) && !self.gone().contains(&user)
     }
 
     fn all_removals(&self) -> impl Iterator<Item = (UserKey, &Removal)> {
@@ -175,13 +175,40 @@ impl Charter {
         })
     }
 
-    fn is_dismissed(&self, admin: UserKey) -> bool {
-        self.all_removals().any(|(by, removal)| by == self.founder && removal.key == admin)
+    /// Returns the users whom the founder has removed, and the admins who owe their office to those alone.
+    fn dismissed(&self) -> BTreeSet<UserKey> {
+        let by_founder = self.all_removals().filter(|(by, _)| *by == self.founder);
+        let mut dismissed: BTreeSet<UserKey> = by_founder.map(|(_, removal)| removal.key).collect();
+        let mut in_office = vec![self.founder];
+        let mut next = 0;
+        while let Some(&by) = in_office.get(next) {
+            for entry in self.entries.iter().filter(|entry| entry.by == by) {
+                if let Decision::Admin(admin, _) = entry.decision
+                    && !dismissed.contains(&admin)
+                    && !in_office.contains(&admin)
+                {
+                    in_office.push(admin);
+                }
+            }
+            next += 1;
+        }
+        dismissed.extend(self.admins().map(|(admin, _)| admin).filter(|admin| !in_office.contains(admin)));
+        dismissed
     }
 
     /// Returns the removals that count, each with its author. Those of an admin whom the founder has removed do not.
     pub fn removals(&self) -> impl Iterator<Item = (UserKey, &Removal)> {
-        self.all_removals().filter(|(by, _)| !self.is_dismissed(*by))
+        let dismissed = self.dismissed();
+        self.all_removals().filter(move |(by, _)| !dismissed.contains(by))
+    }
+
+    /// Returns this charter without the entries of some users.
+    #[must_use]
+    pub fn without(&self, is_left_out: impl Fn(UserKey) -> bool) -> Charter {
+        Charter {
+            entries: self.entries.iter().filter(|entry| !is_left_out(entry.by)).cloned().collect(),
+            ..*self
+        }
     }
 
     /// Returns the removed users, except those who were members again at a later removal.
@@ -244,7 +271,7 @@ impl Charter {
         for entry in founders.into_iter().chain(admins) {
             let is_founders = entry.by == self.founder;
             let is_entitled = match &entry.decision {
-                Decision::Admin(..) => is_founders,
+                Decision::Admin(..) => self.has_office(entry.by),
                 Decision::Removal(removal) => removal.key != self.founder && self.has_office(entry.by),
             };
             let room = CHARTER_MAX + if is_founders { CONCURRENT_MAX } else { CONCURRENT_MAX / 2 };
@@ -353,6 +380,17 @@ mod tests {
         assert!([&left, &right].iter().all(|side| ids.contains(&side.key().unwrap().group(Order::Fifo))));
         assert_eq!(both.gone(), [3, 4].map(|n| user(n).key()).into());
         assert!(both.staying().is_disjoint(&both.gone()) && both.staying().len() == 4);
+    }
+
+    #[test]
+    fn an_admin_names_a_successor_who_falls_with_that_admin() {
+        let mut handed_on = with_admin();
+        handed_on.decide(&user(2), Decision::Admin(user(3).key(), "cid".parse().unwrap()));
+        let both = merged(&with_admin(), &removing(&handed_on, 3, 4));
+        assert_eq!(both.gone(), [user(4).key()].into());
+        let dismissed = merged(&both, &removing(&with_admin(), 1, 2));
+        assert!(!dismissed.may_remove(user(3).key()));
+        assert_eq!(dismissed.gone(), [user(2).key()].into());
     }
 
     #[test]

@@ -45,6 +45,8 @@ pub enum Command {
         /// The group's order. `None` means the default.
         order: Option<Order>,
     },
+    /// Join or create a group with this command, and give it a title unless it has one.
+    Titled(Title, Box<Command>),
     /// Write an invitation to a group.
     Invite {
         /// The group. `None` means the current one.
@@ -212,6 +214,13 @@ pub enum Command {
         /// The code that the other user sees.
         code: Option<String>,
     },
+    /// Accept a user's new key. Without one, this shows the code to compare.
+    Trust {
+        /// The user, with a mark if that is needed to tell which key is meant.
+        user: UserName,
+    },
+    /// Replace the user's key.
+    NewKey,
     /// Add another computer of the user.
     Device(DeviceCommand),
     /// Show the statistics of this run.
@@ -318,6 +327,8 @@ pub enum Management {
     Admin(UserName),
     /// Continue it as a secret group of this user, and invite all members but these.
     Secure(Vec<UserName>),
+    /// Move to the group with which a member continues it. The member matters only if there are several.
+    Follow(Option<UserName>),
     /// Let browsers ask to join it, or no longer.
     Visitors(bool),
 }
@@ -330,8 +341,17 @@ impl Command {
                 Some(Chat::Group(*group))
             }
             Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
+            Command::Titled(_, command) => command.destination(),
             Command::TalkTo { user } => Some(Chat::User(*user)),
             _ => None,
+        }
+    }
+
+    /// Whether the command may lead to another group than the one whose handle it names.
+    pub fn may_mean_namesake(&self) -> bool {
+        match self {
+            Command::Titled(_, command) => command.may_mean_namesake(),
+            _ => matches!(self, Command::CreateSecret { .. } | Command::Accept { .. }),
         }
     }
 

@@ -63,6 +63,12 @@ impl FileReport {
         matches!(self.state, FileState::Offered | FileState::Complete) && self.modified_us.is_some()
     }
 
+    /// Whether this computer has offered the file. The user's files from other computers are fetched like any other.
+    pub fn is_sent_by(&self, me: UserName) -> bool {
+        let is_fetched = self.by.is_none() && matches!(self.state, FileState::Running | FileState::Complete);
+        self.from == me && self.path.is_some() && !is_fetched
+    }
+
     /// Returns the user for whom a download waits.
     pub fn waits_for(&self) -> Option<UserName> {
         self.lacks_source.then_some(self.from)

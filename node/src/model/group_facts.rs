@@ -7,6 +7,7 @@ use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
 use super::charter::{Charter, ROSTER_MAX};
+use super::conversation::{Continuation, GroupIdentity};
 use super::short_text::Title;
 use super::visit::Visit;
 
@@ -50,22 +51,30 @@ pub struct StoredFacts {
     /// The title to show while the author of the present one is blocked, and its own author.
     #[serde(skip)]
     pub former_title: Option<(Title, Option<UserKey>)>,
+    /// The group from which the user has moved to this one.
+    #[serde(skip)]
+    pub predecessor: Option<GroupIdentity>,
+    /// The groups to which members have moved from this one.
+    #[serde(skip)]
+    pub continuations: BTreeMap<UserKey, Continuation>,
 }
 
 impl StoredFacts {
     /// Encodes the facts for the store.
     pub fn encode(&self) -> Vec<u8> {
         // Encoding into memory cannot fail.
-        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title)).unwrap_or_default()
+        let succession = (&self.predecessor, &self.continuations);
+        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession)).unwrap_or_default()
     }
 
-    /// Decodes stored facts. Those of release 0.2.0 end before the details.
+    /// Decodes stored facts. Those of release 0.2.0 end before the details, and those of 0.3.0 before the succession.
     pub fn decode(bytes: &[u8]) -> Result<StoredFacts, postcard::Error> {
-        let (mut stored, rest) = postcard::take_from_bytes::<StoredFacts>(bytes)?;
+        let (mut stored, mut rest) = postcard::take_from_bytes::<StoredFacts>(bytes)?;
         if !rest.is_empty() {
-            let (details, former_title) = postcard::from_bytes(rest)?;
-            stored.facts.details = details;
-            stored.former_title = former_title;
+            ((stored.facts.details, stored.former_title), rest) = postcard::take_from_bytes(rest)?;
+        }
+        if !rest.is_empty() {
+            (stored.predecessor, stored.continuations) = postcard::from_bytes(rest)?;
         }
         Ok(stored)
     }

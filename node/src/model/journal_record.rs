@@ -20,6 +20,7 @@ use thiserror::Error;
 use super::amendment::Original;
 use super::chat::Chat;
 use super::choice::DatedChoice;
+use super::conversation::Conversation;
 use super::file_offer::size;
 use super::file_report::FileReport;
 use super::group_facts::StoredFacts;
@@ -29,6 +30,7 @@ use super::origin::{Accepted, Origin};
 use super::payload::parcel::{Parcel, ParcelId};
 use super::payload::sync::Listed;
 use super::person::Person;
+use super::retirement::Retirement;
 use super::roster::{Roster, RosterEntry};
 use super::rows::{MessageRange, Receipt, SystemLine};
 use super::short_text::DisplayName;
@@ -61,6 +63,24 @@ pub enum JournalRecord {
         /// The group's key, if the group is secret. Another key means another group.
         key: Option<GroupKey>,
     },
+    /// The members of a group know it by another name than its handle.
+    Named {
+        /// The handle.
+        group: GroupName,
+        /// The name.
+        name: GroupName,
+    },
+    /// The history of a group that this node is not in has another handle, which was free.
+    Renamed {
+        /// The former handle.
+        from: GroupName,
+        /// The new one.
+        to: GroupName,
+    },
+    /// A user's key is retired.
+    Retired(Box<Retirement>),
+    /// The user's own key is retired, and the next session has this one.
+    NewKey(Box<(UserSecret, Retirement)>),
     /// A secret group continues under a new key, with its history.
     Rekeyed {
         /// The group.
@@ -233,7 +253,9 @@ impl JournalRecord {
     /// Returns the conversation that looks different after this record.
     pub(crate) fn changed_chat(&self) -> Option<Chat> {
         match *self {
-            Self::Line { group, .. } | Self::Synced { group } => Some(Chat::Group(group)),
+            Self::Line { group, .. } | Self::Synced { group } | Self::Renamed { from: group, .. } => {
+                Some(Chat::Group(group))
+            }
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)
             | Self::Receipt { chat, .. }
@@ -464,6 +486,10 @@ pub struct Restored {
     pub highest: BTreeMap<Chat, u64>,
     /// The members of the groups that this node had not left.
     pub rosters: BTreeMap<GroupName, Roster>,
+    /// The group to which each history belongs, also after the user has left it.
+    pub conversations: BTreeMap<GroupName, Conversation>,
+    /// The retired keys, in the order in which this node has heard of them.
+    pub retirements: Vec<Retirement>,
     /// The user's decisions.
     pub choices: Vec<DatedChoice>,
     /// The parcels that this node carries, the oldest first.

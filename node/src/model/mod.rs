@@ -11,6 +11,7 @@ pub mod charter;
 mod chat;
 pub mod choice;
 mod command;
+pub mod conversation;
 mod device_notice;
 mod error_code;
 mod fault_rule;
@@ -21,9 +22,11 @@ pub mod group_facts;
 mod host_name;
 pub(crate) mod invitation;
 pub mod journal_record;
+mod key_notice;
 #[cfg(feature = "io")]
 pub(crate) mod line_number;
 pub mod markup;
+mod membership_notice;
 pub mod mentions;
 mod message_ref;
 mod name_pattern;
@@ -34,6 +37,7 @@ pub mod payload;
 mod people_notice;
 mod person;
 mod program;
+pub mod retirement;
 mod review;
 pub mod roster;
 pub mod row_query;
@@ -67,6 +71,8 @@ pub use invitation::{
     BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
 };
 pub use journal_record::{HistoryPart, JournalRecord, Restored};
+pub use key_notice::KeyNotice;
+pub use membership_notice::MembershipNotice;
 pub use message_ref::MessageRef;
 pub use name_pattern::{BadPattern, Pattern};
 pub use notice::Notice;

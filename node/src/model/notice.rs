@@ -17,6 +17,8 @@ use super::chat::Chat;
 use super::device_notice::DeviceNotice;
 use super::host_name::HostName;
 use super::journal_record::{HistoryExcess, StoreTrouble};
+use super::key_notice::KeyNotice;
+use super::membership_notice::MembershipNotice;
 use super::obstacle::Obstacle;
 use super::people_notice::PeopleNotice;
 use super::sync::SyncProgress;
@@ -243,6 +245,12 @@ pub enum Notice {
     /// Something about another computer of the user.
     #[from]
     Device(DeviceNotice),
+    /// Something about a retired key.
+    #[from]
+    Key(KeyNotice),
+    /// Something about the user's place in a group.
+    #[from]
+    Membership(MembershipNotice),
     /// A member carries private messages to a user who is away.
     Carried {
         /// The receiver.
@@ -320,6 +328,8 @@ impl Notice {
             Notice::Account(account) => account.kind(),
             Notice::People(people) => people.kind(),
             Notice::Device(device) => device.kind(),
+            Notice::Key(key) => key.into(),
+            Notice::Membership(membership) => membership.into(),
             _ => self.into(),
         }
     }
@@ -329,7 +339,9 @@ impl Notice {
         match self {
             Notice::Account(AccountNotice::Mailbox { count }) => Some(*count),
             Notice::Syncing(progress) | Notice::Synced(progress) => Some(progress.count),
-            Notice::Exported { count, .. } => u32::try_from(*count).ok(),
+            Notice::Exported { count, .. } | Notice::Key(KeyNotice::Recalled { count, .. }) => {
+                u32::try_from(*count).ok()
+            }
             _ => None,
         }
     }
@@ -357,6 +369,8 @@ impl Notice {
             Notice::Syncing(progress) | Notice::Synced(progress) => progress.chat.group(),
             Notice::Account(account) => account.about().0,
             Notice::People(ref people) => people.about().0,
+            Notice::Key(ref key) => key.about().0,
+            Notice::Membership(ref membership) => Some(membership.about().0),
             _ => None,
         }
     }
@@ -381,6 +395,8 @@ impl Notice {
             Notice::Syncing(progress) | Notice::Synced(progress) => progress.source,
             Notice::Account(account) => account.about().1,
             Notice::People(people) => people.about().1,
+            Notice::Key(key) => key.about().1,
+            Notice::Membership(membership) => membership.about().1,
             _ => None,
         }
     }

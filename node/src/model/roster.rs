@@ -28,13 +28,16 @@ pub struct RosterEntry {
     /// The ticket for letters to the user's mailbox, if the user wants the group's messages there. Sync does not pass it on.
     #[serde(skip)]
     pub ticket: Option<Ticket>,
+    /// When this node first heard of the user. It says who has joined first, if no message lies between two floors.
+    #[serde(skip)]
+    pub met: u64,
 }
 
 impl RosterEntry {
     /// Returns the entry of a user about whom little is known. Only a program that syncs says when its user leaves for good,
     /// so no one is expected back at first.
     pub fn new(name: UserName, seen: u64) -> RosterEntry {
-        RosterEntry { name: name.unmarked(), floor: None, seen, has_left: true, ticket: None }
+        RosterEntry { name: name.unmarked(), floor: None, seen, has_left: true, ticket: None, met: 0 }
     }
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use caseless::Caseless as _;
-use decury::base::id::UserName;
+use decury::base::id::{GroupName, UserName};
 use ring::digest;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -13,6 +13,9 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::fold::fold;
 use super::sanitise::{is_invisible, is_unsafe};
+
+/// The length of a handle that is derived from a title.
+const HANDLE_MAX: usize = 32;
 
 /// The reason why a text is no display name, title or reaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -104,6 +107,36 @@ impl FromStr for DisplayName {
             true => Err(BadShortText::Reserved),
             false => Ok(DisplayName(name)),
         }
+    }
+}
+
+impl Title {
+    /// Parses a group's name in any script and with spaces. Returns the handle that follows from it, and the name as a title.
+    pub fn as_name(text: &str) -> Option<(GroupName, Title)> {
+        let text = text.trim_start_matches('#').trim();
+        // These are more likely an option, a user, a damaged invitation, or a handle that is too long.
+        let is_word = text.is_ascii() && !text.contains(' ');
+        if text.starts_with(['-', '@']) || (is_word && (text.contains(':') || text.len() > HANDLE_MAX)) {
+            return None;
+        }
+        let title: Title = text.parse().ok()?;
+        Some((title.handle()?, title))
+    }
+
+    /// Returns the handle of a group that a person calls this: `familie-muller`, or `g` and a hash for other scripts.
+    fn handle(&self) -> Option<GroupName> {
+        let folded = fold(&self.0);
+        let words = folded.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+        let latin = words.collect::<Vec<_>>().join("-");
+        let is_whole = folded.chars().filter(|c| c.is_alphabetic()).all(|c| c.is_ascii());
+        if is_whole && !latin.is_empty() {
+            return latin[..latin.len().min(HANDLE_MAX)].trim_end_matches('-').parse().ok();
+        }
+        if folded.is_ascii() {
+            return None;
+        }
+        let hash = digest::digest(&digest::SHA256, folded.as_bytes());
+        format!("g{}", data_encoding::HEXLOWER.encode(&hash.as_ref()[..3])).parse().ok()
     }
 }
 

@@ -47,6 +47,10 @@ pub enum StoreTask {
     Serve(Box<Serving>),
     /// Compare another node's answer with this store. [`StoreReply::Compared`] follows.
     Compare(Box<Comparison>),
+    /// Read the user's latest messages in a group, as far as no other member is known to have them.
+    LastWords(GroupName),
+    /// Read the state that a session would start with now.
+    Restore,
 }
 
 impl StoreTask {
@@ -79,6 +83,8 @@ impl StoreTask {
             StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new()),
             StoreTask::Unread(chat, ..) => StoreReply::Unread(chat, Vec::new(), None),
             StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
+            StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
+            StoreTask::Restore => StoreReply::Restored(Err(trouble)),
             StoreTask::Serve(ref serving) => {
                 StoreReply::Served(serving.node, serving.number, Box::new(Answer::Later))
             }
@@ -92,6 +98,10 @@ impl StoreTask {
 pub enum StoreReply {
     /// This many records, counted from the first, are durable.
     Stored(u64),
+    /// The answer to [`StoreTask::LastWords`], the latest message first.
+    LastWords(GroupName, Vec<(StoredMessage, Times)>),
+    /// The answer to [`StoreTask::Restore`].
+    Restored(Result<Box<super::Restored>, StoreTrouble>),
     /// This many records wait in memory, because a reported problem prevents that they are saved.
     Waiting(u64),
     /// The answer to the oldest history request: the latest messages, oldest first. `None` if none are stored.

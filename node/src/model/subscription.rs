@@ -58,6 +58,11 @@ impl Ticket {
         self
     }
 
+    /// Whether the ticket is for the group with this id.
+    pub(crate) fn is_for(&self, group: decury::base::id::GroupId) -> bool {
+        self.0.starts_with(&group.0.to_le_bytes()) || self.is_under(group)
+    }
+
     /// Whether [`Ticket::under`] has bound the ticket to this id, which the group has got since the ticket was issued.
     pub(crate) fn is_under(&self, group: decury::base::id::GroupId) -> bool {
         self.0.ends_with(&group.0.to_le_bytes())

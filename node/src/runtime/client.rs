@@ -233,8 +233,10 @@ fn after(words: &str, exit: Exit) -> Exit {
 }
 
 fn call(args: &NodeArgs, task: Task) -> Call {
-    let joins =
-        args.join.iter().map(|join| format!("!j {} {}", join.group, join.order.map_or("", |it| it.as_str())));
+    let joins = args.join.iter().map(|join| {
+        let name = join.title.as_ref().map_or(join.group.to_string(), |title| format!("\"{title}\""));
+        format!("!j {name} {}", join.order.map_or("", |it| it.as_str()))
+    });
     let joins = joins.chain(args.invitation.iter().map(|invitation| format!("!j {invitation}")));
     let is_query = matches!(task, Task::Stop | Task::Status { .. });
     let directory = std::env::current_dir().unwrap_or_default().into_os_string();

@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
@@ -23,7 +24,7 @@ use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
 use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
-use crate::model::{Change, Command, InputLine, Notice, Program, SessionEvent};
+use crate::model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent};
 use crate::session::{Ending, Session};
 use crate::status::{self, print_status};
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
@@ -54,6 +55,8 @@ fn knows_tracker(event: &SessionEvent) -> bool {
 
 pub(super) struct Host {
     pub(super) program: Program,
+    /// The user's key, which the sessions of visitors name as their host's.
+    pub(super) key: Arc<Mutex<UserKey>>,
     /// The connections to trackers.
     pub(super) streams: Streams,
     pub(super) signals: Signals,
@@ -231,7 +234,10 @@ impl Host {
                         if !self.stay {
                             self.why = why.or_else(|| (!terminal::is_interactive()).then(input_ended));
                             node.session.finish(now);
-                        } else if let Some(why) = why {
+                            return;
+                        }
+                        node.session.set_unattended();
+                        if let Some(why) = why {
                             print_status(&why);
                         }
                         return;
@@ -339,6 +345,9 @@ impl Host {
             SessionEvent::Ready { .. } => {
                 self.awaits_client_until = Some(node.driver.now() + FIRST_CLIENT_WITHIN);
                 status::end_start();
+            }
+            SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), .. } => {
+                *self.key.lock().unwrap_or_else(PoisonError::into_inner) = *key;
             }
             SessionEvent::Bye { why, .. } => *why = self.why.take(),
             SessionEvent::Notice { notice: Notice::AlertChoices(rules), .. } => {

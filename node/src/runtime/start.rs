@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use decury::base::id::UserName;
-use decury::identity::UserSecret;
+use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
 use decury_cli::platform::{is_stderr_journal, open_in_browser, terminal};
@@ -88,7 +88,9 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         print_status(&excess.to_string());
     }
     open_uploads(&data.uploads(), &mut restored.files);
-    let pages = serve_pages(args, network.bound.port(), &data, &restored, &mut settings, &driver)?;
+    let key = Arc::new(Mutex::new(restored.user.key()));
+    let pages =
+        serve_pages(args, network.bound.port(), &data, &restored, key.clone(), &mut settings, &driver)?;
     if let Some(directory) = &remembering {
         settings.save(directory);
         if args.background.is_none() {
@@ -131,6 +133,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     }
     let mut host = Host {
         program: args.program,
+        key,
         streams,
         signals,
         first,
@@ -174,13 +177,13 @@ fn serve_pages(
     udp_port: u16,
     data: &DataLocation,
     restored: &Restored,
+    key: Arc<Mutex<UserKey>>,
     settings: &mut Remembered,
     driver: &Driver,
 ) -> Result<Pages, RunError> {
     let (host, is_kept) = (args.clone(), data.path().is_some());
-    let key = restored.user.key();
     let run = move |driver, connector, guest: Guest| {
-        let name = guest.name;
+        let (name, key) = (guest.name, *key.lock().unwrap_or_else(PoisonError::into_inner));
         if let Err(error) = guest::run(&host, key, is_kept, driver, connector, guest) {
             log::error!("the session of the visitor {name} has ended: {error}");
         }
@@ -227,7 +230,10 @@ fn moved(port: u16) -> String {
 fn first_requests(args: &NodeArgs, restored: &Restored) -> VecDeque<Command> {
     // With the default order, a node that returns before the others would found a second group of that name.
     let stored = |group| restored.groups.iter().find(|place| place.group == group).map(|place| place.order);
-    let join = |join: &JoinArg| Command::Join { group: join.group, order: join.order.or(stored(join.group)) };
+    let join = |JoinArg { group, order, title }: &JoinArg| {
+        let join = Command::Join { group: *group, order: order.or(stored(*group)) };
+        title.clone().map_or(join.clone(), |title| Command::Titled(title, Box::new(join)))
+    };
     let invitation = args.invitation.iter().map(|invitation| Box::new(invitation.clone()));
     let accepted = invitation.map(|invitation| Command::Accept { invitation });
     // A later `!nick` counts more than the name at the start.

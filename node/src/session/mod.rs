@@ -25,6 +25,7 @@ mod facts;
 mod files;
 mod groups;
 mod keeper;
+mod keys;
 mod mail;
 mod network;
 mod notifications;
@@ -58,9 +59,11 @@ use devices::{Devices, Pairing};
 use facts::Facts;
 use files::Files;
 use groups::Groups;
+use groups::departures::Departures;
 use keeper::Keeper;
 use keeper::group_mail::GroupMail;
 use keeper::keep_check::KeepChecks;
+use keys::{KeyNews, Renewal};
 use mail::{Inbox, Outbox};
 use network::address_book::AddressBook;
 use network::faults::FaultInjector;
@@ -126,6 +129,13 @@ pub struct Session {
     devices: Devices,
     pairing: Pairing,
     notifications: Notifications,
+    departures: Departures,
+    key_news: KeyNews,
+    renewal: Renewal,
+    /// Whether the line that is being executed comes from a screen beside the input.
+    is_aside: bool,
+    /// The size of the socket's receive buffer.
+    receive_buffer: Option<usize>,
 }
 
 /// Lists the fields that implement [`Part`], for shared and for exclusive access.
@@ -169,17 +179,30 @@ impl Session {
         carrier,
         inbox,
         keeper,
-        notifications
+        notifications,
+        departures,
+        key_news,
+        renewal
     ];
 
     /// Creates a session that signs in at once and returns to the groups that a former session had not left.
     ///
     /// [`SessionEvent::Ready`] follows within two seconds, or at once if there is no tracker to ask. If a tracker
     /// refuses the sign-in, the session ends instead.
-    pub fn new(mut config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
-        let faults = FaultInjector::new(std::mem::take(&mut config.faults), config.seed.wrapping_add(2));
+    pub fn new(config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
+        let mut session = Session::with(Core::new(config, &mut restored, now), restored);
+        if session.core.config.trackers.is_empty() {
+            session.start(None);
+        }
+        session.settle();
+        session
+    }
+
+    fn with(mut core: Core, mut restored: Restored) -> Session {
+        let now = core.now;
+        let faults =
+            FaultInjector::new(std::mem::take(&mut core.config.faults), core.config.seed.wrapping_add(2));
         let devices = Devices::new(&restored, now);
-        let mut core = Core::new(config, &mut restored, now);
         core.show_card();
         core.refresh_people();
         core.restore_labels(&mut restored);
@@ -221,6 +244,11 @@ impl Session {
             sync: StoreSync::default(),
             carrier: Carrier::new(std::mem::take(&mut restored.parcels)),
             pairing: Pairing::default(),
+            departures: Departures::default(),
+            key_news: KeyNews::default(),
+            renewal: Renewal::default(),
+            is_aside: false,
+            receive_buffer: None,
         };
         session.lookups.start(&session.core.config, now);
         session.set_trackers();
@@ -231,10 +259,9 @@ impl Session {
         AddressBook::look_for_known(&mut session.core, &restored);
         TrackerAdoption::expire(&mut session.core, &restored);
         session.restore(restored);
-        if session.core.config.trackers.is_empty() {
-            session.start(None);
+        for retirement in session.core.retirements.0.clone().into_iter().filter(|it| !it.is_handled) {
+            session.core.push(context::Effect::Retired(Box::new(retirement)));
         }
-        session.settle();
         session
     }
 
@@ -304,13 +331,22 @@ impl Session {
         self.files.set_cache(&mut self.core, contents);
     }
 
-    /// Returns an invitation to a group that this node is in.
+    /// Returns the invitation for this node's visitors to a group that it is in. It names the group by its handle.
     pub fn invitation(&self, group: GroupName) -> Option<Invitation> {
-        self.core.view(group).map(|view| self.core.invitation(group, view.order))
+        let invitation = self.core.invitation(group, self.core.view(group)?.order);
+        // Only its own name leads to an open group.
+        (invitation.key.is_some() || invitation.group == group).then_some(Invitation { group, ..invitation })
+    }
+
+    /// Notes that no one types lines any more, although the session continues.
+    pub fn set_unattended(&mut self) {
+        self.core.config.is_unattended = true;
+        self.core.push(context::Effect::ShareFacts);
     }
 
     /// Tells the peers how many bytes the socket's receive buffer holds.
     pub fn set_receive_buffer(&mut self, bytes: usize) {
+        self.receive_buffer = Some(bytes);
         self.core.endpoint.set_receive_buffer(bytes);
     }
 
@@ -345,7 +381,8 @@ impl Session {
         let has_room = self.core.queued() < EVENTS_MAX
             && self.history.has_room()
             && self.progress.has_room()
-            && self.responses.is_idle(&self.core);
+            && self.responses.is_idle(&self.core)
+            && self.renewal.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }
 
@@ -420,6 +457,7 @@ impl Session {
     pub fn quit(&mut self, now: Instant) {
         self.core.now = now;
         if let Some(end) = self.core.phase.leave_by(now) {
+            self.end_questions();
             self.leave_all(end);
         }
         self.settle();

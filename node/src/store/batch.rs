@@ -10,8 +10,9 @@ use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
-use super::{comparing, offered_files, receipts, rows, serving};
+use super::{comparing, offered_files, receipts, restoring, rows, serving};
 use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
+use crate::model::retirement::Retirement;
 use crate::model::roster::RosterEntry;
 use crate::model::rows::{Quote, SystemLine};
 use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
@@ -128,6 +129,10 @@ impl<'a> Batch<'a> {
                 StoreTask::Backlog(group, user, ids) => {
                     StoreReply::Backlog(*group, *user, Ok(self.created(Chat::Group(*group))?.backlog(ids)?))
                 }
+                &StoreTask::LastWords(group) => {
+                    StoreReply::LastWords(group, self.created(Chat::Group(group))?.last_words(self.me)?)
+                }
+                StoreTask::Restore => StoreReply::Restored(Ok(Box::new(restoring::restored(db, self.me)?))),
                 StoreTask::Serve(serving) => {
                     let answer = serving::answer(self.talk(serving.chat)?, serving)?;
                     StoreReply::Served(serving.node, serving.number, Box::new(answer))
@@ -154,8 +159,17 @@ impl<'a> Batch<'a> {
     fn append(&mut self, record: &JournalRecord) -> Result<(), Error> {
         match record {
             JournalRecord::Joined { group, order, key } => self.joined(*group, *order, *key),
-            JournalRecord::Rekeyed { group, key } => self.set_of_group("secret", *group, &key.to_bytes()),
-            JournalRecord::Facts { group, facts } => self.set_of_group("facts", *group, &facts.encode()),
+            JournalRecord::Rekeyed { group, key } => self.set_of_group("secret", *group, key.to_bytes()),
+            JournalRecord::Facts { group, facts } => self.set_of_group("facts", *group, facts.encode()),
+            JournalRecord::Named { group, name } => self.set_of_group("public_name", *group, name.as_str()),
+            JournalRecord::Renamed { from, to } => self.renamed(*from, *to),
+            JournalRecord::Retired(retirement) => self.retired(retirement),
+            JournalRecord::NewKey(new) => {
+                let (secret, retirement) = &**new;
+                self.set_fact("user", Some(secret.to_bytes()))?;
+                self.set_fact("public_key", Some(secret.key().0))?;
+                self.retired(retirement)
+            }
             JournalRecord::Person(person) => self.person(person),
             JournalRecord::Left { group } => self.left(*group),
             JournalRecord::Invited { group, addresses } => {
@@ -259,7 +273,7 @@ impl<'a> Batch<'a> {
     }
 
     fn roster(&self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) -> Result<(), Error> {
-        let Some(RosterEntry { name, floor, seen, has_left, ticket }) = entry else {
+        let Some(RosterEntry { name, floor, seen, has_left, ticket, met }) = entry else {
             return self
                 .execute("DELETE FROM roster WHERE talk = ? AND key = ?", params![group.as_str(), key.0]);
         };
@@ -271,8 +285,9 @@ impl<'a> Batch<'a> {
             time_column(seen),
             has_left,
             ticket.map(|ticket| ticket.0),
+            time_column(met),
         ];
-        self.execute("INSERT OR REPLACE INTO roster VALUES (?, ?, ?, ?, ?, ?, ?)", row)
+        self.execute("INSERT OR REPLACE INTO roster VALUES (?, ?, ?, ?, ?, ?, ?, ?)", row)
     }
 
     fn unsent(&self, kept: usize, added: &[UnsentLine]) -> Result<(), Error> {
@@ -290,9 +305,22 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
-    fn set_of_group(&self, column: &str, group: GroupName, value: &[u8]) -> Result<(), Error> {
+    fn set_of_group(&self, column: &str, group: GroupName, value: impl ToSql) -> Result<(), Error> {
         let sql = format!("UPDATE talks SET {column} = ? WHERE kind = 0 AND name = ?");
         self.execute(&sql, params![value, group.as_str()])
+    }
+
+    fn renamed(&mut self, from: GroupName, to: GroupName) -> Result<(), Error> {
+        self.settle()?;
+        self.cache.rows.remove(&Chat::Group(from));
+        let sql = "UPDATE talks SET name = ?, public_name = coalesce(public_name, name) WHERE kind = 0 AND name = ?";
+        self.execute(sql, [to.as_str(), from.as_str()])
+    }
+
+    fn retired(&self, retirement: &Retirement) -> Result<(), Error> {
+        let sql = "INSERT INTO retirements (keys, retirement) VALUES (?, ?) \
+            ON CONFLICT (keys) DO UPDATE SET retirement = excluded.retirement";
+        self.execute(sql, params![[retirement.old.0, retirement.new.0].concat(), encoded_column(retirement)?])
     }
 
     fn person(&self, person: &Person) -> Result<(), Error> {
@@ -340,7 +368,7 @@ impl<'a> Batch<'a> {
         let sql = "DELETE FROM roster WHERE talk IN
                    (SELECT name FROM talks WHERE number = ? AND (group_order IS NOT ? OR secret IS NOT ?))";
         self.execute(sql, params![number, order.as_str(), key])?;
-        let sql = "UPDATE talks SET group_order = ?1, secret = ?4,
+        let sql = "UPDATE talks SET group_order = ?1, secret = ?4, facts = iif(joined, facts, NULL),
                    since = CASE WHEN group_order IS ?1 AND secret IS ?4 THEN since ELSE ?2 + 1 END,
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";

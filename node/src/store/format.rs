@@ -20,6 +20,7 @@ pub(crate) const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-14.sql"),
         include_str!("formats/to-15.sql"),
         include_str!("formats/to-16.sql"),
+        include_str!("formats/to-17.sql"),
     ],
 };
 
@@ -105,6 +106,7 @@ mod tests {
             DROP INDEX reading_order; DROP INDEX unproven; DROP TABLE choices; DROP TABLE parcels;
             ALTER TABLE talks DROP COLUMN read_time; CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
+            DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);
             WITH RECURSIVE stays(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM stays WHERE n < 1100)

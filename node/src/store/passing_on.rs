@@ -1,6 +1,6 @@
 //! Reads a group's messages for other members: for those who catch up, and for the mailboxes of those who are away.
 
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, UserName};
 use decury::base::limits::{INSERTED_WITHIN, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::StoredMessage;
 use decury_tracker::limits::LETTER_PART_MAX;
@@ -9,8 +9,11 @@ use rusqlite::{Error, Row, params};
 use super::reading::Talk;
 use super::row::{BACKFILLED, author_proof, bytes, id_columns, message_id, number, optional_number, parsed};
 use crate::model::Backlog;
+use crate::model::rows::Receipt;
 use crate::model::times::Times;
 
+/// More messages than one note has room for.
+const LAST_WORDS_MAX: usize = 512;
 /// The columns that [`whole`] reads.
 const WHOLE: &str = "incarnation, joined, count, sender, clock, text, proven, proof, written, sort_time";
 const LATEST_FIRST: &str = "ORDER BY sort_time DESC, incarnation DESC, joined DESC, count DESC";
@@ -71,6 +74,23 @@ impl Talk<'_> {
         ))?;
         let rows = [start.max(self.first_shared_row()?), self.whole().end];
         select.query_map(rows, |row| Ok((message_id(row)?, optional_number(row, 3)?)))?.collect()
+    }
+
+    /// Returns the user's latest messages, the last one first, back to one that another member has.
+    pub(super) fn last_words(self, me: UserName) -> Result<Vec<(StoredMessage, Times)>, Error> {
+        let mut select = self.db.prepare(&format!(
+            "SELECT {WHOLE} FROM messages WHERE number >> 40 = ? AND +number >= ? AND sender = ? {LATEST_FIRST} LIMIT {LAST_WORDS_MAX}"
+        ))?;
+        let mut words = Vec::new();
+        for found in select.query_map(params![self.number, self.first_shared_row()?, me.as_str()], whole)? {
+            let (message, times) = found?;
+            let receipts = super::receipts::of(self.db, message.id)?;
+            if receipts.iter().any(|(user, receipt)| *user != me && *receipt == Receipt::Delivered) {
+                break;
+            }
+            words.push((message, times));
+        }
+        Ok(words)
     }
 
     /// Returns the first of these messages, at least as many as fill a letter.

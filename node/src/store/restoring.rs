@@ -17,7 +17,9 @@ use super::row::{
     pending_invitation,
 };
 use super::{limit, offered_files};
+use crate::model::charter::Charter;
 use crate::model::choice::DatedChoice;
+use crate::model::conversation::{Conversation, GroupIdentity};
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
@@ -115,6 +117,8 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             |row| Ok((chat(row, 0)?, number(row, 2)?)),
         )?,
         rosters: rosters(db)?,
+        conversations: conversations(db)?,
+        retirements: list(db, "SELECT retirement FROM retirements ORDER BY number", |row| decoded(row, 0))?,
         choices: list(db, "SELECT at, choice FROM choices", |row| {
             Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
         })?,
@@ -149,19 +153,32 @@ fn people(db: &Connection) -> Result<Vec<Person>, Error> {
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
     list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
-        let facts = StoredFacts::decode(&row.get::<_, Vec<u8>>(1)?);
-        Ok((parsed(row, 0)?, facts.map_err(|_| Error::InvalidColumnType(1, "facts".to_owned(), Type::Blob))?))
+        Ok((parsed(row, 0)?, stored_facts(row, 1)?))
+    })
+}
+
+fn stored_facts(row: &Row<'_>, column: usize) -> Result<StoredFacts, Error> {
+    let Some(bytes) = row.get::<_, Option<Vec<u8>>>(column)? else { return Ok(StoredFacts::default()) };
+    StoredFacts::decode(&bytes).map_err(|_| Error::InvalidColumnType(column, "facts".to_owned(), Type::Blob))
+}
+
+fn conversations(db: &Connection) -> Result<BTreeMap<GroupName, Conversation>, Error> {
+    list(db, "SELECT name, coalesce(public_name, name), secret, facts FROM talks WHERE kind = 0", |row| {
+        let StoredFacts { facts, predecessor, .. } = stored_facts(row, 3)?;
+        let charter = facts.charter.as_ref().map(Charter::blank);
+        let identity = GroupIdentity { name: parsed(row, 1)?, key: key(row, 2)?, charter };
+        Ok((parsed(row, 0)?, Conversation { identity, predecessor }))
     })
 }
 
 fn rosters(db: &Connection) -> Result<BTreeMap<GroupName, Roster>, Error> {
     let mut rosters = BTreeMap::<GroupName, Roster>::new();
-    let mut select = db.prepare("SELECT talk, key, name, floor, seen, has_left, ticket FROM roster")?;
+    let mut select = db.prepare("SELECT talk, key, name, floor, seen, has_left, ticket, met FROM roster")?;
     let mut rows = select.query([])?;
     while let Some(row) = rows.next()? {
         let (name, floor, seen) = (parsed(row, 2)?, optional_number(row, 3)?, number(row, 4)?);
         let ticket = row.get::<_, Option<_>>(6)?.map(Ticket);
-        let entry = RosterEntry { name, floor, seen, has_left: row.get(5)?, ticket };
+        let entry = RosterEntry { name, floor, seen, has_left: row.get(5)?, ticket, met: number(row, 7)? };
         rosters.entry(parsed(row, 0)?).or_default().insert(UserKey(row.get(1)?), entry);
     }
     Ok(rosters)
@@ -177,13 +194,13 @@ fn former(
     db: &Connection,
     times: &mut BTreeMap<MessageId, Times>,
 ) -> Result<BTreeMap<GroupName, Former>, Error> {
-    let sql = "SELECT name, coalesce(group_order, ''), number, joined > 0, secret FROM talks WHERE kind = 0";
+    let sql = "SELECT name, coalesce(group_order, ''), number, joined > 0, secret, coalesce(public_name, name) FROM talks WHERE kind = 0";
     list(db, sql, |row| {
         let name = parsed(row, 0)?;
         let order = row.get::<_, String>(1)?.parse().unwrap_or_default();
         let number: i64 = row.get(2)?;
         let is_joined = row.get(3)?;
-        let group = StoredGroup { group: name, order, key: key(row, 4)? }.id();
+        let group = StoredGroup { group: parsed(row, 5)?, order, key: key(row, 4)? }.id();
         let sql = format!("SELECT incarnation, joined, count FROM known WHERE talk = {number}");
         let known = list(db, &sql, |row| message_id(row).map(|id| (id.sender, id.count)))?;
         let talk = Talk { db, chat: Chat::Group(name), number };

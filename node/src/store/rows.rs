@@ -61,6 +61,8 @@ impl Talk<'_> {
         let mut delete = self.db.prepare_cached("DELETE FROM lines WHERE message = ? AND content = ?")?;
         if let SystemLine::Left(user) = *line {
             delete.execute(params![after, line_column(&SystemLine::Away(user))?])?;
+            // The hidden message that announces a departure may lie between two reports of it.
+            delete.execute(params![after - 1, line_column(line)?])?;
         }
         // A gap keeps its number, under which its missing messages are listed.
         if *line != SystemLine::Gap {

@@ -15,6 +15,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::Store;
 use super::database::Database;
+use crate::model::conversation::{Conversation, GroupIdentity};
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
@@ -37,6 +38,8 @@ pub(super) const PLENTY: u64 = 64 << 20;
 fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
         user,
+        conversations: Default::default(),
+        retirements: Vec::new(),
         trackers: Vec::new(),
         known_users: Vec::new(),
         groups: Vec::new(),
@@ -261,9 +264,11 @@ fn all_that_was_kept_comes_back() {
     let delivered = all.into_iter().map(|(id, text)| entry(id, text)).collect();
     let member = |node, join| MemberId { incarnation: Incarnation(node), join };
     let restored = database.restored().unwrap();
+    let open = |name| Conversation { identity: GroupIdentity::new(name, None), predecessor: None };
     let private = StoredMessage::direct(id(9, 2, 3), name("bob"), text());
     let expected = Restored {
         groups: vec![place("b", Order::Fifo), place("a", Order::Total)],
+        conversations: [name("a"), name("b"), name("gone")].map(|group| (group, open(group))).into(),
         current: Some(name("a")),
         known_peers: vec![
             PeerAddress { user: name("bob"), address: name("192.0.2.2:40715") },

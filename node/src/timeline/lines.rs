@@ -5,7 +5,7 @@ use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
 use crate::model::rows::SystemLine;
-use crate::model::{Names, Notice, PeopleNotice, SessionEvent};
+use crate::model::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
 
 /// Returns the line to store for an event.
 pub(crate) fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
@@ -41,6 +41,8 @@ pub(crate) fn is_kept(notice: &Notice) -> bool {
                     | Visitor { .. }
             )
         }
+        Notice::Key(KeyNotice::Rekeyed(..))
+        | Notice::Membership(MembershipNotice::Followed(..) | MembershipNotice::InvitedAgain(..)) => true,
         notice => matches!(
             notice,
             Notice::HistoryGap { .. } | Notice::LeftUnheard { .. } | Notice::MemberLeft { .. }

@@ -138,6 +138,10 @@ impl Timeline {
         }
     }
 
+    pub(crate) fn has_screens(&self) -> bool {
+        !self.screens.is_empty()
+    }
+
     /// Notes a command, which may change the present without an event.
     pub(crate) fn handle_command(&mut self) {
         self.is_stale = true;

@@ -3,7 +3,9 @@
 use decury::base::id::UserName;
 
 use super::overview::Standing;
-use crate::model::{Chat, DeviceNotice, Names, Notice, PeopleNotice, SessionEvent};
+use crate::model::{
+    Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent,
+};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -97,6 +99,14 @@ pub(crate) fn lasts(notice: &Notice) -> bool {
         Notice::KeyChanged { .. }
             | Notice::Device(DeviceNotice::Asking(_) | DeviceNotice::Following(..))
             | Notice::People(PeopleNotice::LeftOut(..))
+            | Notice::Key(
+                KeyNotice::OwnKeyRetired
+                    | KeyNotice::KeyRetired(..)
+                    | KeyNotice::KeyConflict(..)
+                    | KeyNotice::AdminAwaited(..)
+                    | KeyNotice::RekeyAwaited(..)
+            )
+            | Notice::Membership(MembershipNotice::Continued(..))
             | Notice::TrackerLost
             | Notice::TrackerFull { .. }
             | Notice::NameTaken { .. }
@@ -136,7 +146,10 @@ impl StandingNotice {
                     _ if self.notice.group() != Some(*group) => false,
                     Notice::PeerSuspected { user, .. } => !has(user),
                     Notice::Unreachable { user, .. } => has(user),
-                    Notice::Alone { .. } | Notice::InvitationPending { .. } | Notice::Device(_) => has_others,
+                    Notice::Alone { .. }
+                    | Notice::InvitationPending { .. }
+                    | Notice::Device(_)
+                    | Notice::Key(KeyNotice::AdminAwaited(..)) => has_others,
                     Notice::People(PeopleNotice::LeftOut(_, user)) => has(user),
                     // The node reports them again in each view in which they hold.
                     Notice::MergeRefused { .. } | Notice::NameConflict { .. } => true,
@@ -166,6 +179,19 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         }
         (Notice::Device(DeviceNotice::Following(..)), Notice::Device(DeviceNotice::Gone)) => true,
         (Notice::Alone { .. } | Notice::Device(_), Notice::Device(DeviceNotice::Following(..))) => {
+            standing.group() == news.group()
+        }
+        (Notice::Key(KeyNotice::OwnKeyRetired), Notice::Key(KeyNotice::KeyReplaced(_))) => true,
+        (
+            Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
+            Notice::Verified { .. } | Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
+        ) => standing.user() == news.user(),
+        (
+            Notice::Membership(MembershipNotice::Continued(..))
+            | Notice::Key(KeyNotice::AdminAwaited(..) | KeyNotice::RekeyAwaited(..)),
+            Notice::Membership(MembershipNotice::Followed(..)) | Notice::People(PeopleNotice::Secured(..)),
+        )
+        | (Notice::Key(KeyNotice::RekeyAwaited(..)), Notice::Key(KeyNotice::Rekeyed(..))) => {
             standing.group() == news.group()
         }
         (Notice::Syncing(before), Notice::Syncing(now) | Notice::Synced(now)) => {

@@ -15,7 +15,7 @@ use crate::model::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_
 use crate::model::{
     Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, BadShortText, Change, Chat, Command,
     DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management, MessageRef,
-    PeopleCommand, Response, fold, sanitise,
+    PeopleCommand, Response, Title, fold, sanitise,
 };
 
 /// The text after a command's name.
@@ -181,10 +181,11 @@ impl<'a> Arguments<'a> {
 
     /// Parses the conversation to switch to.
     pub(super) fn switch(&mut self) -> Result<Command, CommandError> {
-        match bare(self.peek()).starts_with('@') {
-            true => Ok(Command::TalkTo { user: self.user()? }),
-            false => Ok(Command::Switch { group: self.group()? }),
+        if bare(self.peek()).starts_with('@') {
+            return Ok(Command::TalkTo { user: self.user()? });
         }
+        let words = Vec::from_iter(self.take_rest().split_whitespace());
+        Ok(Command::Switch { group: self.spoken_name(&words)?.0 })
     }
 
     /// Parses the receivers that a name may mean, and the whole text after it as the file's path.
@@ -260,15 +261,47 @@ impl<'a> Arguments<'a> {
         if let Some((name, order)) = words.first().copied().and_then(name_and_order) {
             words.splice(..1, [name, order]);
         }
-        let group = self.named_group(words.first().ok_or_else(|| self.wrong("no group given"))?)?;
-        let order = words.get(1).map(|word| {
-            let why = "a group's name has no spaces, and the order must be fifo, causal, total or safe";
-            bare(word).parse().map_err(|_| self.wrong(&format!("unknown order {}: {why}", shortened(word))))
+        let last = words.last().filter(|_| words.len() > 1);
+        let order = last.and_then(|word| {
+            bare(word).parse().ok().filter(|_| !word.ends_with(is_quote) || word.starts_with(is_quote))
         });
-        match (order.transpose()?, words.get(2), secret.is_empty()) {
-            (_, Some(word), _) => Err(self.unexpected(word)),
-            (order, None, true) => Ok(Command::Join { group, order }),
-            (order, None, false) => Ok(Command::CreateSecret { group, order }),
+        words.truncate(words.len() - usize::from(order.is_some()));
+        let (group, title) = self.spoken_name(&words)?;
+        let join = if secret.is_empty() {
+            Command::Join { group, order }
+        } else {
+            Command::CreateSecret { group, order }
+        };
+        Ok(match title {
+            Some(title) => Command::Titled(title, Box::new(join)),
+            None => join,
+        })
+    }
+
+    /// Parses a group's name as people write it. One that is no handle becomes the title, from which the handle is derived.
+    fn spoken_name(&self, words: &[&str]) -> Result<(GroupName, Option<Title>), CommandError> {
+        let [first, rest @ ..] = words else { return Err(self.wrong("no group given")) };
+        let plain = self.named_group(first);
+        if !first.starts_with(is_quote) {
+            // A mistyped order or option must not found another group.
+            if let Some(word) =
+                rest.iter().find(|word| word.starts_with("--") || word.parse::<Order>().is_ok())
+            {
+                return Err(self.unexpected(word));
+            }
+            if let [word] = rest
+                && plain.is_ok()
+                && is_near_order(word)
+            {
+                let why = "the order must be fifo, causal, total or safe; put a name with spaces in quotation marks";
+                return Err(self.wrong(&format!("unknown order {}: {why}", shortened(word))));
+            }
+        }
+        match (plain, Title::as_name(bare(&words.join(" ")))) {
+            (Ok(group), _) if rest.is_empty() => Ok((group, None)),
+            (_, Some((group, title))) => Ok((group, Some(title))),
+            (Err(error), None) if words.concat().chars().count() < 100 => Err(error),
+            (_, None) => Err((ErrorCode::BadName, "a group's name has at most 100 characters".to_owned())),
         }
     }
 
@@ -431,6 +464,13 @@ impl<'a> Arguments<'a> {
             Some(word) => Err(self.unexpected(word)),
         }
     }
+}
+
+/// Whether a word is an order with a typing error.
+fn is_near_order(word: &str) -> bool {
+    ["fifo", "causal", "total", "safe"]
+        .iter()
+        .any(|order| strsim::osa_distance(&word.to_lowercase(), order) <= order.len() / 3)
 }
 
 /// Splits `after NAME` from the end of a search for users.

@@ -35,7 +35,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!j GROUP [fifo|causal|total|safe]",
         about: "join a group, or create it with this order (default: causal); your text then goes there. With \
                 --secret at the end, only people with an invitation can join the new group. To accept an invitation, \
-                type !j decury:...",
+                type !j decury:... A name with spaces or in any script becomes the title, and the group gets a short one for commands",
         example: "!j lobby",
         parse: Some(|arguments| arguments.join()),
     },
@@ -234,7 +234,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "leave a group for good",
         aliases: &["part"],
         usage: "!e [GROUP]",
-        about: "leave a group (default: the current one), and do not rejoin it at the next start",
+        about: "leave a group (default: the current one), and do not rejoin it at the next start; members who are away get your \
+                last messages later, and a founder names a successor",
         example: "!e lobby",
         parse: Some(|arguments| Ok(Command::Leave { group: arguments.group_or_none()? })),
     },
@@ -250,11 +251,34 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["verify"],
         brief: "check that USER is who you think",
-        aliases: &["trust"],
+        aliases: &[],
         usage: "!verify USER [CODE]",
         about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same",
         example: "!verify bob",
         parse: Some(|arguments| arguments.verify()),
+    },
+    CommandSpec {
+        names: &["trust"],
+        brief: "accept the new key of USER",
+        aliases: &[],
+        usage: "!trust USER [CODE]",
+        about: "accept the new key of USER, after you have compared the code by phone; USER then gets your private messages, \
+                and the secret groups that you manage. For any other USER, this is the same as !verify",
+        example: "!trust bob",
+        parse: Some(|arguments| match arguments.verify()? {
+            Command::Verify { user, code: None } => Ok(Command::Trust { user }),
+            with_code => Ok(with_code),
+        }),
+    },
+    CommandSpec {
+        names: &["newkey"],
+        brief: "replace your key, after a loss",
+        aliases: &[],
+        usage: "!newkey",
+        about: "replace your key after a computer was lost or stolen; you keep your name, groups and messages. Your other \
+                computers get nothing more until you add them again, and your friends must accept the key with !trust",
+        example: "!newkey",
+        parse: Some(|_| Ok(Command::NewKey)),
     },
     CommandSpec {
         names: &["s", "stats"],
@@ -403,15 +427,29 @@ static COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         names: &["secret"],
-        brief: "make an open group secret",
+        brief: "continue a group as its founder",
         aliases: &[],
         usage: "!secret [USER]",
-        about: "continue the current group as a secret one of yours; all who are here get an invitation, except the users that \
-                you name or have blocked",
+        about: "continue the current group as a secret one of yours, if it is open or its founder is gone; the members are asked \
+                to follow, except the users that you name or have blocked",
         example: "!secret eve",
         parse: Some(|arguments| {
             let users = arguments.take_rest().split_whitespace().map(user_name);
             Ok(manage(None, Management::Secure(users.collect::<Result<_, _>>()?)))
+        }),
+    },
+    CommandSpec {
+        names: &["follow"],
+        brief: "move to a group's new founder",
+        aliases: &[],
+        usage: "!follow [GROUP] [USER]",
+        about: "move to the group that a member has started with !secret, and take your history along; name the USER if several \
+                have done that",
+        example: "!follow camp",
+        parse: Some(|arguments| {
+            let group = arguments.group_or_none()?;
+            let user = if arguments.peek().is_empty() { None } else { Some(arguments.user()?) };
+            Ok(manage(group, Management::Follow(user)))
         }),
     },
     CommandSpec {

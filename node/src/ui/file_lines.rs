@@ -23,7 +23,7 @@ impl FileLines {
         file: &FileReport,
     ) -> Option<String> {
         let FileReport { number, from, offer, by, .. } = file;
-        let (name, is_mine) = (&offer.name, me == Some(*from));
+        let (name, is_mine) = (&offer.name, me.is_some_and(|me| file.is_sent_by(me)));
         let transfer = (*number, *by);
         let (from, by) = (names.of(*from), by.map(|by| names.of(by)));
         let line = match (file.state, &by) {
@@ -156,9 +156,8 @@ mod tests {
             (Chat::User("bob".parse().unwrap()), "by bob "),
             (Chat::Group("bob".parse().unwrap()), "by #bob "),
         ] {
-            let line = FileLines::default()
-                .line(0, Some(me), &Names::default(), &FileReport::new(1, me, to, offer.clone()))
-                .unwrap();
+            let file = FileReport { path: Some("a.pdf".into()), ..FileReport::new(1, me, to, offer.clone()) };
+            let line = FileLines::default().line(0, Some(me), &Names::default(), &file).unwrap();
             assert!(line.contains(named), "{line}");
         }
     }

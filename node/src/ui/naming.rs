@@ -60,7 +60,8 @@ impl Naming<'_> {
         };
         let (word, after_word) = split_word(text);
         let may_be_user = match command {
-            "p" | "text" | "send" | "verify" | "block" | "unblock" | "remove" | "admin" | "secret" => true,
+            "p" | "text" | "send" | "verify" | "trust" | "block" | "unblock" | "remove" | "admin"
+            | "secret" => true,
             "notify" => bare(word).starts_with('@'),
             "w" => group_name(text.trim()).is_err(),
             "u" => !after_word.trim().is_empty(),

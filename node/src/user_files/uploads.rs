@@ -20,6 +20,11 @@ pub(crate) const UPLOADS: &str = "uploads";
 pub(crate) fn open_uploads(uploads: &Path, files: &mut [FileReport]) {
     for file in files.iter_mut() {
         find_copy(uploads, file);
+        // The user may have moved to this computer. The file can then be fetched like one from another.
+        if file.state == FileState::Offered && file.path.as_deref().is_some_and(|path| !path.exists()) {
+            file.path = None;
+            file.modified_us = None;
+        }
     }
     delete_unused(uploads, files);
 }
@@ -35,7 +40,10 @@ fn find_copy(uploads: &Path, file: &mut FileReport) {
             file.path = Some(path);
         }
         // The user's own folders may look alike, so the stored place counts too.
-        _ if file.is_there() && file.path.as_deref().is_some_and(|stored| !stored.exists()) => {
+        _ if file.state == FileState::Complete
+            && file.is_there()
+            && file.path.as_deref().is_some_and(|stored| !stored.exists()) =>
+        {
             file.state = FileState::Failed;
             file.modified_us = None;
             file.why = Some("its copy in the data directory is gone".to_owned());
@@ -174,11 +182,9 @@ mod tests {
         assert_eq!(files[0].modified_us, Some(modified_us(&kept.metadata().unwrap())));
         assert_eq!(files[2].path.as_deref(), part.parent());
         assert!(other.exists() && part.exists());
-        assert_eq!(files[3].state, FileState::Failed);
-        assert!(
-            files[4].is_offered_at(Path::new("/home/ann/old/pictures/a/1/kept")),
-            "its disk may come back"
-        );
+        for lost in &files[3..] {
+            assert_eq!((lost.state, &lost.path), (FileState::Offered, &None), "another member may have it");
+        }
     }
 
     #[test]

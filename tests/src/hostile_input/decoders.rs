@@ -186,6 +186,11 @@ pub(super) fn people(bytes: &[u8]) {
     }
     if let Some(note) = Note::decode(bytes) {
         assert_eq!(Note::decode(&note.encode()).as_ref(), Some(&note));
+        match &note {
+            Note::KeyChange(statement) => assert!(!statement.is_genuine() || statement.old != statement.new),
+            Note::Farewell(_, words) => _ = StoredMessage::decode_all(words),
+            _ => {}
+        }
         if let Note::Facts(_, facts) = note
             && let Some(theirs) = facts.charter
         {

@@ -69,6 +69,8 @@ impl TestedNode {
                 StoreTask::Lookup(_) => StoreReply::LookedUp(Ok(LookedUp::Missing)),
                 StoreTask::Export(_) => StoreReply::Exported(Ok(Default::default())),
                 StoreTask::Search(_) => StoreReply::Found(Ok(Vec::new())),
+                StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
+                StoreTask::Restore => unreachable!("the node keeps its key"),
                 StoreTask::Holdings(group) => StoreReply::Holdings(group, Default::default()),
                 StoreTask::Receipts(..) => StoreReply::Receipts(Default::default()),
                 StoreTask::Serve(_) | StoreTask::Compare(_) => unreachable!("the node has no card"),

@@ -14,6 +14,19 @@ fn confirmation(node: &RunningNode) -> String {
     node.says("type: ").split_once("type: ").unwrap().1.to_owned()
 }
 
+/// Adds a computer with this data directory to a node's user.
+pub(crate) fn add_computer(
+    world: &TestWorld,
+    first: &mut RunningNode,
+    data: &str,
+    arguments: &[&str],
+) -> RunningNode {
+    let second = world.decury(data, &[arguments, &[&code(first)]].concat());
+    assert_eq!(ask(first, &confirmation(&second))["kind"], "device_paired");
+    second.event("ready", |event| event["event"] == "ready");
+    second
+}
+
 fn assert_refused(mut node: RunningNode, code: i32, words: &str) {
     let ended = node.ended();
     assert!(

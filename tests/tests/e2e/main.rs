@@ -22,6 +22,7 @@ mod files;
 mod full_screen;
 mod groups;
 mod hostile;
+mod identities;
 mod idle;
 mod invitations;
 mod keep;

@@ -45,10 +45,11 @@ const LAYERS: [Layers; 3] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 15] = [
+const SESSION: [(&str, &[&str]); 16] = [
     ("context", &[]),
     ("account", &["context"]),
-    ("carrier", &["context"]),
+    ("carrier", &["context", "mail"]),
+    ("keys", &["context"]),
     ("devices", &["context"]),
     ("files", &["context"]),
     ("groups", &["context"]),

@@ -107,6 +107,11 @@ pub enum TrackerQuestion {
     },
     /// Delete the account of this node's user. Answer: [`Reply::Done`], after which the client makes no more attempts.
     DeleteAccount,
+    /// Remove this user's letters from a mailbox. Ask this only if the tracker can.
+    Recall {
+        /// The mailbox's owner.
+        to: UserName,
+    },
 }
 
 impl TrackerQuestion {
@@ -131,6 +136,7 @@ impl TrackerQuestion {
             }
             TrackerQuestion::Users { after } => TrackerRequest::Users { after },
             TrackerQuestion::DeleteAccount => TrackerRequest::DeleteAccount,
+            TrackerQuestion::Recall { to } => TrackerRequest::Recall { to },
             TrackerQuestion::Find { user } => TrackerRequest::Find { user },
         }
     }

@@ -12,6 +12,7 @@
 mod answers;
 mod api;
 mod choice;
+mod key_changes;
 mod known_trackers;
 mod link;
 mod pending;
@@ -75,6 +76,7 @@ pub struct TrackerClient {
     rng: Rng,
     link: TrackerLink,
     tokens: Tokens,
+    key_changes: key_changes::KeyChanges,
     /// The tracker that is being tried or used, as an index into the configured ones.
     tracker: usize,
     /// The number of failed attempts since the last sign-in that lasted.
@@ -108,6 +110,7 @@ impl TrackerClient {
             config,
             link,
             tokens: Tokens::default(),
+            key_changes: key_changes::KeyChanges::default(),
             tracker: 0,
             failures: 0,
             answer_time: AnswerTime::default(),
@@ -413,7 +416,7 @@ impl TrackerClient {
         if let Some(sent) = open.take_unanswered(request) {
             self.answer_time.add(now.since(sent));
         }
-        if open.token.accept(request, &result) {
+        if open.token.accept(request, &result) || self.key_changes.requests.contains(&request) {
             return;
         }
         open.relayed.handle_answer(request);

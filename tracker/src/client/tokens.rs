@@ -63,6 +63,7 @@ impl TrackerClient {
                 self.send(now, number, TrackerRequest::Token(token.prove(ends)));
             }
         }
+        self.move_account(now);
         self.sign_in(now);
     }
 }

@@ -8,7 +8,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use decury::base::id::UserName;
-use decury::identity::{Certificate, UserKey};
+use decury::identity::{Certificate, KeyChange, UserKey};
 use serde::{Deserialize, Serialize};
 
 use super::bans::BAN;
@@ -114,6 +114,17 @@ impl Directory {
         let account = self.accounts.get(name)?;
         let deleted = Account { seen_us: at_us, is_deleted: true, ..*account };
         Some(self.with_mail(name, self.accounts.change(name, Some(deleted))))
+    }
+
+    /// Returns the change that gives an account to its key's successor. A later statement for that key finds no account.
+    pub fn plan_move(&self, change: &KeyChange) -> Option<StoreChange> {
+        let account = self.accounts.get(change.name).filter(|account| account.key == change.old)?;
+        if self.bans.has(change.old) || !change.is_genuine() {
+            return None;
+        }
+        let moved = Account { key: change.new, ..*account };
+        // The letters are sealed for the old key. Their senders post them again once they trust the new one.
+        Some(self.with_mail(change.name, self.accounts.change(change.name, Some(moved))))
     }
 
     /// Returns the change that removes an account and its mailbox. The name is then free.

@@ -237,6 +237,14 @@ impl Directory {
         Some(change)
     }
 
+    /// Returns the change that removes a signed-in user's letters from another one's mailbox.
+    pub fn plan_recall(&self, session: SessionId, to: UserName) -> Option<StoreChange> {
+        let key = self.key_of(session)?;
+        let items = self.mailboxes.of.get(&to)?.items().iter();
+        let own = items.filter(|(_, head)| head.letter.is_some_and(|letter| letter.key == key));
+        removal(to, own.map(|(number, _)| *number))
+    }
+
     /// Returns the change that removes old, incomplete letters whose senders are gone. No node would take them.
     pub fn plan_tidy(&self, name: UserName, at_us: u64) -> Option<StoreChange> {
         let mailbox = self.mailboxes.of.get(&name)?;

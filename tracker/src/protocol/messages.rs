@@ -22,7 +22,7 @@ use decury::base::limits::{CONTACTS_MAX, DATAGRAM_MAX, GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::base::order::Order;
-use decury::identity::{Certificate, UserKey};
+use decury::identity::{Certificate, KeyChange, UserKey};
 
 /// A datagram between two nodes. Only they can read it.
 pub type SealedDatagram = List<u8, DATAGRAM_MAX>;
@@ -170,6 +170,14 @@ pub enum TrackerRequest {
     Unban {
         /// The user.
         user: UserName,
+    },
+    /// Gives an account to its key's successor, and empties its mailbox. It precedes the sign-in, and is always answered
+    /// with `Done`.
+    MoveAccount(Box<KeyChange>),
+    /// Removes the sender's letters from a mailbox.
+    Recall {
+        /// The mailbox's owner.
+        to: UserName,
     },
 }
 

@@ -203,6 +203,8 @@ impl<S: DirectoryStore> Server<S> {
                 let change = self.directory.plan_registration(session(stream), at_us, sign_in);
                 change.filter(|_| self.is_proven(stream, sign_in))
             }
+            TrackerRequest::MoveAccount(change) => self.directory.plan_move(change),
+            TrackerRequest::Recall { to } => self.directory.plan_recall(session(stream), *to),
             TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
             TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
             TrackerRequest::Ban { user } if self.is_operator(stream) => self.directory.plan_ban(*user, at_us),

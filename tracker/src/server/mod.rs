@@ -380,13 +380,14 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Roster { after } => Ok(self.directory.roster(after)),
             TrackerRequest::Ban { user } => self.confirm_ban(now, user),
             TrackerRequest::Unban { .. } => Err(self.refusal_of_unknown_ban()),
+            TrackerRequest::MoveAccount(_) => Ok(TrackerAnswer::Done),
             _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
             TrackerRequest::Relay { .. } => return None,
             TrackerRequest::Confirm { read } => {
                 connection.relayed.handle_read(read);
                 Ok(TrackerAnswer::Done)
             }
-            TrackerRequest::Heartbeat => Ok(TrackerAnswer::Done),
+            TrackerRequest::Heartbeat | TrackerRequest::Recall { .. } => Ok(TrackerAnswer::Done),
             TrackerRequest::Groups { after } => Ok(self.directory.groups(after)),
             TrackerRequest::Members { group } => self.directory.members_of(group),
             TrackerRequest::Users { after } => Ok(self.directory.users(after)),

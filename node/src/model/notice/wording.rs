@@ -185,6 +185,8 @@ impl Notice {
                 names.of(*user)
             ),
             Notice::People(people) => people.worded(names),
+            Notice::Key(key) => key.worded(names),
+            Notice::Membership(membership) => membership.worded(names),
             Notice::Progress { is_on: true } => {
                 "json mode and the page now show the progress of messages".to_owned()
             }

@@ -3,16 +3,18 @@
 use std::fmt;
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, UserName};
+use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::identity::UserKey;
+use decury::order::Order;
 use serde::{Deserialize, Serialize};
 
 use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
 use crate::model::PairingSecret;
 use crate::model::choice::DatedChoice;
+use crate::model::conversation::Conversation;
 use crate::model::rows::MessageRange;
 use crate::model::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 
@@ -46,6 +48,21 @@ pub enum DeviceNote {
     Delivered(GroupId, UserName, MessageRange),
     /// All other users who want a group's messages in their mailboxes, with their login names.
     Subscribers(GroupId, List<(UserName, Subscription), SUBSCRIPTIONS_MAX>),
+    /// The user's decision about a group. Release 0.3.0 gets it among the choices, which know a group by its name.
+    Group(Box<GroupChoice>),
+}
+
+/// The user has joined a group, or has left it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupChoice {
+    /// When, in microseconds since 1970.
+    pub at: u64,
+    /// The group's handle at the sender.
+    pub handle: GroupName,
+    /// The group.
+    pub conversation: Conversation,
+    /// Its order, unless the user has left it.
+    pub order: Option<Order>,
 }
 
 /// What a new computer needs for its first start.

@@ -23,6 +23,8 @@ pub enum Extra {
     Amendment(Amendment),
     /// The group's title, or none, with its version.
     Title(u64, Option<Title>),
+    /// The author leaves the group for good. Releases 0.2.0 and 0.3.0 read this as [`Extra::Void`].
+    Departure,
     /// What is left of a withdrawn message.
     Withdrawn,
     /// What is left of an amendment that no longer matters, or one that is invalid.
@@ -48,6 +50,7 @@ impl Extra {
                 (title.as_ref().map_or("", Title::as_str).as_bytes(), None, "title", *version)
             }
             Extra::Withdrawn => (b"", None, "withdrawn", 0),
+            Extra::Departure => (b"left", None, "void", 0),
             Extra::Void => (b"", None, "void", 0),
         };
         let id = id.map_or("-".to_owned(), MessageId::to_string);
@@ -70,6 +73,7 @@ impl Extra {
             ("unsend", Some(id)) => amend(id, Change::Unsend),
             ("title", None) => optional(&text).map_or(Extra::Void, |title| Extra::Title(version, title)),
             ("withdrawn", None) => Extra::Withdrawn,
+            ("void", None) if text == "left" => Extra::Departure,
             ("void" | "edit", _) => Extra::Void,
             _ => return None,
         })
@@ -84,6 +88,7 @@ impl Extra {
             Extra::Amendment(Amendment { change: Change::Unsend, .. }) => "(a withdrawal)",
             Extra::Amendment(_) | Extra::Void => "(an edit)",
             Extra::Title(..) => "(a title)",
+            Extra::Departure => "(a departure)",
         };
         Text::plain(about.into())
     }

@@ -19,6 +19,7 @@ use serde::de::DeserializeOwned;
 use thiserror::Error;
 
 use super::chat::Chat;
+use super::subscription::Ticket;
 use super::text::Text;
 use device::DeviceNote;
 use extra::Extra;
@@ -35,6 +36,14 @@ mod kind {
     pub(super) const SYNC: u8 = 4;
     pub(super) const PARCEL: u8 = 5;
     pub(super) const DEVICE: u8 = 6;
+}
+
+/// In a letter, a note looks like the messages of a group with this ticket, which no user issues.
+const NO_GROUP: Ticket = Ticket([0; 32]);
+
+/// Returns the letter with an encoded [`Note`] or [`CarrierNote`]. A release that does not know it drops it in silence.
+pub(crate) fn note_letter(note: &[u8]) -> Vec<u8> {
+    private_codec::encode_group_letter(NO_GROUP, &[], note)
 }
 
 /// What one node sends another in private, directly or in a letter.
@@ -71,8 +80,13 @@ impl Payload {
         let &first = bytes.first().ok_or(BadPayload::Unknown)?;
         let payload = match first {
             kind::MESSAGE => private_codec::decode(bytes).map(|(id, text)| Payload::Message(id, text)),
-            kind::GROUP_MAIL => private_codec::group_letter(&bytes)
-                .map(|mail| Note::from_letter(&mail).map_or(Payload::GroupMail(mail), Payload::Note)),
+            kind::GROUP_MAIL => private_codec::group_letter(&bytes).and_then(|mail| match mail.ticket {
+                NO_GROUP => {
+                    let note = Note::decode(&mail.messages).map(Payload::Note);
+                    note.or_else(|| CarrierNote::decode(&mail.messages).map(Payload::Carrier))
+                }
+                _ => Some(Payload::GroupMail(mail)),
+            }),
             kind::NOTE => Note::decode(&bytes).map(Payload::Note),
             kind::SYNC => SyncNote::decode(&bytes).map(Payload::Sync),
             kind::PARCEL => CarrierNote::decode(&bytes).map(Payload::Carrier),

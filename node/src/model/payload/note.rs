@@ -3,16 +3,17 @@
 use bytes::Bytes;
 use decury::base::id::GroupId;
 use decury::base::limits::MESSAGE_MAX;
+use decury::base::list::List;
+use decury::identity::KeyChange;
 use serde::{Deserialize, Serialize};
 
 use super::kind::NOTE;
-use super::private_codec::{self, GroupContent};
-use crate::model::group_facts::{Details, GroupFacts};
+use crate::model::conversation::Continuation;
+use crate::model::group_facts::{Details, EARLIER_MAX, GroupFacts};
 use crate::model::short_text::DisplayName;
-use crate::model::subscription::Ticket;
 
-/// In a letter, a note looks like the messages of a group with this ticket, which no user issues.
-const NO_GROUP: Ticket = Ticket([0; 32]);
+/// The present id of a group, and its earlier ones. The receiver may not know of the last keys.
+pub type GroupIds = List<GroupId, { EARLIER_MAX + 1 }>;
 
 /// A note.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +24,12 @@ pub enum Note {
     Facts(GroupId, Box<GroupFacts>),
     /// The sender has removed the receiver from the group that had this id.
     Removed(GroupId),
+    /// A user has replaced a key. Earlier releases drop this note, and the next two.
+    KeyChange(Box<KeyChange>),
+    /// The sender has left the group that had these ids, and has written these encoded messages there last.
+    Farewell(GroupIds, Bytes),
+    /// The sender has moved on from the group that had these ids.
+    Moved(GroupIds, Continuation),
 }
 
 impl Note {
@@ -49,14 +56,6 @@ impl Note {
         }
         Some(note)
     }
-
-    pub(crate) fn to_letter(&self) -> Vec<u8> {
-        private_codec::encode_group_letter(NO_GROUP, &[], &self.encode())
-    }
-
-    pub(crate) fn from_letter(letter: &GroupContent) -> Option<Note> {
-        if letter.ticket == NO_GROUP { Note::decode(&letter.messages) } else { None }
-    }
 }
 
 /// Encodes the details in at most `room` bytes. Visitors who are no longer in the roster give way first.
@@ -77,7 +76,6 @@ mod tests {
 
     use super::*;
     use crate::model::charter::{Charter, Decision, ROSTER_MAX, Removal};
-    use crate::model::group_facts::EARLIER_MAX;
     use crate::model::payload::stamp::Stamp;
     use crate::model::visit::{HostTag, Visit};
 

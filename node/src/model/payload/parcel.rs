@@ -47,6 +47,8 @@ pub enum ParcelContent {
     Removed(List<GroupId, FORMER_IDS>),
     /// The sender has stored these messages, which the receiver has written in a group. Release 0.3.0 drops this.
     Holding(Holding),
+    /// An encoded [`Note`](super::note::Note). Release 0.3.0 drops this.
+    Note(Bytes),
 }
 
 /// A private message about a parcel.
@@ -80,7 +82,7 @@ impl ParcelContent {
     pub fn decode(bytes: &[u8]) -> Option<ParcelContent> {
         decode_kind(PARCEL, bytes).filter(|content| match content {
             ParcelContent::Message { text, .. } => (1..=MESSAGE_MAX).contains(&text.len()),
-            ParcelContent::Receipt(_) | ParcelContent::Removed(_) | ParcelContent::Holding(_) => true,
+            _ => true,
         })
     }
 }

@@ -58,7 +58,8 @@ pub(crate) fn content(bytes: Bytes) -> Text {
 /// Returns the message that invites a user to a group's new key.
 pub(crate) fn follow_text(invitation: &Invitation) -> Bytes {
     let group = invitation.group;
-    format!("#{group} {FOLLOW} !e {group} and then !j {invitation}").into()
+    format!("#{group} {FOLLOW} !follow, or with Decury 0.3 and earlier, !e {group} and then !j {invitation}")
+        .into()
 }
 
 /// Whether a text is such a message.

@@ -42,7 +42,9 @@ impl SignInStatus {
     ) -> Option<Ending> {
         let user = core.config.name;
         core.sign_in_due = Instant::ZERO;
-        if is_adopted || self.signed_in_before || core.has_optional_tracker {
+        // The account may be with a thief's key, or the tracker may be too old to move it.
+        let has_new_key = core.retirements.is_successor(core.me) || core.retirements.is_retired(core.me);
+        if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
             match refusal {
                 TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),

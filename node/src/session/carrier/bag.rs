@@ -28,6 +28,8 @@ pub(super) struct Bag(Vec<(Option<Incarnation>, Parcel)>);
 pub(super) enum NotCarried {
     #[error("its sender is no member, or is blocked")]
     Unwelcome,
+    #[error("its receiver's key is retired")]
+    Retired,
     #[error("this node cannot save it")]
     Unsaved,
     #[error("another sender's parcel has its id")]

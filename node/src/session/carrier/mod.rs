@@ -3,6 +3,7 @@
 //! A sender gives its parcels to each member in reach, and keeps its messages until their receipts come. So a carrier may
 //! lose a parcel, or deliver one twice.
 
+mod announcing;
 mod bag;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -18,6 +19,7 @@ use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId
 use crate::model::rows::Receipt;
 use crate::model::{Chat, Origin};
 use crate::session::context::{Core, Effect, Part};
+use announcing::ANNOUNCEMENT;
 use bag::{Bag, NotCarried, SENDER_PARCELS};
 
 /// The number of answers that wait for the disk. The sender asks again at the next meeting.
@@ -33,6 +35,7 @@ pub(crate) struct Carrier {
     contacts: BTreeMap<Incarnation, Contact>,
     /// Notes to send once so many records are durable.
     answers: VecDeque<(u64, Correspondent, CarrierNote)>,
+    posting: announcing::Posting,
 }
 
 /// What a node in reach has been sent.
@@ -57,6 +60,8 @@ enum Unopened {
     Malformed,
     #[error("the message before it has not come")]
     Early,
+    #[error("its sender's key is retired")]
+    Retired,
     #[error("it does not come from another member")]
     Stranger,
 }
@@ -74,9 +79,12 @@ fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Op
     let subject = match content {
         ParcelContent::Message { id, .. } => &id.to_bytes()[..],
         ParcelContent::Holding(holding) => holding.group.as_str().as_bytes(),
-        ParcelContent::Receipt(_) | ParcelContent::Removed(_) => &encoded,
+        ParcelContent::Receipt(_) | ParcelContent::Removed(_) | ParcelContent::Note(_) => &encoded,
     };
-    let id = core.letters.user().derive("parcel", &[&to.0, subject].concat());
+    let mut id = core.letters.user().derive("parcel", &[&to.0, subject].concat());
+    if let ParcelContent::Note(_) = content {
+        id[..ANNOUNCEMENT.len()].copy_from_slice(&ANNOUNCEMENT);
+    }
     let mut sealed = core.letters.seal(core.config.name, user, to, &encoded)?;
     sealed.extend(&id[..size_of::<ParcelId>()]);
     Some(Parcel { from: core.me, name: core.config.name, to, sealed: sealed.into() })
@@ -94,7 +102,12 @@ fn contact<'a>(contacts: &'a mut BTreeMap<Incarnation, Contact>, node: &Correspo
 
 impl Carrier {
     pub(crate) fn new(parcels: Vec<Parcel>) -> Carrier {
-        Carrier { bag: Bag::new(parcels), contacts: BTreeMap::new(), answers: VecDeque::new() }
+        Carrier {
+            bag: Bag::new(parcels),
+            contacts: BTreeMap::new(),
+            answers: VecDeque::new(),
+            posting: announcing::Posting::default(),
+        }
     }
 
     /// Keeps something for a user who is away, and asks the members to carry it too.
@@ -138,7 +151,9 @@ impl Carrier {
             }
         }
         for (user, messages) in waiting {
-            let Some(to) = core.known_users.key(*user) else { continue };
+            let Some(to) = core.known_users.key(*user).filter(|_| !core.has_retired_key(*user)) else {
+                continue;
+            };
             for key in core.rosters.companions(to) {
                 if let Some(node) = node_of(core, key) {
                     self.entrust_messages(core, &node, (*user, to), messages);
@@ -206,7 +221,9 @@ impl Carrier {
         let answer = match note {
             CarrierNote::Hold(parcel) => {
                 let id = parcel.id();
-                let taken = if !is_member || parcel.from != key || core.is_blocked(node.name, Some(key)) {
+                let taken = if core.retirements.is_retired(parcel.to) {
+                    Err(NotCarried::Retired)
+                } else if !is_member || parcel.from != key || core.is_blocked(node.name, Some(key)) {
                     Err(NotCarried::Unwelcome)
                 } else if core.config.is_guest || core.journal.is_in_trouble() {
                     Err(NotCarried::Unsaved)
@@ -255,6 +272,13 @@ impl Carrier {
         }
     }
 
+    /// Drops all parcels for the user with this key. Their senders still have the messages.
+    pub(crate) fn recall(&mut self, core: &mut Core, key: UserKey) {
+        for id in Vec::from_iter(self.bag.to(key).map(Parcel::id)) {
+            self.bag.drop_parcel(core, id);
+        }
+    }
+
     /// Gives the carriers the messages to this user again, because one of them has changed.
     pub(crate) fn renew(&mut self, core: &mut Core, user: UserName) {
         for contact in self.contacts.values_mut() {
@@ -284,11 +308,19 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
             core.accept_private(Origin::Stored, from, id, text);
             return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
         }
+        ParcelContent::Note(note) => {
+            core.push(Effect::Note(from, key, Box::new(Note::decode(&note).ok_or(Unopened::Malformed)?)));
+        }
+        _ if core.retirements.is_retired(key) => return Err(Unopened::Retired),
         ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),
         ParcelContent::Holding(holding) => {
-            core.rosters.get(holding.group, key).ok_or(Unopened::Stranger)?;
-            for &range in holding.ranges.iter() {
-                core.record_receipt(Chat::Group(holding.group), from, range, Receipt::Delivered);
+            // The store ignores the ranges in a namesake that lacks these messages.
+            let groups =
+                core.rosters.groups_of(key).filter(|group| core.public_name(*group) == holding.group);
+            for group in groups.collect::<Vec<_>>() {
+                for &range in holding.ranges.iter() {
+                    core.record_receipt(Chat::Group(group), from, range, Receipt::Delivered);
+                }
             }
         }
         ParcelContent::Removed(ids) => {
@@ -303,6 +335,6 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
 impl Part for Carrier {
     /// Whether all carriers have answered, so that the user learns of it before the end.
     fn is_idle(&self, _: &Core) -> bool {
-        self.contacts.values().all(|contact| contact.unanswered.is_empty())
+        !self.posting.is_under_way && self.contacts.values().all(|contact| contact.unanswered.is_empty())
     }
 }

@@ -62,6 +62,8 @@ pub struct SessionConfig {
     pub alerts: Option<AlertRules>,
     /// Whether the event of each reply waits until the store has found the message that it answers.
     pub resolves_quotes: bool,
+    /// Whether no one types lines, as on a server. Without a screen either, the node follows the majority to a new founder.
+    pub is_unattended: bool,
     /// The injected faults in force from the start.
     pub faults: Vec<FaultRule>,
     /// Whether input can wait, as from a pipe. A line that cannot wait fails with `busy`.
@@ -91,6 +93,7 @@ impl SessionConfig {
             limits: PeerLimits::default(),
             seed: 0,
             epoch: None,
+            is_unattended: false,
             host: None,
             alerts: None,
             resolves_quotes: false,

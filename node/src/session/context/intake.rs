@@ -51,11 +51,16 @@ impl Core {
     ) -> bool {
         debug_assert!(origin.is_synced() || messages.len() == 1);
         messages.retain(|(message, _)| self.admits(origin, message));
+        for (message, times) in &mut messages {
+            *times = self.place(chat, origin, message, *times);
+        }
+        if !self.retirements.0.is_empty() {
+            messages.retain_mut(|(message, times)| self.vet_author(chat, message, *times));
+        }
         if messages.is_empty() {
             return false;
         }
-        for (message, times) in &mut messages {
-            *times = self.place(chat, origin, message, *times);
+        for (message, _) in &messages {
             if let Chat::Group(group) = chat {
                 self.note_delivered(group, message.id);
                 if let Origin::Live(delivery) = &mut origin {

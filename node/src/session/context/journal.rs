@@ -112,6 +112,10 @@ impl Journal {
         Some(id)
     }
 
+    pub(super) fn forget_unaccepted(&mut self) {
+        self.unaccepted.clear();
+    }
+
     /// Whether all private messages that have arrived are accepted.
     pub(crate) fn is_accepted(&self) -> bool {
         self.unaccepted.is_empty()

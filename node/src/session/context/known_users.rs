@@ -64,7 +64,7 @@ impl KnownUsers {
     }
 
     /// Notes the key of a user with a marked name. Returns whether it is new.
-    pub(super) fn insert_other(&mut self, other: UserName, key: UserKey) -> bool {
+    pub(crate) fn insert_other(&mut self, other: UserName, key: UserKey) -> bool {
         let is_new = !self.others.contains(&other);
         self.others.insert(other, key);
         is_new

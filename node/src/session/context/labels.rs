@@ -110,6 +110,15 @@ impl Core {
         Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
     }
 
+    /// Encodes a stored message and its label, for a letter.
+    pub(crate) fn encode_labelled(&self, message: &StoredMessage, times: Times) -> Vec<u8> {
+        let mut bytes = message.encode();
+        if let Some(label) = self.label(message.from, times) {
+            bytes.extend(message.label(label).encode());
+        }
+        bytes
+    }
+
     /// Adds what sync has brought to the messages that a group passes on.
     pub(super) fn offer_to_newcomers(&mut self, chat: Chat, messages: &[(StoredMessage, Times)]) {
         let Chat::Group(group) = chat else { return };

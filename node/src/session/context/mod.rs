@@ -3,6 +3,7 @@
 //! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
 mod config;
+mod conversations;
 mod duplicates;
 mod figures;
 mod group_states;
@@ -16,6 +17,7 @@ mod part;
 mod people;
 mod phase;
 mod quotes;
+mod retirements;
 mod roster;
 mod secret_groups;
 mod shared_errors;
@@ -47,9 +49,7 @@ use crate::model::invitation::most_useful;
 use crate::model::payload::group_codec;
 use crate::model::rows::{MessageRange, Receipt};
 use crate::model::times::Times;
-use crate::model::{
-    Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, PeopleNotice, Restored, SessionEvent,
-};
+use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
 use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
@@ -59,9 +59,10 @@ use journal::Journal;
 use known_users::KnownUsers;
 use letter_keys::LetterKeys;
 pub(crate) use own_nodes::OwnNode;
-pub(crate) use part::{Answer, Asker, Effect, Label, Part, Whereabouts};
+pub(crate) use part::{Answer, Asker, Effect, Label, Part, Recall, Whereabouts};
 pub use phase::Ending;
 pub(crate) use phase::SessionPhase;
+pub(crate) use retirements::BadStatement;
 use secret_groups::SecretGroups;
 pub(crate) use shared_errors::Refusal;
 
@@ -89,6 +90,8 @@ pub(crate) struct Core {
     pub(crate) secrets: SecretGroups,
     pub(crate) people: people::People,
     pub(crate) rosters: roster::Rosters,
+    conversations: conversations::Conversations,
+    pub(crate) retirements: retirements::Retirements,
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
@@ -133,6 +136,12 @@ impl Core {
         }
         endpoint.count_history_by(group_codec::is_line);
         endpoint.expect_user(config.name, restored.user.key());
+        for (&group, stored) in &restored.conversations {
+            if restored.groups.iter().any(|place| place.group == group) {
+                endpoint.set_public_name(group, stored.identity.name);
+            }
+        }
+        let retirements = retirements::Retirements(std::mem::take(&mut restored.retirements));
         let (certificate, protection) = match &config.protection {
             Protection::Sealed(keys) => {
                 let random = keys.rng("tracker").bytes();
@@ -154,7 +163,9 @@ impl Core {
             seed: config.seed.wrapping_add(1),
         };
         let tokens = std::mem::take(&mut restored.tracker_tokens);
-        let tracker = TrackerClient::new(tracker, now).with_tokens(config.tracker_token, tokens);
+        let tracker = TrackerClient::new(tracker, now)
+            .with_tokens(config.tracker_token, tokens)
+            .with_key_changes(retirements.leading_to(restored.user.key()));
         let has_optional_tracker = match config.tracker_choice {
             TrackerChoice::Remembered => true,
             TrackerChoice::Open => restored.adopted.is_some_and(|at| config.trackers.contains(&at.into())),
@@ -171,6 +182,8 @@ impl Core {
             secrets: SecretGroups::new(&config),
             people: people::People::new(std::mem::take(&mut restored.people)),
             rosters: roster::Rosters::new(restored),
+            conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
+            retirements,
             sort_times: sort_times::SortTimes::new(&restored.highest),
             groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),
@@ -191,6 +204,20 @@ impl Core {
         }
     }
 
+    /// Takes the place of the context of the user's former key, for the driver, the store and the front ends.
+    pub(crate) fn succeed(&mut self, former: &mut Core) {
+        self.tracker.succeed(self.now, &mut former.tracker);
+        self.journal = std::mem::take(&mut former.journal);
+        // Those messages came over conversations that end here. Their senders repeat them.
+        self.journal.forget_unaccepted();
+        self.events = std::mem::take(&mut former.events);
+        std::mem::swap(&mut self.figures, &mut former.figures);
+        std::mem::swap(&mut self.timeline, &mut former.timeline);
+        self.phase = former.phase.clone();
+        self.is_attended = former.is_attended;
+        self.has_optional_tracker = former.has_optional_tracker;
+    }
+
     /// Queues news for other parts. They get it before the call into the session returns.
     pub(crate) fn push(&mut self, effect: Effect) {
         self.effects.push_back(effect);
@@ -207,12 +234,15 @@ impl Core {
         number
     }
 
-    /// Sends a payload to a node, reliably and in order.
+    /// Sends a payload to a node, reliably and in order, unless that node's key is retired.
     pub(crate) fn send_private(
         &mut self,
         to: &Correspondent,
         payload: Bytes,
     ) -> Result<MessageId, SendError> {
+        if self.is_retired_node(to.incarnation) {
+            return Err(SendError::NotAMember);
+        }
         self.endpoint.send_private(self.now, to, payload)
     }
 
@@ -268,8 +298,8 @@ impl Core {
     }
 
     /// Reports a decision about people once a restart would not undo it.
-    pub(crate) fn report_change(&mut self, re: Option<u64>, notice: PeopleNotice) {
-        self.emit_when_stored(SessionEvent::Notice { re, notice: Notice::People(notice) });
+    pub(crate) fn report_change(&mut self, re: Option<u64>, notice: impl Into<Notice>) {
+        self.emit_when_stored(SessionEvent::Notice { re, notice: notice.into() });
     }
 
     /// Returns the next event, if its records are durable.
@@ -318,7 +348,8 @@ impl Core {
     /// Passes a record to the store.
     pub(crate) fn append(&mut self, record: JournalRecord) {
         self.timeline.handle_record(&record);
-        self.rosters.handle_record(&record, &self.sort_times);
+        self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
+        self.conversations.handle_record(&record);
         self.journal.append(record);
     }
 
@@ -457,25 +488,34 @@ impl Core {
         }
         let (inviter, addresses) =
             self.leader(group).map_or((me, &self.config.addresses), |own| (own.incarnation, &own.addresses));
-        Invitation::new(inviter, (group, order, self.secrets.key(group)), addresses, tracker)
-            .with_tracker_token(self.tracker.needed_token())
-            .with_tracker_key(self.tracker.pinned_key())
+        Invitation::new(
+            inviter,
+            (self.public_name(group), order, self.secrets.key(group)),
+            addresses,
+            tracker,
+        )
+        .with_tracker_token(self.tracker.needed_token())
+        .with_tracker_key(self.tracker.pinned_key())
     }
 
     /// Returns what peers say about a group. They say nothing about a secret one.
     pub(crate) fn find_group(&self, group: GroupName, former: Option<Order>) -> Option<FoundGroup> {
-        if self.secrets.contains(group) { None } else { self.endpoint.find_group(group, former) }
+        if self.secrets.contains(group) {
+            None
+        } else {
+            self.endpoint.find_group(self.public_name(group), former)
+        }
     }
 
     /// Asks the tracker for the members of a group that this node joins.
     pub(crate) fn ask_to_join(&mut self, group: GroupName, order: Option<Order>) {
-        let group = self.secrets.tracked(group);
+        let group = self.tracked(group);
         self.ask(Asker::Groups, TrackerQuestion::Join { group, order });
     }
 
     /// Informs the tracker that this node is not in a group.
     pub(crate) fn ask_to_leave(&mut self, group: GroupName) {
-        let group = self.secrets.tracked(group);
+        let group = self.tracked(group);
         self.tracker.ask(self.now, TrackerQuestion::Leave { group });
     }
 

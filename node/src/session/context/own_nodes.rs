@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
-use decury::wire::SYNC;
+use decury::wire::{IDENTITIES, SYNC};
 
 use super::Core;
 use crate::model::payload::device::{Status, is_key_request};
@@ -56,6 +56,13 @@ impl Core {
     pub(crate) fn is_capable(&self, node: Incarnation) -> bool {
         self.endpoint.card(node).is_some()
             && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
+            && !self.is_retired_node(node)
+    }
+
+    /// Whether a node reads notes about retired keys and about namesakes.
+    pub(crate) fn knows_identities(&self, node: Incarnation) -> bool {
+        self.endpoint.card(node).is_some()
+            && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(IDENTITIES))
     }
 
     /// Returns the users in reach, without the computers that only ask for a key.

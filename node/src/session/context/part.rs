@@ -1,7 +1,7 @@
 //! The interface between a session and its parts.
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
@@ -11,7 +11,8 @@ use super::Core;
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
-use crate::model::payload::parcel::ParcelContent;
+use crate::model::payload::parcel::{ParcelContent, ParcelId};
+use crate::model::retirement::Retirement;
 use crate::model::{Chat, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -52,8 +53,8 @@ pub(crate) enum Effect {
     Posted(Label, Result<(), QuestionFailure>),
     /// The mailbox has a receipt: this user's node has stored a private message.
     Receipt(UserName, MessageId),
-    /// The inbox has letters with messages of groups.
-    GroupLetters,
+    /// The inbox has opened a round of letters, and is done with the items that have these numbers.
+    MailOpened(Vec<u64>),
     /// The disk has read a file, so its offer can be sent.
     Offer {
         re: Option<u64>,
@@ -98,8 +99,27 @@ pub(crate) enum Effect {
     Dispatch(UserName, UserKey, Box<ParcelContent>),
     /// The user's other computers may not know who has subscribed to a group.
     ShareSubscribers,
-    /// Another computer of the user must get this node's place in a group's view.
+    /// This node must leave a group's view for a moment: for another computer of the user, or to be rid of a shunned member.
     StepAside(GroupName),
+    /// This note must reach the user with this login name and key, by whichever route comes first.
+    Announce(UserName, UserKey, Box<Note>),
+    /// A key is retired.
+    Retired(Box<Retirement>),
+    /// What waits for the user with this name and key must not arrive.
+    Recall(UserName, UserKey, Recall),
+    /// The user with this login name and key must learn of being removed from the group that had this id.
+    TellRemoved(GroupName, UserName, UserKey, GroupId),
+    /// The user has not named a successor in time.
+    LeaveDue(GroupName),
+}
+
+/// The reason for a recall.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Recall {
+    Blocked,
+    /// This node's user has removed that one from a group.
+    Removed,
+    RemovedByOther,
 }
 
 /// The result of a search for a user.
@@ -126,6 +146,8 @@ pub(crate) struct Label {
     pub(crate) id: MessageId,
     /// Whether the letter has a note instead: about that group, or about its sender.
     pub(crate) is_note: bool,
+    /// The parcel in that note, if it has one.
+    pub(crate) parcel: Option<ParcelId>,
 }
 
 /// The part that has asked the tracker, and the only one to get the answer.
@@ -139,6 +161,8 @@ pub(crate) enum Asker {
     Outbox,
     Inbox,
     Deletion,
+    /// The answer is about the recall of so many messages to this user.
+    Recall(UserName, usize),
 }
 
 /// The tracker's answer to the question for which [`Core::ask`] has returned this number.

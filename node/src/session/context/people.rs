@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
 
-use super::Core;
+use super::{Core, Effect, Recall};
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
@@ -82,8 +82,7 @@ impl Core {
 
     /// Returns what this node calls the user with this login name and this key.
     pub(crate) fn name_of(&self, name: UserName, key: UserKey) -> UserName {
-        let owner = if name == self.config.name { Some(self.me) } else { self.known_users.key(name) };
-        if owner.is_none_or(|owner| owner == key) { name } else { name.marked(key.mark()) }
+        if self.key_of(name).is_none_or(|owner| owner == key) { name } else { name.marked(key.mark()) }
     }
 
     /// Whether a user is blocked, under this name or by this key.
@@ -165,6 +164,9 @@ impl Core {
         }
         self.update_person(user, key, |person| person.is_blocked = is_on);
         self.report_change(re, PeopleNotice::Blocked(user, is_on));
+        if is_on {
+            self.push(Effect::Recall(user, key, Recall::Blocked));
+        }
     }
 
     /// Takes in new cards and new users. Returns whether there were any.

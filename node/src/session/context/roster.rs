@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName, ViewId};
 use decury::base::time::Instant;
-use decury::endpoint::ViewInfo;
+use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 
@@ -16,10 +16,13 @@ use super::sort_times::SortTimes;
 use super::{Core, Effect};
 use crate::model::journal_record::StoredGroup;
 use crate::model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
-use crate::model::{AccountNotice, Chat, JournalRecord, Restored, Ticket};
+use crate::model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
+
+/// The time within which a stale view ends.
+const STALE_FOR: Duration = Duration::from_secs(60);
 
 /// The rosters of the groups that this node is in, or returns to.
 #[derive(Clone, Debug)]
@@ -37,6 +40,9 @@ pub(super) struct GroupRoster {
     view: Option<CurrentView>,
     /// The nodes that have been in a view, and have not shown a card yet. They may have gone again.
     unrecognised: BTreeMap<UserKey, Incarnation>,
+    /// The users who have announced a departure but are in the view, with the time of that news. After a sleep the view
+    /// is stale. Otherwise they have come back since.
+    doubted: BTreeMap<UserKey, Instant>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
 }
@@ -59,6 +65,7 @@ impl GroupRoster {
             ticket: None,
             view: None,
             unrecognised: BTreeMap::new(),
+            doubted: BTreeMap::new(),
             is_rejoined: false,
         }
     }
@@ -78,10 +85,10 @@ impl Rosters {
     }
 
     /// Begins and ends rosters as the store does.
-    pub(super) fn handle_record(&mut self, record: &JournalRecord, times: &SortTimes) {
+    pub(super) fn handle_record(&mut self, record: &JournalRecord, times: &SortTimes, endpoint: &Endpoint) {
         match *record {
             JournalRecord::Joined { group, order, key } => {
-                let id = StoredGroup { group, order, key }.id();
+                let id = StoredGroup { group: endpoint.public_name(group), order, key }.id();
                 let roster = match self.0.remove(&group) {
                     Some(known) if known.id == id => GroupRoster { view: None, ..known },
                     Some(_) => GroupRoster::new(id, order),
@@ -104,7 +111,7 @@ impl Rosters {
         self.0.get(&group).map(|known| known.id)
     }
 
-    pub(super) fn order(&self, group: GroupName) -> Option<Order> {
+    pub(crate) fn order(&self, group: GroupName) -> Option<Order> {
         self.0.get(&group).map(|known| known.order)
     }
 
@@ -117,6 +124,22 @@ impl Rosters {
     /// Whether the user with this key is in any roster.
     pub(crate) fn lists(&self, key: UserKey) -> bool {
         self.0.values().any(|known| known.entries.contains_key(&key))
+    }
+
+    /// Returns the groups in whose rosters the user with this key is.
+    pub(crate) fn groups_of(&self, key: UserKey) -> impl Iterator<Item = GroupName> {
+        self.0.iter().filter(move |(_, known)| known.entries.contains_key(&key)).map(|(group, _)| *group)
+    }
+
+    /// Returns that user's login name.
+    pub(crate) fn name_of(&self, key: UserKey) -> Option<UserName> {
+        self.0.values().find_map(|known| Some(known.entries.get(&key)?.name))
+    }
+
+    /// Returns the users of all rosters who are expected back.
+    pub(crate) fn expected(&self) -> BTreeSet<UserKey> {
+        let entries = self.0.values().flat_map(|known| &known.entries);
+        entries.filter(|(_, entry)| !entry.has_left).map(|(key, _)| *key).collect()
     }
 
     pub(crate) fn entries(&self, group: GroupName) -> impl Iterator<Item = (UserKey, RosterEntry)> {
@@ -153,9 +176,15 @@ impl Core {
     }
 
     /// Changes, adds or removes an entry. A full table takes a new one only in the place of one with a lower rank.
-    pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, entry: Option<RosterEntry>) {
+    pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, mut entry: Option<RosterEntry>) {
         debug_assert!(key != self.me);
         let before = self.rosters.get(group, key);
+        if let Some(entry) = &mut entry {
+            if self.retirements.is_retired(key) {
+                return;
+            }
+            entry.met = before.map_or(self.time_of_day(), |before| before.met);
+        }
         if before == entry
             || (before.is_none() && entry.is_some_and(|entry| !self.make_room(group, (key, entry))))
         {
@@ -229,6 +258,10 @@ impl Core {
         }
         for key in before.into_keys() {
             self.change_entry(group, key, |entry| entry.seen = today);
+            let heard = self.rosters.0.get_mut(&group).and_then(|known| known.doubted.remove(&key));
+            if heard.is_some_and(|heard| self.now.since(heard) <= STALE_FOR) {
+                self.note_departure(group, key, None, today);
+            }
         }
         self.recognise_members();
     }
@@ -323,6 +356,43 @@ impl Core {
     pub(crate) fn expect_back(&mut self, group: GroupName, key: UserKey, is_expected: bool) {
         self.rosters.0.entry(group).and_modify(|known| _ = known.unrecognised.remove(&key));
         self.change_entry(group, key, |entry| entry.has_left = !is_expected);
+    }
+
+    /// Notes that a user has left a group for good at this time, unless the user is back with another stay.
+    pub(crate) fn note_departure(&mut self, group: GroupName, key: UserKey, stay: Option<MemberId>, at: u64) {
+        let present = self.rosters.view(group).and_then(|view| view.users.get(&key).copied());
+        let Some(entry) = self.rosters.get(group, key) else { return };
+        if present.is_some() && present != stay {
+            self.rosters.0.entry(group).and_modify(|known| _ = known.doubted.insert(key, self.now));
+            return;
+        }
+        self.expect_back(group, key, false);
+        // A roster with an earlier time does not bring the user back.
+        let seen = at.min(self.time_of_day()).max(entry.seen);
+        self.set_entry(group, key, Some(RosterEntry { has_left: true, ticket: None, seen, ..entry }));
+        if !entry.has_left {
+            self.notice(None, Notice::MemberLeft { group, user: self.name_of(entry.name, key) });
+        }
+    }
+
+    /// Ends the entries of a retired key. Its successor inherits the floors, but is not expected before it is let in.
+    pub(crate) fn pass_entries_on(&mut self, old: UserKey, new: UserKey) {
+        let rivals = self.retirements.successors(old);
+        for group in Vec::from_iter(self.rosters.0.keys().copied()) {
+            let own =
+                self.rosters.get(group, old).filter(|it| !it.has_left || self.retirements.is_successor(old));
+            // The first of two statements has ended the old entry already.
+            let inherited = own.or_else(|| rivals.iter().find_map(|rival| self.rosters.get(group, *rival)));
+            if old != self.me {
+                self.set_entry(group, old, None);
+            }
+            if let Some(entry) = inherited
+                && new != self.me
+                && self.rosters.get(group, new).is_none()
+            {
+                self.set_entry(group, new, Some(RosterEntry { has_left: true, ticket: None, ..entry }));
+            }
+        }
     }
 
     /// Ends the entries of these users. One who is invited again is a newcomer.

@@ -13,6 +13,7 @@ use decury::order::Order;
 use super::config::SessionConfig;
 use super::{Core, Effect};
 use crate::model::charter::Charter;
+use crate::model::payload::note::GroupIds;
 use crate::model::{JournalRecord, Subscription};
 
 /// The secret groups that this node is in, joining, or returning to.
@@ -22,12 +23,42 @@ pub(crate) struct SecretGroups {
     keys: BTreeMap<GroupName, (GroupKey, Order)>,
     /// The names of all secret groups of this run, which no tracker may learn.
     names: BTreeSet<GroupName>,
-    /// For each group that has changed its key: its earlier ids, and the users who may have the present key.
+    /// For each group: the ids that it had under earlier keys, and the users who may have the present key.
     lineages: BTreeMap<GroupName, (Vec<GroupId>, BTreeSet<UserKey>)>,
     rng: SecretRng,
 }
 
 impl Core {
+    /// Returns the id that a group has with this order.
+    pub(crate) fn group_id(&self, group: GroupName, order: Order) -> GroupId {
+        GroupId::of(self.tracked(group), order)
+    }
+
+    /// Returns the name by which trackers know a group.
+    pub(crate) fn tracked(&self, group: GroupName) -> GroupName {
+        self.secrets.key(group).map_or(self.public_name(group), |key| key.alias())
+    }
+
+    /// Returns the group that trackers know by this name, if this node has to do with it.
+    pub(crate) fn tracked_as(&self, tracked: GroupName) -> Option<GroupName> {
+        self.groups.0.keys().copied().find(|group| self.tracked(*group) == tracked)
+    }
+
+    /// Returns all ids that a group which this node is in has had, as far as it knows.
+    pub(crate) fn known_ids(&self, group: GroupName) -> GroupIds {
+        self.rosters.id(group).into_iter().chain(self.secrets.earlier(group).iter().copied()).collect()
+    }
+
+    /// Returns the group that has had one of these ids, and in which the user with this key is a member.
+    pub(crate) fn group_with(&self, ids: &[GroupId], member: UserKey) -> Option<GroupName> {
+        // Members name earlier ids, so these may be wrong. An id that one side has now is not.
+        let is_meant = |group: &GroupName| {
+            let own = self.known_ids(*group);
+            own.first().is_some_and(|id| ids.contains(id)) || ids.first().is_some_and(|id| own.contains(id))
+        };
+        self.rosters.groups_of(member).find(is_meant)
+    }
+
     /// Gives a group a new key. Following it precedes all other effects, so that nothing more is sent under the old one.
     pub(crate) fn change_key(&mut self, group: GroupName, key: GroupKey, order: Order) {
         self.ask_to_leave(group);
@@ -56,7 +87,7 @@ impl SecretGroups {
     }
 
     /// Returns secret bytes for a key.
-    pub(crate) fn random(&mut self) -> [u8; 16] {
+    pub(crate) fn random<const N: usize>(&mut self) -> [u8; N] {
         self.rng.bytes()
     }
 
@@ -67,8 +98,12 @@ impl SecretGroups {
         earlier: Vec<GroupId>,
         entitled: BTreeSet<UserKey>,
     ) {
-        self.lineages.remove(&group);
-        self.lineages.extend((!earlier.is_empty()).then_some((group, (earlier, entitled))));
+        self.lineages.insert(group, (earlier, entitled));
+    }
+
+    /// Whether a user has a secret group's present key, or was promised it.
+    pub(super) fn is_entitled(&self, group: GroupName, user: UserKey) -> bool {
+        self.lineages.get(&group).is_some_and(|(_, entitled)| entitled.contains(&user))
     }
 
     /// Returns the ids that a group had under earlier keys.
@@ -87,7 +122,8 @@ impl SecretGroups {
         group: GroupName,
         Subscription { key, ticket }: Subscription,
     ) -> Option<Subscription> {
-        match self.lineages.get(&group).zip(self.present_id(group)) {
+        match self.lineages.get(&group).filter(|(earlier, _)| !earlier.is_empty()).zip(self.present_id(group))
+        {
             None => Some(Subscription { key, ticket }),
             Some(((_, entitled), id)) => {
                 entitled.contains(&key).then(|| Subscription { key, ticket: ticket.under(id) })
@@ -134,24 +170,5 @@ impl SecretGroups {
     /// Returns the order of a secret group. Its name alone does not lead there with another order.
     pub(crate) fn order(&self, group: GroupName) -> Option<Order> {
         self.keys.get(&group).map(|(_, order)| *order)
-    }
-
-    /// Returns a group's identity.
-    pub(crate) fn id(&self, group: GroupName, order: Order) -> GroupId {
-        self.key(group).map_or_else(|| GroupId::of(group, order), |key| key.group(order))
-    }
-
-    /// Returns the name by which trackers know a group.
-    pub(crate) fn tracked(&self, group: GroupName) -> GroupName {
-        self.key(group).map_or(group, |key| key.alias())
-    }
-
-    /// Returns the group that trackers know by this name.
-    pub(crate) fn named(&self, tracked: GroupName) -> GroupName {
-        if !tracked.is_alias() {
-            return tracked;
-        }
-        let meant = self.keys.iter().find(|(_, (key, _))| key.alias() == tracked);
-        meant.map_or(tracked, |(&group, _)| group)
     }
 }

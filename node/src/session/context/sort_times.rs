@@ -65,6 +65,15 @@ impl SortTimes {
         self.chats.get(&chat).is_some_and(|times| times.highest > 0)
     }
 
+    pub(super) fn highest(&self) -> u64 {
+        self.chats.values().map(|times| times.highest).max().unwrap_or(0)
+    }
+
+    pub(super) fn rename(&mut self, from: Chat, to: Chat) {
+        let moved = self.chats.remove(&from);
+        self.chats.extend(moved.map(|times| (to, times)));
+    }
+
     /// Returns the users with whom there are private messages.
     pub(crate) fn correspondents(&self) -> impl Iterator<Item = UserName> {
         self.chats.iter().filter(|(_, times)| times.highest > 0).filter_map(|(chat, _)| chat.user())

@@ -40,7 +40,7 @@ impl Core {
     pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
         let (before, name) = (self.subscription(group, user), user.unmarked());
         let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
-        if wish == before {
+        if wish == before || wish.is_some_and(|wish| self.retirements.is_retired(wish.key)) {
             return false;
         }
         let Some(Subscription { key, .. }) = wish.or(before) else { return false };

@@ -47,7 +47,10 @@ impl Core {
             }
             Some(known) if known.key != key && self.known_users.insert_other(other, key) => {
                 self.people.is_stale = true;
-                self.notice(None, Notice::KeyChanged { user: other });
+                // A retirement has its own notice.
+                if !self.retirements.is_retired(key) && !self.retirements.is_successor(key) {
+                    self.notice(None, Notice::KeyChanged { user: other });
+                }
             }
             Some(_) => {}
         }

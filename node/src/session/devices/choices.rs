@@ -88,6 +88,11 @@ impl Choices {
                 self.choose(core, Choice::Group(group, Some((order, key))));
             }
             JournalRecord::Left { group } => self.choose(core, Choice::Group(group, None)),
+            JournalRecord::Renamed { from, to } => {
+                if let Some(DatedChoice { at, .. }) = self.made.remove(&Choice::Group(from, None).subject()) {
+                    self.record(core, DatedChoice { at, choice: Choice::Group(to, None) });
+                }
+            }
             // A new key must not undo a departure on another computer.
             JournalRecord::Rekeyed { group, key } => {
                 if let Some(&DatedChoice { at, choice: Choice::Group(_, Some((order, _))) }) =
@@ -129,6 +134,11 @@ impl Choices {
     fn record(&mut self, core: &mut Core, dated: DatedChoice) {
         self.made.insert(dated.choice.subject(), dated.clone());
         core.append(JournalRecord::Chosen(Box::new(dated)));
+    }
+
+    /// Takes a decision about a group that is new here. The last one about its handle was about another group.
+    pub(crate) fn expect(&mut self, dated: DatedChoice) {
+        self.expected.insert(dated.choice.subject(), dated);
     }
 
     /// Takes a decision from another computer. Returns it if this node must follow it.

@@ -13,8 +13,8 @@ use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 
-use crate::model::choice::DatedChoice;
-use crate::model::payload::device::{CHOICES_MAX, DeviceNote, Status};
+use crate::model::choice::{Choice, DatedChoice};
+use crate::model::payload::device::{CHOICES_MAX, DeviceNote, GroupChoice, Status};
 use crate::model::rows::Receipt;
 use crate::model::subscription::SUBSCRIPTIONS_MAX;
 use crate::model::{Chat, DeviceNotice, JournalRecord, Restored};
@@ -48,11 +48,35 @@ struct Link {
 }
 
 impl Link {
-    fn new(choices: &Choices) -> Link {
-        let choices: Vec<&DatedChoice> = choices.all().collect();
-        let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
-        Link { told: None, unsent: choices.chunks(CHOICES_MAX).map(note).collect() }
+    fn new(core: &Core, node: Incarnation, choices: &Choices) -> Link {
+        Link { told: None, unsent: notes(core, node, choices.all()).into() }
     }
+}
+
+/// Returns the notes that tell a node of decisions. One of release 0.3.0 knows a group only by its name.
+fn notes<'a>(
+    core: &Core,
+    node: Incarnation,
+    choices: impl Iterator<Item = &'a DatedChoice>,
+) -> Vec<DeviceNote> {
+    let (mut groups, mut others) = (Vec::new(), Vec::new());
+    for dated in choices {
+        let Choice::Group(handle, place) = dated.choice else {
+            others.push(dated);
+            continue;
+        };
+        let Some(conversation) = core.conversation(handle) else { continue };
+        if core.knows_identities(node) {
+            let choice =
+                GroupChoice { at: dated.at, handle, conversation, order: place.map(|(order, _)| order) };
+            groups.push(DeviceNote::Group(Box::new(choice)));
+        } else if conversation.identity.name == handle {
+            others.push(dated);
+        }
+    }
+    let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
+    // A join asks for mail unless the user has decided against it, so that must be known before.
+    others.chunks(CHOICES_MAX).map(note).chain(groups).collect()
 }
 
 /// Returns the other users in this node's view of a group.
@@ -88,7 +112,9 @@ impl Devices {
         let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
         for node in own.take(NODES_MAX).collect::<Vec<_>>() {
             let status = former.remove(&node.incarnation).and_then(|known| known.status);
-            self.links.entry(node.incarnation).or_insert_with(|| Link::new(&self.choices));
+            self.links
+                .entry(node.incarnation)
+                .or_insert_with(|| Link::new(core, node.incarnation, &self.choices));
             core.devices.nodes.insert(node.incarnation, OwnNode { node, status });
         }
         self.links.retain(|node, _| core.devices.contains(*node));
@@ -174,10 +200,13 @@ impl Devices {
     }
 
     fn share(&mut self, core: &mut Core, note: &DeviceNote) {
-        for link in self.links.values_mut() {
-            link.unsent.push_back(note.clone());
+        for (&node, link) in &mut self.links {
+            match note {
+                DeviceNote::Choices(choices) => link.unsent.extend(notes(core, node, choices.iter())),
+                note => link.unsent.push_back(note.clone()),
+            }
             if link.unsent.len() > UNSENT_MAX {
-                *link = Link::new(&self.choices);
+                *link = Link::new(core, node, &self.choices);
             }
         }
         self.send(core);

@@ -27,7 +27,7 @@ pub(crate) struct ReceivedFacts {
 }
 
 impl KnownGroup {
-    fn note(&self, core: &Core, group: GroupName, id: GroupId) -> Note {
+    pub(super) fn note(&self, core: &Core, group: GroupName, id: GroupId) -> Note {
         let mut facts = self.stored.facts.clone();
         let seen = |&key: &UserKey| {
             let is_here = key == core.me || core.rosters.is_here(group, key);
@@ -169,6 +169,7 @@ impl Facts {
             if *from == core.me {
                 known.told.clear();
             }
+            known.report_returned(core, group, &before.facts);
             known.save(core, group);
             core.push(Effect::ShareFacts);
         }

@@ -6,7 +6,9 @@
 mod exchange;
 mod left_out;
 mod removal;
+mod retired_keys;
 mod roster;
+mod succession;
 mod title;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -14,7 +16,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::{GroupKey, UserKey};
-use decury::order::Order;
 
 use crate::model::charter::Charter;
 use crate::model::group_facts::StoredFacts;
@@ -31,6 +32,8 @@ pub(crate) struct Facts {
     early: VecDeque<ReceivedFacts>,
     /// The letters with facts that the tracker has not answered.
     posting: BTreeSet<(GroupName, UserKey)>,
+    /// What the user has called the groups that this node is joining, by the names that were derived from it.
+    suggested: VecDeque<(GroupName, Title)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -48,7 +51,7 @@ struct KnownGroup {
     has_overflowed: bool,
     /// Whether the user knows of being removed. Several members may bring that news.
     is_expelled: bool,
-    /// The users without the key about whom the user has been asked.
+    /// The users without the key, and the retired ones with it, about whom the user has been told.
     asked_about: BTreeSet<UserKey>,
 }
 
@@ -115,7 +118,10 @@ impl Facts {
         let Some(known) = self.groups.get(&group).filter(|_| core.secrets.contains(group)) else { return };
         let entitled = known.entitled();
         let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
-        core.strike_off(group, |key| !entitled.contains(key) && (gone.is_empty() || gone.contains(key)));
+        // A successor waits for an admin's decision.
+        let waiting: BTreeSet<UserKey> = core.retirements.0.iter().map(|it| it.new).collect();
+        let is_undecided = |key: &UserKey| !gone.is_empty() || waiting.contains(key);
+        core.strike_off(group, |key| !entitled.contains(key) && (gone.contains(key) || !is_undecided(key)));
     }
 
     /// Whether a key is one that the group's charter has led to, or may lead to.
@@ -124,21 +130,6 @@ impl Facts {
             .get(&group)
             .and_then(|known| known.stored.facts.charter.as_ref())
             .is_some_and(|it| it.fits(key))
-    }
-
-    /// Continues a group, with its title and history, under a key that does not follow from its charter.
-    pub(crate) fn replace_key(&mut self, core: &mut Core, group: GroupName, key: GroupKey, order: Order) {
-        let known = self.groups.entry(group).or_default();
-        let facts = &mut known.stored.facts;
-        facts.charter = Charter::founded(core.me, key);
-        facts.roster = [(core.me, core.config.name)].into();
-        // The new charter needs the room for its own ids.
-        facts.earlier = [core.secrets.id(group, order)].into();
-        known.stored.unposted.clear();
-        known.has_overflowed = false;
-        core.change_key(group, key, order);
-        known.save(core, group);
-        core.push(Effect::Rekeyed(group));
     }
 
     /// Handles a view of a group that this node is in under its present key.
@@ -156,6 +147,7 @@ impl Facts {
             known.enrol_view(core, group, view);
         }
         if known.stored != before {
+            known.report_returned(core, group, &before.facts);
             known.save(core, group);
         }
         for facts in std::mem::take(&mut self.early) {
@@ -166,6 +158,10 @@ impl Facts {
 }
 
 impl Part for Facts {
+    fn announce(&mut self, core: &mut Core) {
+        self.repeat_offers(core);
+    }
+
     fn is_idle(&self, _: &Core) -> bool {
         self.posting.is_empty()
     }

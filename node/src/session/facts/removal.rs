@@ -1,7 +1,5 @@
 //! Removes users from secret groups, and follows the removals of others to the group's new key.
 
-use std::collections::BTreeSet;
-
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
@@ -12,9 +10,8 @@ use crate::model::group_facts::GroupFacts;
 use crate::model::payload::note::Note;
 use crate::model::payload::parcel::ParcelContent;
 use crate::model::payload::private_codec;
-use crate::model::visit::HostTag;
-use crate::model::{ErrorCode, PeopleNotice};
-use crate::session::context::{Core, Effect, Refusal};
+use crate::model::{ErrorCode, KeyNotice, PeopleNotice};
+use crate::session::context::{Core, Effect, Recall, Refusal};
 use crate::session::mail::Outbox;
 
 /// A command about a user in a group that this node is in.
@@ -25,7 +22,7 @@ pub(crate) struct Request {
 }
 
 /// Invites a user whose node cannot follow by itself.
-fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
+pub(super) fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
     let invitation = core.invitation(*group, view.order);
     core.push(Effect::Tell(user, private_codec::follow_text(&invitation)));
 }
@@ -50,28 +47,6 @@ impl KnownGroup {
         core.strike_off(group, |key| leaving.contains(key));
         let visitors = self.stored.facts.roster.iter().filter(|(key, _)| leaving.contains(key));
         visitors.map(|(&key, &name)| core.name_of(name, key)).collect()
-    }
-
-    /// Returns the users to invite to a group that continues with a new charter.
-    fn invited(&self, core: &Core, view: &ViewInfo) -> Vec<UserName> {
-        let facts = &self.stored.facts;
-        // The visitors of other members come with their hosts, or not at all.
-        let is_foreign = |host: Option<HostTag>| host.is_some_and(|host| host != HostTag::of(core.me));
-        let host_of = |key: UserKey| facts.details.visits.get(&key).map(|visit| visit.host);
-        let mut invited = Vec::new();
-        for member in &view.members {
-            if !is_foreign(member.key.and_then(host_of).or(core.host_tag(member.id.incarnation))) {
-                invited.push(member.name);
-            }
-        }
-        let entitled = if facts.charter.is_some() { self.entitled() } else { BTreeSet::new() };
-        for (&key, &name) in &facts.roster {
-            let user = core.name_of(name, key);
-            if entitled.contains(&key) && !self.is_visitor(key) && !invited.contains(&user) {
-                invited.push(user);
-            }
-        }
-        invited
     }
 }
 
@@ -119,12 +94,12 @@ impl Facts {
         Err((ErrorCode::NotAllowed, why))
     }
 
-    /// Lets a member remove others.
-    pub(crate) fn appoint(&mut self, core: &mut Core, request: &Request, user: UserName) {
+    /// Lets a member remove others. An admin may do that only for a successor.
+    pub(crate) fn appoint(&mut self, core: &mut Core, request: &Request, user: UserName, is_leaving: bool) {
         let Request { re, group, .. } = *request;
         match self.check(core, request, user) {
             Err((code, text)) => core.error(re, code, text),
-            Ok((charter, _)) if charter.founder() != core.me => {
+            Ok((charter, _)) if charter.founder() != core.me && !is_leaving => {
                 core.error(
                     re,
                     ErrorCode::NotAllowed,
@@ -148,18 +123,30 @@ impl Facts {
 
     /// Removes a user, and gives all other members the group's new key.
     pub(crate) fn remove(&mut self, core: &mut Core, outbox: &mut Outbox, request: &Request, user: UserName) {
+        match self.check(core, request, user) {
+            Ok((charter, key)) => self.remove_key(core, outbox, request, charter, (user, key)),
+            Err((code, text)) => core.error(request.re, code, text),
+        }
+    }
+
+    /// Does the same for a key that this user may remove under this charter.
+    pub(super) fn remove_key(
+        &mut self,
+        core: &mut Core,
+        outbox: &mut Outbox,
+        request: &Request,
+        mut charter: Charter,
+        (user, key): (UserName, UserKey),
+    ) {
         let Request { re, group, .. } = *request;
-        let (mut charter, key) = match self.check(core, request, user) {
-            Ok(checked) => checked,
-            Err((code, text)) => return core.error(re, code, text),
-        };
         let known = self.groups.entry(group).or_default();
-        let out = known.with_visitors(known.outside().into_iter().chain([key]).collect());
+        let out = known
+            .with_visitors(known.outside().into_iter().chain([key]).chain(core.shunned(group)).collect());
         let mut stay = request.users(&known.stored.facts);
         stay.retain(|(other, _)| !out.contains(other));
         stay.truncate(ROSTER_MAX);
         let (name, left, secret) =
-            (user.unmarked(), core.secrets.id(group, request.view.order), core.secrets.random());
+            (user.unmarked(), core.group_id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
         charter.decide(
             core.letters.user(),
@@ -178,10 +165,6 @@ impl Facts {
         for visitor in visitors {
             core.report_change(re, PeopleNotice::Removed(group, visitor));
         }
-        core.report_change(
-            re,
-            PeopleNotice::NewKey(group, stay.iter().map(|&(key, name)| core.name_of(name, key)).collect()),
-        );
         self.post(core, outbox);
         for (key, name) in addressed {
             // Of a member whom this computer has never met, the roster says whether the program syncs.
@@ -191,59 +174,32 @@ impl Facts {
                 invite(core, request, core.name_of(name, key));
             }
         }
-        match reader(core, user) {
-            Some((node, _)) => _ = core.send_private(&node, Note::Removed(left).encode()),
-            None => outbox.post_note(core, (name, key), Some(group), &Note::Removed(left)),
+        if core.retirements.is_retired(key) {
+            return;
         }
+        let staying = stay.iter().map(|&(key, name)| core.name_of(name, key)).collect();
+        core.report_change(re, PeopleNotice::NewKey(group, staying));
+        // As effects, these follow the recall, which would take them along.
+        core.push(Effect::TellRemoved(group, name, key, left));
         if is_absent(key) {
             core.push(Effect::Dispatch(name, key, Box::new(ParcelContent::Removed(former))));
         }
     }
 
-    /// Continues a group without a known founder as this user's secret group, and invites the members except some.
-    ///
-    /// A founder renews a full charter in the same way.
-    /// No one is entitled to make the others follow, so each of them decides.
-    pub(crate) fn secure(&mut self, core: &mut Core, request: &Request, without: &[UserName]) {
-        let Request { re, group, ref view } = *request;
-        let known = self.groups.entry(group).or_default();
-        let charter = known.stored.facts.charter.as_ref();
-        if charter.is_some_and(|charter| charter.has_room() || charter.founder() != core.me) {
-            let text = format!("#{group} is secret already; its founder can use !remove USER");
-            return core.error(re, ErrorCode::NotAllowed, text);
+    /// Tells a user of a removal. `left` is the id that the group had before.
+    pub(crate) fn tell_removed(
+        core: &mut Core,
+        outbox: &mut Outbox,
+        group: GroupName,
+        (name, key): (UserName, UserKey),
+        left: GroupId,
+    ) {
+        let note = Note::Removed(left);
+        if let Some((node, _)) = reader(core, core.name_of(name, key)) {
+            _ = core.send_private(&node, note.encode());
+        } else {
+            outbox.post_note(core, (name, key), Some(group), &note);
         }
-        let is_renewal = charter.is_some();
-        let mut invited = known.invited(core, view);
-        for absent in core.outside_view(group).filter(|_| !is_renewal) {
-            invited.extend(Some(absent).filter(|name| !invited.contains(name)));
-        }
-        if let Some(user) = without.iter().find(|user| !core.seen().contains(user) && !invited.contains(user))
-        {
-            return core.error(
-                re,
-                ErrorCode::NoSuchUser,
-                format!("{user} has not been here; #{group} stays as it is"),
-            );
-        }
-        if group.as_str().len() > crate::model::invitation::SECRET_NAME_MAX {
-            return core.error(
-                re,
-                ErrorCode::BadName,
-                format!("the name #{group} is too long for a secret group"),
-            );
-        }
-        invited.retain(|user| *user != core.config.name && !without.contains(user));
-        invited.retain(|user| is_renewal || !core.is_blocked(*user, None));
-        // An invitation must reach the member, and no other user of that name.
-        for (&key, &name) in &known.stored.facts.roster {
-            core.note_key(name, key);
-        }
-        let key = Charter::first_key(core.me, core.secrets.random());
-        self.replace_key(core, group, key, view.order);
-        for &user in &invited {
-            invite(core, request, user);
-        }
-        core.report_change(re, PeopleNotice::Secured(group, invited));
     }
 
     /// Handles that the user with this key claims to have removed this one from the group with this id.
@@ -267,6 +223,8 @@ impl Facts {
         let known = self.groups.entry(group).or_default();
         let own = known.stored.facts.charter.as_ref();
         let mut charter = own.cloned().unwrap_or_else(|| other.blank());
+        // A thief may have signed them. A newcomer needs all, in order to arrive at the key that it has.
+        let other = &other.without(|by| own.is_some() && core.retirements.is_retired(by));
         if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
             core.report_change(None, PeopleNotice::CharterFull(group));
         }
@@ -298,12 +256,12 @@ impl Facts {
     }
 
     /// Makes a charter the group's, moves to its key, and reports what is new in it.
-    fn adopt(&mut self, core: &mut Core, (re, group): (Option<u64>, GroupName), charter: Charter) {
+    pub(super) fn adopt(&mut self, core: &mut Core, (re, group): (Option<u64>, GroupName), charter: Charter) {
         let known: &mut KnownGroup = self.groups.entry(group).or_default();
         let before = known.stored.facts.charter.replace(charter.clone());
         let mut moved = None;
         if let Some((key, order)) = charter.key().zip(core.secrets.order(group)) {
-            let (present, id, ids) = (core.secrets.id(group, order), key.group(order), charter.ids(order));
+            let (present, id, ids) = (core.group_id(group, order), key.group(order), charter.ids(order));
             if present != id {
                 known.leave_id(present);
             }
@@ -329,8 +287,17 @@ impl Facts {
         core.push(Effect::Rekeyed(group));
         let mut unreported = charter.gone();
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
-        for (_, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
-            core.report_change(re, PeopleNotice::Removed(group, core.name_of(removal.name, removal.key)));
+        for (by, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
+            let user = core.name_of(removal.name, removal.key);
+            if core.retirements.is_retired(removal.key) {
+                if removal.name != core.config.name {
+                    core.report_change(re, KeyNotice::Rekeyed(group, removal.name));
+                }
+            } else {
+                core.report_change(re, PeopleNotice::Removed(group, user));
+                let why = if by == core.me { Recall::Removed } else { Recall::RemovedByOther };
+                core.push(Effect::Recall(user, removal.key, why));
+            }
         }
     }
 }

@@ -7,10 +7,10 @@ use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
 
 use super::KnownGroup;
-use crate::model::PeopleNotice;
 use crate::model::charter::{Charter, ROSTER_MAX};
 use crate::model::group_facts::GroupFacts;
 use crate::model::visit::{HostTag, Visit};
+use crate::model::{MembershipNotice, PeopleNotice};
 use crate::session::context::Core;
 
 /// The microseconds in a second. The facts of a group travel with seconds.
@@ -123,6 +123,17 @@ impl KnownGroup {
             self.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(core.me));
         if may_remove && !self.is_visitor(key) {
             core.notice(None, PeopleNotice::RosterFull(group, core.name_of(name, key)));
+        }
+    }
+
+    /// Tells a user who may remove others about the removed users who have come back since.
+    pub(super) fn report_returned(&self, core: &mut Core, group: GroupName, before: &GroupFacts) {
+        let GroupFacts { charter, roster, .. } = &self.stored.facts;
+        let Some(charter) = charter.as_ref().filter(|charter| charter.may_remove(core.me)) else { return };
+        for key in charter.gone().into_iter().filter(|key| !before.roster.contains_key(key)) {
+            if let Some(&name) = roster.get(&key) {
+                core.report_change(None, MembershipNotice::InvitedAgain(group, core.name_of(name, key)));
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
+use decury::base::limits::GROUPS_MAX;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 
@@ -92,10 +93,22 @@ impl KnownGroup {
 impl Facts {
     /// Reports the title of a group that this node has just joined.
     pub(crate) fn show_title(&mut self, core: &mut Core, group: GroupName) {
-        if let Some(known) = self.groups.get_mut(&group) {
-            known.shown_title = None;
-            known.refresh_title(core, group);
+        let known = self.groups.entry(group).or_default();
+        known.shown_title = None;
+        known.refresh_title(core, group);
+        let place = self.suggested.iter().position(|(name, _)| *name == core.public_name(group));
+        if let Some((_, title)) = place.and_then(|place| self.suggested.remove(place)) {
+            // Any title that a member has set has a higher version.
+            known.take_title(core, group, None, Some(core.me), (1, Some(title)));
+            known.save(core, group);
         }
+    }
+
+    /// Notes the title for a group of this name, in case it has none when this node joins it.
+    pub(crate) fn suggest_title(&mut self, name: GroupName, title: Title) {
+        self.suggested.retain(|(known, _)| *known != name);
+        self.suggested.truncate(GROUPS_MAX - 1);
+        self.suggested.push_front((name, title));
     }
 
     /// Returns the message that gives a group this title.

@@ -118,7 +118,7 @@ impl IncomingFile {
     /// Handles that a node does not have the file.
     pub(super) fn handle_lacking(&mut self, core: &Core, file: &FileReport, from: Incarnation) {
         if self.source.as_ref().is_some_and(|source| source.incarnation == from) {
-            let is_author = core.endpoint.name_of(from) == Some(file.from);
+            let is_author = core.endpoint.name_of(from) == Some(file.from) && file.from != core.config.name;
             self.is_hopeless |= is_author;
             self.give_up_source();
             self.seek(core, file);
@@ -169,15 +169,21 @@ impl IncomingFile {
 
 /// Returns the nodes in reach that may have a file: those of its author first.
 fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
-    let mut nodes = Vec::from_iter(core.endpoint.find(file.from));
-    nodes.extend(core.known_users.key(file.from).into_iter().flat_map(|key| core.endpoint.nodes_of(key)));
-    if let Chat::Group(group) = file.to {
-        let view = core.endpoint.view(group);
-        let others = view.iter().flat_map(|view| view.names()).filter(|name| *name != core.config.name);
-        nodes.extend(others.filter_map(|name| core.endpoint.find(name)));
-        let elsewhere = core.company_elsewhere(group).chain([core.me]);
-        nodes.extend(elsewhere.flat_map(|key| core.endpoint.nodes_of(key)));
+    let nodes_of = |user| {
+        let others = core.key_of(user).into_iter().flat_map(|key| core.endpoint.nodes_of(key));
+        core.endpoint.find(user).into_iter().chain(others)
+    };
+    let mut nodes = Vec::from_iter(nodes_of(file.from));
+    match file.to {
+        Chat::Group(group) => {
+            nodes.extend(core.endpoint.view(group).iter().flat_map(|view| view.names()).flat_map(nodes_of));
+            nodes.extend(core.company_elsewhere(group).flat_map(|key| core.endpoint.nodes_of(key)));
+        }
+        Chat::User(to) => nodes.extend(nodes_of(to)),
     }
+    nodes.retain(|node| {
+        node.incarnation != core.endpoint.incarnation() && !core.is_retired_node(node.incarnation)
+    });
     nodes
         .into_iter()
         .map(|node| NodeContact { incarnation: node.incarnation, addresses: node.addresses })

@@ -78,7 +78,10 @@ impl KnownFiles {
     ///
     /// A member may be outside of this node's view for a moment, and an unknown file may be on another computer of the user.
     pub(super) fn is_lacking(&self, core: &Core, hash: FileHash, is_cached: bool) -> bool {
-        let mut files = self.iter().filter(|file| file.offer.hash == hash).peekable();
+        let is_elsewhere = |file: &FileReport| {
+            file.from == core.config.name && file.path.is_none() && !core.devices.is_empty()
+        };
+        let mut files = self.iter().filter(|file| file.offer.hash == hash && !is_elsewhere(file)).peekable();
         (files.peek().is_some() || core.devices.is_empty())
             && !files.any(|file| file.to.group().is_some() && (file.is_there() || is_cached))
     }
@@ -104,16 +107,18 @@ impl KnownFiles {
 
 /// Whether a node has got the offer of a file, and so may get the file.
 fn may_get(core: &Core, file: &FileReport, node: Incarnation) -> bool {
+    // A member's other computer is in no view with this node.
+    let key = core.endpoint.certificate(node).map(|its| its.user);
     match file.to {
+        _ if core.is_retired_node(node) => false,
+        _ if key == Some(core.me) => true,
         Chat::Group(group) => {
-            // A member's other computer is in no view with this node.
-            let key = core.endpoint.certificate(node).map(|its| its.user);
             let is_it =
                 |member: &ViewMember| member.id.incarnation == node || (key.is_some() && member.key == key);
             core.endpoint.view(group).is_some_and(|view| view.members.iter().any(is_it))
                 || core.company_elsewhere(group).any(|member| Some(member) == key)
         }
-        Chat::User(user) => file.from == core.config.name && core.endpoint.name_of(node) == Some(user),
+        Chat::User(to) => core.endpoint.name_of(node).is_some_and(|user| user == to || user == file.from),
     }
 }
 

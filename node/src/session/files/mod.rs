@@ -21,7 +21,7 @@ mod unoffered;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::{Incarnation, MessageId, UserName};
+use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
@@ -130,7 +130,10 @@ impl Files {
         };
         // Old offers must not push out recent ones.
         let has_room = origin != Origin::Synced { is_fresh: false } || self.known.has_room();
+        // This computer's offers are known before their messages. Those of the user's other computers are not.
+        let is_own = message.from == core.config.name;
         if has_room
+            && message.id.sender.incarnation != core.endpoint.incarnation()
             && let Some(offer) = message.text.offer()
             && !self.withdrawn.contains(&(chat, message.id))
         {
@@ -139,7 +142,7 @@ impl Files {
                 message.from,
                 to.map_or(chat, Chat::User),
                 offer,
-                origin.is_caught_up() || again,
+                origin.is_caught_up() || again || is_own,
             );
             self.plan_cache(core);
         }
@@ -147,7 +150,7 @@ impl Files {
 
     /// Handles a message with an offer, which the user can accept from now on. `is_old` messages may come again.
     fn handle_offer(&mut self, core: &mut Core, from: UserName, to: Chat, offer: &FileOffer, is_old: bool) {
-        if from != core.config.name && !self.known.has(from, to, offer, is_old) {
+        if !self.known.has(from, to, offer, is_old) {
             let number = self.known.next_number();
             self.add(core, None, FileReport::new(number, from, to, offer.clone()));
         }
@@ -178,7 +181,7 @@ impl Files {
         }
     }
 
-    /// Accepts a file, by default the last one that another user has offered.
+    /// Accepts a file, by default the last one that this computer has not offered.
     pub(crate) fn accept(
         &mut self,
         core: &mut Core,
@@ -187,19 +190,21 @@ impl Files {
         path: Option<PathBuf>,
     ) {
         let me = core.config.name;
-        let last = self.known.iter().rev().find(|file| file.from != me).map(|file| file.number);
+        let last = self.known.iter().rev().find(|file| !file.is_sent_by(me)).map(|file| file.number);
         let Some(file) = number.or(last).and_then(|number| self.known.get_mut(number)) else {
             return no_such_file(core, re, number);
         };
         let why = match file.state {
-            _ if file.from == me => "this is your own file".to_owned(),
+            FileState::Offered if file.is_sent_by(me) => "this is your own file".to_owned(),
             FileState::Running => "this file is on its way already".to_owned(),
             FileState::Complete => {
                 format!("this file has arrived already; to get it again, type !cancel {} first", file.number)
             }
             FileState::Offered | FileState::Cancelled | FileState::Failed => {
-                let former =
-                    std::mem::replace(&mut file.path, path).filter(|_| file.state == FileState::Failed);
+                // The path of the user's own file is no part of a download.
+                let is_resumed = file.state == FileState::Failed && file.from != me;
+                let former = std::mem::replace(&mut file.path, path).filter(|_| is_resumed);
+                file.modified_us = None;
                 file.done = 0;
                 self.tasks.push_back(begin(file, former));
                 set_state(core, re, file, FileState::Running);
@@ -217,7 +222,7 @@ impl Files {
             return core.error(re, ErrorCode::BadCommand, text);
         }
         self.incoming.remove(&number);
-        if matches!(file.state, FileState::Running | FileState::Failed) && file.from != core.config.name {
+        if has_part(core, file) {
             self.tasks.push_back(discard(file));
         }
         file.modified_us = None;
@@ -242,12 +247,25 @@ impl Files {
         let found = self.known.iter().rfind(is_it).map(|file| file.number);
         let Some(file) = found.and_then(|number| self.known.remove(number)) else { return };
         self.incoming.remove(&file.number);
-        if matches!(file.state, FileState::Running | FileState::Failed) && file.from != core.config.name {
+        if has_part(core, &file) {
             self.tasks.push_back(discard(&file));
         }
         self.forget(core, &file);
         report_forgotten(core, file);
         self.plan_cache(core);
+    }
+
+    /// Moves the files of a history that has another handle now.
+    pub(crate) fn rename(&mut self, core: &mut Core, from: GroupName, to: GroupName) {
+        for number in
+            Vec::from_iter(self.known.iter().filter(|it| it.to == Chat::Group(from)).map(|it| it.number))
+        {
+            if let Some(file) = self.known.get_mut(number) {
+                file.to = Chat::Group(to);
+                core.append(JournalRecord::File(Box::new(file.clone())));
+                core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
+            }
+        }
     }
 
     /// Returns the next task for the disk.
@@ -364,7 +382,7 @@ impl Files {
         if let Some(file) = self.known.get_mut(number)
             && file.modified_us.take().is_some()
         {
-            if file.from == core.config.name {
+            if file.is_sent_by(core.config.name) {
                 file.why = Some("it is gone or has changed; send it again".to_owned());
                 set_state(core, None, file, FileState::Failed);
             } else {
@@ -526,6 +544,11 @@ impl Part for Files {
 /// Returns the task that begins or continues to write a file.
 fn begin(file: &FileReport, former: Option<PathBuf>) -> FileTask {
     FileTask::Begin { number: file.number, path: file.path.clone(), former, offer: file.offer.clone() }
+}
+
+/// Whether a download may have left a part of a file on the disk.
+fn has_part(core: &Core, file: &FileReport) -> bool {
+    file.state == FileState::Running || (file.state == FileState::Failed && file.from != core.config.name)
 }
 
 /// Returns the task that deletes what has arrived of a file.

@@ -13,7 +13,7 @@ const ASIDE_FOR: Duration = Duration::from_secs(3);
 
 /// Whether another computer of the user is in the group that this node wants to join.
 pub(super) fn is_elsewhere(core: &Core, group: GroupName, intent: JoinIntent) -> bool {
-    intent.order.is_some_and(|order| core.devices.are_in(core.secrets.id(group, order)))
+    intent.order.is_some_and(|order| core.devices.are_in(core.group_id(group, order)))
 }
 
 impl Groups {
@@ -54,7 +54,7 @@ impl Groups {
     /// Founds a group whose order is known.
     pub(super) fn enter_alone(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         let order = intent.order.unwrap_or_default();
-        let id = core.secrets.id(group, order);
+        let id = core.group_id(group, order);
         let contacts = core.find_group(group, Some(order)).map(|found| found.contacts).unwrap_or_default();
         let join = JoinGroup { name: group, id, order, contacts: Vec::new() };
         self.enter(core, JoinIntent { is_alone: true, ..intent }, join);

@@ -2,11 +2,9 @@
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
-use decury::order::Order;
 
 use super::Groups;
-use crate::model::invitation::SECRET_NAME_MAX;
-use crate::model::{ErrorCode, Invitation, Notice};
+use crate::model::{Chat, ErrorCode, Invitation, Notice};
 use crate::session::context::{Core, GroupState, JoinIntent};
 
 impl Groups {
@@ -54,46 +52,13 @@ impl Groups {
         }
     }
 
-    /// Creates the key of a secret group, unless this node is in it. Returns false if it rejects the line.
-    #[must_use]
-    pub(crate) fn create_key(
-        &mut self,
-        core: &mut Core,
-        re: Option<u64>,
-        group: GroupName,
-        order: Option<Order>,
-    ) -> bool {
-        if group.as_str().len() > SECRET_NAME_MAX {
-            let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
-            core.error(re, ErrorCode::BadName, text);
-            return false;
-        }
-        if core.groups.get(group).is_none() {
-            core.secrets.create(group, order.unwrap_or_default(), core.me);
-        } else if !core.secrets.contains(group) {
-            self.refuse_second(core, re, group);
-            return false;
-        }
-        true
-    }
-
-    /// Takes the key of an invitation, unless this node is in the group. Returns false if it rejects the line.
-    #[must_use]
-    pub(crate) fn accept_key(&mut self, core: &mut Core, re: Option<u64>, invitation: &Invitation) -> bool {
-        let &Invitation { group, order, key, .. } = invitation;
-        if core.groups.get(group).is_none() {
-            core.secrets.set(group, key, order);
-        } else if core.secrets.key(group) != key {
-            self.refuse_second(core, re, group);
-            return false;
-        }
-        true
-    }
-
-    /// Rejects a join because this node is in another group of that name.
-    fn refuse_second(&self, core: &mut Core, re: Option<u64>, group: GroupName) {
-        let text = format!("you are in another group called #{group}; leave it first, with !e {group}");
-        core.error(re, ErrorCode::AlreadyJoined, text);
+    /// Whether the user has made a group that no one else has been in, and has written nothing there.
+    pub(crate) fn is_empty_twin(&self, core: &Core, group: GroupName) -> bool {
+        core.groups.is_member(group)
+            && !self.pending.contains(&group)
+            && !core.awaits_delivery(group)
+            && !core.sort_times.has_messages(Chat::Group(group))
+            && core.rosters.entries(group).next().is_none()
     }
 
     /// Joins the group of an invitation through the node that wrote it.

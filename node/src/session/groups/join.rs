@@ -81,8 +81,7 @@ impl Groups {
         }
         let order = intent.order.unwrap_or_default();
         let inviter = contact.incarnation;
-        let join =
-            JoinGroup { name: group, id: core.secrets.id(group, order), order, contacts: vec![contact] };
+        let join = JoinGroup { name: group, id: core.group_id(group, order), order, contacts: vec![contact] };
         self.enter(core, intent, join);
         core.endpoint.await_members(group, &[inviter], core.now + INVITER_WITHIN);
     }
@@ -156,7 +155,7 @@ impl Groups {
             None => return,
         };
         self.founded_at.remove(&group);
-        let id = core.secrets.id(group, order);
+        let id = core.group_id(group, order);
         self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
         if must_exist {
             core.endpoint.require_members(group);
@@ -191,7 +190,7 @@ impl Groups {
                     && let Some(found) =
                         core.find_group(group, Some(former)).filter(|found| found.order == former)
                 {
-                    (id, order, contacts) = (core.secrets.id(group, former), former, found.contacts);
+                    (id, order, contacts) = (core.group_id(group, former), former, found.contacts);
                 }
                 self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
                 await_listed(core, group, &joined.contacts);
@@ -208,7 +207,7 @@ impl Groups {
             {
                 let alone = FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() };
                 let FoundGroup { order, contacts } = core.find_group(group, intent.order).unwrap_or(alone);
-                let id = core.secrets.id(group, order);
+                let id = core.group_id(group, order);
                 self.enter(core, intent, JoinGroup { name: group, id, order, contacts });
             }
             (Some(&GroupState::Asking(intent)), Err(failure)) => {
@@ -238,6 +237,7 @@ impl Groups {
     pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let earlier = core.secrets.earlier(group).to_vec();
+        core.endpoint.shun(group, core.shunned(group));
         let joined = match core.secrets.key(group) {
             Some(key) if intent.is_alone => core.endpoint.found_successor(core.now, join, key, earlier),
             Some(key) => core.endpoint.join_successor(core.now, join, key, earlier),
@@ -270,7 +270,14 @@ impl Groups {
         let Some(&GroupState::Joining { intent, id, .. }) = core.groups.get(group) else { return };
         let order = view.order;
         let is_first = !core.returns_to(group);
+        if is_first {
+            core.prepare_history(group);
+        }
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
+        if is_first && core.conversation(group).is_some_and(|it| it.identity.name != core.public_name(group))
+        {
+            core.append(JournalRecord::Named { group, name: core.public_name(group) });
+        }
         core.groups.0.insert(group, GroupState::Member { id, order, since: core.journal.records() });
         self.report(core, group, &view);
         let current = self.current() == Some(group);
@@ -306,7 +313,7 @@ impl Groups {
                 (ErrorCode::NameTaken, text)
             }
             membership::Refusal::NotHere => {
-                core.endpoint.doubt_groups(core.now, group);
+                core.endpoint.doubt_groups(core.now, core.public_name(group));
                 return self.join(core, group, JoinIntent { is_misled: true, ..intent });
             }
         };

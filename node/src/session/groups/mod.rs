@@ -2,6 +2,7 @@
 
 mod aside;
 mod commands;
+pub(super) mod departures;
 mod invitations;
 mod join;
 mod presence;
@@ -162,6 +163,11 @@ impl Groups {
         }
     }
 
+    /// Continues the private conversation that was current before the user's key has changed.
+    pub(crate) fn succeed(&mut self, former: &Groups) {
+        self.current_user = former.current_user;
+    }
+
     /// Restores the current group of a former session, if this node returns to it.
     pub(crate) fn restore_current(&mut self, core: &Core, group: Option<GroupName>) {
         self.current = group.filter(|group| core.groups.0.contains_key(group));
@@ -224,7 +230,7 @@ impl Groups {
         let Some(&GroupState::Member { id, order, .. }) = core.groups.get(group) else { return };
         let named = view.members.iter();
         let named = named.map(|member| NamedNode { incarnation: member.id.incarnation, name: member.name });
-        let group = core.secrets.tracked(group);
+        let group = core.tracked(group);
         core.tracker.report(core.now, GroupReport { group, id, order, members: named.collect() });
     }
 
@@ -232,7 +238,8 @@ impl Groups {
     pub(crate) fn find_conflicts(&mut self, core: &mut Core) {
         for group in core.groups.joined() {
             if let Some(&GroupState::Member { order, .. }) = core.groups.get(group)
-                && core.endpoint.conflicting_order(group).is_some()
+                && !core.secrets.contains(group)
+                && core.endpoint.conflicting_order(core.public_name(group)).is_some()
             {
                 self.report_conflict(core, group, order);
             }
@@ -293,7 +300,7 @@ impl Groups {
                 core.ask_to_leave(group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
                 if re.is_some() && !core.returns_to(group) {
-                    core.secrets.forget(group);
+                    core.release_handle(group);
                 }
                 self.set_current(core, self.current.filter(|current| *current != group));
             }
@@ -305,8 +312,8 @@ impl Groups {
     /// Forgets a group that this node is not in, so that it does not return there.
     pub(crate) fn forget(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
         core.groups.0.remove(&group);
-        core.secrets.forget(group);
-        core.append(JournalRecord::Left { group });
+        core.release_handle(group);
+        core.record_left(group);
         self.end_pending(core, group);
         if self.current == Some(group) {
             self.set_current(core, None);
@@ -317,7 +324,7 @@ impl Groups {
 
     /// Leaves a group at the user's request.
     pub(crate) fn leave_on_request(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
-        core.append(JournalRecord::Left { group });
+        core.record_left(group);
         self.end_pending(core, group);
         self.set_current(core, self.current.filter(|current| *current != group));
         self.leave(core, group, Leave::Requested { re })

@@ -12,6 +12,9 @@ use crate::model::{AccountNotice, Restored, Ticket};
 use crate::session::context::Core;
 use crate::session::mail::{GroupLetter, Inbox};
 
+/// The number of farewells that wait for their groups.
+const FAREWELLS_MAX: usize = 64;
+
 /// A letter whose messages its group has not taken yet.
 #[derive(Clone, Debug)]
 struct OpenLetter {
@@ -100,6 +103,13 @@ impl GroupMail {
         }
     }
 
+    /// Takes the last messages of a member who has left.
+    pub(crate) fn take_last_words(&mut self, group: GroupName, messages: Vec<StoredMessage>) {
+        if self.letters.iter().filter(|letter| letter.numbers.is_empty()).count() < FAREWELLS_MAX {
+            self.letters.push(OpenLetter { group, before: Vec::new(), messages, numbers: Vec::new() });
+        }
+    }
+
     /// Finds the place of a letter that this computer has not asked for.
     fn place(&self, core: &Core, ticket: Ticket) -> LetterPlace {
         let Some(id) = core.letters.group_of(ticket) else { return LetterPlace::Nowhere };
@@ -117,8 +127,13 @@ impl GroupMail {
     /// Returns whether it has done either.
     pub(crate) fn deliver(&mut self, core: &mut Core, inbox: &mut Inbox) -> bool {
         // The letters of other groups stay at the tracker until this node is in them.
-        self.letters.retain(|letter| core.groups.is_member(letter.group));
-        let groups: BTreeSet<GroupName> = self.letters.iter().map(|letter| letter.group).collect();
+        // No one else has a farewell, so it waits here.
+        self.letters.retain(|letter| {
+            core.groups.is_member(letter.group)
+                || (letter.numbers.is_empty() && core.returns_to(letter.group))
+        });
+        let groups = self.letters.iter().map(|letter| letter.group);
+        let groups: BTreeSet<GroupName> = groups.filter(|group| core.groups.is_member(*group)).collect();
         let mut has_delivered = false;
         for group in groups {
             let letters = || self.letters.iter().filter(|letter| letter.group == group);
@@ -131,7 +146,10 @@ impl GroupMail {
                 has_delivered = true;
             }
         }
-        if !has_delivered && self.letters.is_empty() && std::mem::take(&mut self.is_open) {
+        if !has_delivered
+            && self.letters.iter().all(|letter| letter.numbers.is_empty())
+            && std::mem::take(&mut self.is_open)
+        {
             inbox.end_round(core, &std::mem::take(&mut self.done));
             return true;
         }

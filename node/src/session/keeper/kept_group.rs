@@ -182,8 +182,13 @@ pub(super) fn report(core: &mut Core, group: GroupName, user: UserName, stored: 
     let (Some(subscription), Some(view)) = (core.subscription(group, user), core.endpoint.view(group)) else {
         return;
     };
-    let report =
-        KeeperReport { group, user, subscription, stored: stored.iter().copied().collect() }.encode();
+    let report = KeeperReport {
+        group: core.public_name(group),
+        user,
+        subscription,
+        stored: stored.iter().copied().collect(),
+    }
+    .encode();
     for member in &view.members {
         core.send_datagram(member.id.incarnation, report.clone());
     }

@@ -174,16 +174,20 @@ impl Keeper {
 
     /// Handles a report of another member.
     pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
-        let Some(KeeperReport { group, user, subscription, stored }) =
+        let Some(KeeperReport { group: name, user, subscription, stored }) =
             KeeperReport::decode(&datagram.payload)
         else {
             return;
         };
-        let is_member =
-            core.endpoint.members(group).iter().any(|member| member.id.incarnation == datagram.from);
-        if !is_member || user == core.config.name {
-            return;
+        let mut groups = core.groups_called(name);
+        groups.retain(|group| {
+            core.endpoint.members(*group).iter().any(|it| it.id.incarnation == datagram.from)
+        });
+        // A subscription to the wrong one of two namesakes would send its messages to a stranger.
+        if groups.len() > 1 {
+            groups.retain(|group| core.groups.id(*group).is_some_and(|id| subscription.ticket.is_for(id)));
         }
+        let Some(&group) = groups.first().filter(|_| user != core.config.name) else { return };
         if core.subscription(group, user).is_none() {
             self.subscribe(core, group, user, Some(subscription));
         }
@@ -248,17 +252,17 @@ impl Keeper {
             Err(trouble) => return log::warn!("cannot read a letter of #{group} for {to}: {trouble}"),
         };
         absent.skip(&gone);
-        let encoded = messages.iter().map(|(message, times)| {
-            let mut bytes = message.encode();
-            bytes.extend(
-                core.label(message.from, *times).into_iter().flat_map(|label| message.label(label).encode()),
-            );
-            (message.id, bytes)
-        });
+        let encoded =
+            messages.iter().map(|(message, times)| (message.id, core.encode_labelled(message, *times)));
         match absent.next_letter(encoded) {
             Some(LetterContent { bytes, content, id }) => {
                 let payload = private_codec::encode_group_letter(ticket, &absent.before, &bytes);
-                outbox.post(core, Label { to, key, group: Some(group), id, is_note: false }, &[], &payload);
+                outbox.post(
+                    core,
+                    Label { to, key, group: Some(group), id, is_note: false, parcel: None },
+                    &[],
+                    &payload,
+                );
                 absent.stage = KeeperStage::Posting(content);
             }
             None => read(core, group, to, absent),

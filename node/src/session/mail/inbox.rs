@@ -18,6 +18,8 @@ use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
 use crate::model::payload::Payload;
+use crate::model::payload::note::Note;
+use crate::model::payload::parcel::{CarrierNote, ParcelContent};
 use crate::model::payload::private_codec::{self, GroupContent};
 use crate::model::{AccountNotice, Notice, Origin, SessionEvent};
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
@@ -108,7 +110,7 @@ impl Inbox {
         }
     }
 
-    /// Returns the letters that [`Effect::GroupLetters`] has announced. [`Inbox::end_round`] must follow.
+    /// Returns the letters that [`Inbox::handle_opened`] has announced. [`Inbox::end_round`] must follow.
     pub(crate) fn take_group_letters(&mut self) -> Vec<GroupLetter> {
         std::mem::take(&mut self.group_letters)
     }
@@ -155,12 +157,17 @@ impl Inbox {
             damaged.extend(early);
         }
         drop_letters(core, &damaged);
-        self.remove_when_stored(core, &done);
-        if self.group_letters.is_empty() {
-            return self.end_round(core, &[]);
-        }
-        core.push(Effect::GroupLetters);
+        // The notes among the items become records only with their effects, which precede this one.
+        core.push(Effect::MailOpened(done));
+    }
+
+    /// Lets the tracker remove these items once their records are durable. Returns whether groups have letters.
+    pub(crate) fn handle_opened(&mut self, core: &mut Core, done: &[u64]) -> bool {
+        self.remove_when_stored(core, done);
+        self.is_in_round = !self.group_letters.is_empty();
+        let has_letters = self.is_in_round;
         self.handle_stored(core);
+        has_letters
     }
 
     /// Adds an item to the size of the mailbox, unless an earlier pass has done that.
@@ -237,20 +244,33 @@ impl Inbox {
     fn open(&mut self, core: &mut Core, letter: &WholeLetter) -> OpenedLetter {
         let WholeLetter { from, key, id, .. } = *letter;
         let to = core.config.name;
+        let (after, sealed) = private_codec::split_envelope(&letter.bytes);
+        let payload = core.letters.open(from, key, to, sealed).map(|opened| Payload::decode(opened.into()));
+        // A parcel may say why its sender has another key.
+        if let Some(Ok(Payload::Carrier(CarrierNote::Deliver(parcel)))) = payload {
+            self.unannounced = self.unannounced.saturating_sub(1);
+            let content =
+                core.letters.open(from, key, to, parcel.letter()).and_then(|it| ParcelContent::decode(&it));
+            let Some(ParcelContent::Note(note)) = content else { return OpenedLetter::Damaged };
+            match Note::decode(&note) {
+                Some(note) => core.push(Effect::Note(core.name_of(from, key), key, Box::new(note))),
+                None => log::info!("dropped a note from {from}: it is malformed, or that of a later release"),
+            }
+            return OpenedLetter::Done;
+        }
         if core.known_users.key(from).is_some_and(|known| known != key) {
             core.note_key(from, key);
             // The letter stays at the tracker until both users have compared a code.
             return OpenedLetter::Stays;
         }
-        let (after, sealed) = private_codec::split_envelope(&letter.bytes);
         if after.is_some_and(|after| after != id && !core.intake.private.contains(from, after)) {
             return OpenedLetter::Early;
         }
-        let Some(payload) = core.letters.open(from, key, to, sealed) else {
+        let Some(payload) = payload else {
             log::warn!("dropped a letter from {from}: its seal does not open");
             return OpenedLetter::Damaged;
         };
-        match Payload::decode(payload.into()) {
+        match payload {
             Ok(Payload::GroupMail(content)) => return OpenedLetter::OfGroup(content),
             Ok(Payload::Note(note)) => {
                 self.unannounced = self.unannounced.saturating_sub(1);

@@ -8,13 +8,15 @@ use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
 use crate::model::payload::note::Note;
+use crate::model::payload::note_letter;
+use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelId};
 use crate::session::context::{Answer, Asker, Core, Effect, Label};
 use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 
 /// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group,
 /// and as many with notes.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Outbox(BTreeMap<(UserName, Option<GroupName>, bool), Posting>);
+pub(crate) struct Outbox(BTreeMap<(UserName, Option<GroupName>, bool, Option<ParcelId>), Posting>);
 
 #[derive(Clone, Debug)]
 struct Posting {
@@ -45,17 +47,28 @@ impl Outbox {
         group: Option<GroupName>,
         note: &Note,
     ) {
-        let id = MessageId {
-            sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX },
-            count: 0,
+        let label = Label { to, key, group, id: note_id(core), is_note: true, parcel: None };
+        self.post(core, label, &[], &note_letter(&note.encode()));
+    }
+
+    /// Posts a parcel to the user with this name.
+    pub(crate) fn post_parcel(&mut self, core: &mut Core, to: UserName, parcel: Parcel) {
+        let label = Label {
+            to,
+            key: parcel.to,
+            group: None,
+            id: note_id(core),
+            is_note: true,
+            parcel: Some(parcel.id()),
         };
-        self.post(core, Label { to, key, group, id, is_note: true }, &[], &note.to_letter());
+        self.post(core, label, &[], &note_letter(&CarrierNote::Deliver(parcel).encode()));
     }
 
     fn post_next(&mut self, core: &mut Core, label: Label, mut rest: VecDeque<LetterPart>) {
         let Some(part) = rest.pop_front() else { return core.push(Effect::Posted(label, Ok(()))) };
         let question = core.ask(Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });
-        self.0.insert((label.to, label.group, label.is_note), Posting { label, question, rest });
+        self.0
+            .insert((label.to, label.group, label.is_note, label.parcel), Posting { label, question, rest });
     }
 
     pub(crate) fn handle_answer(&mut self, core: &mut Core, answer: Answer) {
@@ -73,6 +86,11 @@ impl Outbox {
     }
 }
 
+/// Returns an id that no message has.
+fn note_id(core: &Core) -> MessageId {
+    MessageId { sender: MemberId { incarnation: core.endpoint.incarnation(), join: u32::MAX }, count: 0 }
+}
+
 /// Returns the parts of a letter from this node's user, or `None` if the receiver's key is invalid.
 pub(crate) fn seal(
     core: &Core,
@@ -80,7 +98,7 @@ pub(crate) fn seal(
     envelope: &[u8],
     payload: &[u8],
 ) -> Option<VecDeque<LetterPart>> {
-    let Label { to, key, group, mut id, is_note } = label;
+    let Label { to, key, group, mut id, is_note, .. } = label;
     let letter = [envelope, &core.letters.seal(core.config.name, to, key, payload)?].concat();
     if group.is_some() || is_note {
         // After a restart, the same messages may be sealed into other bytes, and the tracker would mix two letters that

@@ -13,7 +13,7 @@ use super::queue::QueueStage;
 use crate::model::payload::note::Note;
 use crate::model::payload::private_codec;
 use crate::model::rows::Receipt;
-use crate::model::{AccountNotice, ErrorCode, Notice, SessionEvent};
+use crate::model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -32,7 +32,11 @@ impl PrivateMessages {
     /// Accepts all messages to a user whom neither this node nor a tracker can serve now. They wait here.
     pub(crate) fn hold(&mut self, core: &mut Core, to: UserName) {
         if self.accept(core, to) {
-            core.notice(None, AccountNotice::MessageWaits { user: to });
+            let waits = Notice::from(AccountNotice::MessageWaits { user: to });
+            core.notice(
+                None,
+                if core.has_retired_key(to) { KeyNotice::TrustNeeded(to).into() } else { waits },
+            );
         }
         self.queues.pause(core.now, to);
         core.push(Effect::Carry);
@@ -55,6 +59,9 @@ impl PrivateMessages {
 
     /// Gives the tracker the messages to a user who is away, one after the other.
     pub(crate) fn write_letters(&mut self, core: &mut Core, outbox: &mut Outbox, to: UserName, key: UserKey) {
+        if core.has_retired_key(to) {
+            return self.hold(core, to);
+        }
         core.note_key(to, key);
         if core.known_users.key(to).is_some_and(|known| known != key) {
             let text = format!(
@@ -72,7 +79,12 @@ impl PrivateMessages {
             outbox.post_note(core, (to, key), None, &Note::Name(name.clone()));
             self.introduced.insert(to, name);
         }
-        outbox.post(core, Label { to, key, group: None, id, is_note: false }, &envelope, &payload);
+        outbox.post(
+            core,
+            Label { to, key, group: None, id, is_note: false, parcel: None },
+            &envelope,
+            &payload,
+        );
         self.queues.set_stage(to, QueueStage::Posting);
     }
 

@@ -21,16 +21,20 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::{Correspondent, SendError};
+use decury::endpoint::{Correspondent, SendError, StoredMessage};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::journal_record::{UnconfirmedMessage, UnsentLine};
 use crate::model::obstacle::AbsenceCause;
-use crate::model::payload::private_codec;
+use crate::model::payload::{self, extra::Extra, private_codec};
 use crate::model::rows::Receipt;
-use crate::model::{AccountNotice, Chat, DisplayName, ErrorCode, Notice, SessionEvent};
+use crate::model::times::Times;
+use crate::model::{
+    AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
+    SessionEvent,
+};
 use crate::session::context::{Core, Effect, Part, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
 use decury_tracker::client::QuestionFailure;
@@ -142,7 +146,9 @@ impl PrivateMessages {
 
     /// Sends the queued messages if the user can be reached, and has the user located otherwise.
     fn look_for(&mut self, core: &mut Core, to: UserName) {
-        if let Some(node) = core.endpoint.find(to) {
+        if core.has_retired_key(to) {
+            self.hold(core, to);
+        } else if let Some(node) = core.endpoint.find(to) {
             self.send(core, &node);
         } else if core.config.trackers.is_empty() || to.is_marked() {
             // Trackers know names without marks only.
@@ -226,6 +232,7 @@ impl PrivateMessages {
             return;
         }
         let refusal = match whereabouts {
+            _ if core.has_retired_key(to) => return self.hold(core, to),
             Whereabouts::InReach(node) => return self.send(core, &node),
             Whereabouts::Away(key) | Whereabouts::OutOfReach(Some(key), Silent | CutOff(_)) => {
                 return self.write_letters(core, outbox, to, key);
@@ -307,6 +314,39 @@ impl PrivateMessages {
         }
     }
 
+    /// Deletes the messages that wait for a user. Returns the ids of the lines among them, of which others may have copies.
+    ///
+    /// They are withdrawn, or sync would deliver them later. Withdrawals of earlier messages continue to wait.
+    pub(crate) fn recall(&mut self, core: &mut Core, to: UserName) -> Vec<MessageId> {
+        let mut lines = Vec::new();
+        for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |text| !is_withdrawal(text)) {
+            let said = private_codec::text(id, text.clone()).excerpt();
+            if status == KnownStatus::Nothing {
+                core.error(re, ErrorCode::Abandoned, format!("{said} was not sent to {to}"));
+                continue;
+            }
+            core.give_up_private(to, id);
+            if payload::hidden(Chat::User(to), &text).is_none() {
+                let text = format!("{said} has not reached {to}, and is deleted");
+                core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
+                self.withdraw(core, to, id);
+                lines.push(id);
+            }
+        }
+        lines
+    }
+
+    /// Stores the withdrawal of a message without sending it.
+    fn withdraw(&mut self, core: &mut Core, to: UserName, target: MessageId) {
+        self.queues.skip_to(core.time_of_day());
+        let id = self.queues.next_id(to, || core.endpoint.reserve_id());
+        let withdrawal =
+            Extra::Amendment(Amendment { target, version: core.time_of_day(), change: Change::Unsend });
+        let message = StoredMessage::direct(id, core.config.name, withdrawal.encode());
+        core.accept(Chat::User(to), Origin::Written, vec![(message, Times::default())]);
+        core.append(JournalRecord::Settled { id });
+    }
+
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
@@ -369,6 +409,10 @@ impl Part for PrivateMessages {
         let now = core.now;
         self.look_again(core, |_, again| again <= now);
     }
+}
+
+fn is_withdrawal(text: &Bytes) -> bool {
+    matches!(Extra::decode(text), Some(Extra::Amendment(Amendment { change: Change::Unsend, .. })))
 }
 
 /// Whether a node's card is missing, although its program may send one.

@@ -403,6 +403,34 @@ impl PrivateQueues {
         unsent
     }
 
+    /// Removes and returns the messages to a user whose texts match.
+    pub(super) fn take(&mut self, to: UserName, matches: impl Fn(&Bytes) -> bool) -> Vec<PrivateMessage> {
+        let messages = self.queues.get(&to).into_iter().flat_map(|queue| &queue.messages);
+        let ids: Vec<MessageId> = messages.filter(|it| matches(&it.text)).map(|it| it.id).collect();
+        ids.into_iter().filter_map(|id| self.settle(to, id)).collect()
+    }
+
+    /// Lets all messages wait again, because the user's node starts afresh with another key.
+    pub(crate) fn restart(&mut self) {
+        self.sender = None;
+        for to in Vec::from_iter(self.queues.keys().copied()) {
+            self.forget_copies(to);
+        }
+        for queue in self.queues.values_mut() {
+            queue.in_flight.clear();
+            queue.stage = QueueStage::Away { again: Instant::ZERO };
+        }
+    }
+
+    /// Notes that neither the mailbox nor a carrier has the messages to a user any more, so that they get them again.
+    pub(crate) fn forget_copies(&mut self, to: UserName) {
+        for message in self.queues.get_mut(&to).into_iter().flat_map(|queue| &mut queue.messages) {
+            if matches!(message.status, KnownStatus::Carried | KnownStatus::Stored) {
+                message.status = KnownStatus::Unconfirmed;
+            }
+        }
+    }
+
     /// Removes and returns all unsent messages at the end of the session, each with the condition it waited for.
     pub(crate) fn give_up(&mut self) -> Vec<(PrivateMessage, QueueStage)> {
         let unsent = |queue: &mut Queue| {

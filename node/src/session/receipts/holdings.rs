@@ -94,7 +94,7 @@ impl Holdings {
                 && let Some(ranges) = stored.remove(&core.name_of(entry.name, key))
             {
                 let holding = Holding {
-                    group,
+                    group: core.public_name(group),
                     is_echo: false,
                     ranges: ranges.into_iter().rev().take(RANGES_MAX).collect(),
                 };
@@ -106,7 +106,13 @@ impl Holdings {
 
     pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
         let Some(holding) = Holding::decode(&datagram.payload) else { return };
-        let (from, group) = (datagram.from, holding.group);
+        // The store ignores the ranges in a namesake that lacks these messages.
+        for group in core.groups_called(holding.group) {
+            self.handle_holding(core, datagram.from, group, holding.clone());
+        }
+    }
+
+    fn handle_holding(&mut self, core: &mut Core, from: Incarnation, group: GroupName, holding: Holding) {
         if holding.is_echo {
             let Some(author) = self.authors.get_mut(&(group, from)) else { return };
             for (_, is_known) in author.ranges.iter_mut().filter(|it| !it.1 && holding.ranges.contains(&it.0))
@@ -156,7 +162,11 @@ impl Part for Holdings {
         for (&(group, node), author) in &mut self.authors {
             let Some((_, pause)) = author.again.take_if(|(at, _)| *at <= core.now) else { continue };
             let unknown = author.ranges.iter().filter(|(_, is_known)| !is_known).map(|(range, _)| *range);
-            let holding = Holding { group, is_echo: false, ranges: unknown.take(RANGES_MAX).collect() };
+            let holding = Holding {
+                group: core.public_name(group),
+                is_echo: false,
+                ranges: unknown.take(RANGES_MAX).collect(),
+            };
             if !holding.ranges.is_empty() {
                 send(core, node, &holding);
                 author.again = Some((core.now + pause, PAUSE_MAX.min(2 * pause)));

@@ -10,11 +10,10 @@ use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use crate::model::payload::group_codec;
 use crate::model::{
-    AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, Invitation, MessageRef,
-    Notice, PeopleNotice, Response, SessionEvent, StoreTask,
+    AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice,
+    Response, SessionEvent, StoreTask,
 };
 use crate::session::Session;
-use crate::session::account::tracker_token;
 use crate::session::context::{Effect, Part};
 use crate::session::queries::list_requests::UserSearch;
 
@@ -32,6 +31,7 @@ impl Command {
         match self {
             Command::CreateSecret { group, .. } => Some(*group),
             Command::Accept { invitation } => Some(invitation.group),
+            Command::Titled(_, command) => command.keyed_group(),
             _ => None,
         }
     }
@@ -83,13 +83,15 @@ impl Session {
     fn route(&mut self, InputLine { re, command }: InputLine) {
         let core = &mut self.core;
         match command {
-            Command::Join { group, order } => self.act_on(re, Some(group), GroupAction::Join(order)),
-            Command::Switch { group } => self.act_on(re, Some(group), GroupAction::Switch),
-            Command::CreateSecret { group, order } => {
-                if self.groups.create_key(core, re, group, order) {
-                    self.act_on(re, Some(group), GroupAction::Join(order));
+            Command::Join { group, order } => self.join(re, group, order),
+            Command::Titled(title, command) => {
+                if let Some(Chat::Group(name)) = command.destination() {
+                    self.facts.suggest_title(name, title);
                 }
+                self.route(InputLine { re, command: *command });
             }
+            Command::Switch { group } => self.act_on(re, Some(group), GroupAction::Switch),
+            Command::CreateSecret { group, order } => self.create_secret(re, group, order),
             Command::Invite { group } => self.act_on(re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(re, &invitation),
             Command::TalkTo { user } => self.groups.talk_to(core, re, user),
@@ -114,7 +116,7 @@ impl Session {
             Command::CancelFile { number } => self.files.cancel(core, re, number),
             Command::Find { words } => self.search(re, words),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
-            Command::Leave { group } => self.act_on(re, group, GroupAction::Leave),
+            Command::Leave { group } => self.leave(re, group),
             Command::Groups => self.lists.list_groups(core, re),
             Command::Users { pattern, after } => {
                 self.lists.list_users(core, UserSearch { re, pattern, after });
@@ -127,6 +129,8 @@ impl Session {
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, re, name),
             Command::Verify { user, code } => self.verify(re, user, code.as_deref()),
+            Command::Trust { user } => self.trust(re, user),
+            Command::NewKey => self.renew_key(re),
             Command::Device(command) => self.pairing.execute(core, re, command),
             Command::Figures => core.emit(SessionEvent::Figures {
                 re,
@@ -146,7 +150,9 @@ impl Session {
     pub fn submit_aside(&mut self, now: Instant, request: InputLine) {
         self.core.now = now;
         self.core.is_attended = true;
+        self.is_aside = true;
         self.execute(request);
+        self.is_aside = false;
         self.settle();
     }
 
@@ -242,53 +248,6 @@ impl Session {
         }
     }
 
-    /// Joins the group of an invitation through the node that wrote it.
-    fn accept(&mut self, re: Option<u64>, invitation: &Invitation) {
-        let &Invitation { inviter, group, order, .. } = invitation;
-        let is_mine = inviter == self.core.endpoint.incarnation();
-        if self.groups.is_superseded(&self.core, invitation) {
-            return self.replace_invitation(re, invitation);
-        }
-        if !self.groups.accept_key(&mut self.core, re, invitation) {
-            return;
-        }
-        if !is_mine {
-            self.seek_inviter(invitation);
-        }
-        if is_mine || self.core.groups.get(group).is_some() {
-            return self.act_on(re, Some(group), GroupAction::Join(Some(order)));
-        }
-        self.groups.join_invited(&mut self.core, re, invitation);
-    }
-
-    /// Looks for the node that wrote an invitation, directly and at its tracker.
-    fn seek_inviter(&mut self, invitation: &Invitation) {
-        let (core, group) = (&mut self.core, invitation.group);
-        self.peers.look_for_inviter(core, group, Some(invitation.inviter), &invitation.addresses);
-        tracker_token::accept(core, invitation);
-        if core.groups.is_empty() || self.groups.has_only_pending(core, group) {
-            self.adoption.begin(core, invitation);
-        }
-        self.groups.renew_pending(core, invitation);
-    }
-
-    /// Accepts an invitation in the place of one that no member has answered.
-    fn replace_invitation(&mut self, re: Option<u64>, invitation: &Invitation) {
-        let &Invitation { group, order, key, .. } = invitation;
-        if let Some(key) = key.filter(|_| self.groups.may_carry_over(&self.core, group, order)) {
-            self.facts.replace_key(&mut self.core, group, key, order);
-            self.seek_inviter(invitation);
-            self.groups.rejoin_invited(&mut self.core, re, invitation);
-        } else {
-            if self.core.groups.is_member(group) {
-                self.core.notice(None, PeopleNotice::NotCarriedOver(group));
-                self.groups.leave_on_request(&mut self.core, None, group);
-            }
-            self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
-        }
-        self.groups.choose(&mut self.core, re, group);
-    }
-
     /// Requests earlier messages, by default those of the current group.
     ///
     /// The answer includes everything that the user typed there before, so the request may have to wait for it.
@@ -349,20 +308,5 @@ impl Session {
             Chat::User(user) => self.private.queues.has_unsent(user),
         };
         is_sending || self.waiting.has_message(chat)
-    }
-
-    /// Verifies a user, and passes a new name on.
-    fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
-        if let Some(marked) = self.core.verify(re, user, code) {
-            self.rename(marked);
-        }
-    }
-
-    /// Passes on that a name has lost its mark.
-    pub(super) fn rename(&mut self, from: UserName) {
-        let to = from.unmarked();
-        self.private.queues.rename(from, to);
-        self.groups.show_renamed(&mut self.core, to);
-        self.inbox.rewind(&mut self.core);
     }
 }

@@ -1,13 +1,16 @@
 //! Follows what another computer of the user reports, and the decisions that the user has made there.
 
+use std::collections::BTreeMap;
+
 use decury::base::id::{GroupName, Incarnation};
 use decury::identity::GroupKey;
 use decury::order::Order;
 
 use super::waiting_lines::GroupAction;
 use crate::model::Chat;
-use crate::model::choice::Choice;
-use crate::model::payload::device::DeviceNote;
+use crate::model::choice::{Choice, DatedChoice};
+use crate::model::conversation::{Conversation, GroupIdentity};
+use crate::model::payload::device::{DeviceNote, GroupChoice};
 use crate::model::rows::Receipt;
 use crate::session::Session;
 use crate::session::context::JoinIntent;
@@ -28,11 +31,21 @@ impl Session {
             }
             DeviceNote::Choices(choices) => {
                 for dated in choices {
-                    if let Some(choice) = self.devices.choices.merge(&mut self.core, dated) {
-                        self.adopt(choice);
+                    if let Choice::Group(handle, Some((order, key))) = dated.choice {
+                        let conversation =
+                            Conversation { identity: GroupIdentity::new(handle, key), predecessor: None };
+                        self.merge_group(GroupChoice {
+                            at: dated.at,
+                            handle,
+                            conversation,
+                            order: Some(order),
+                        });
+                    } else {
+                        self.merge_choice(dated);
                     }
                 }
             }
+            DeviceNote::Group(choice) => self.merge_group(*choice),
             DeviceNote::Delivered(id, user, range) => {
                 let is_own = range.sender.incarnation == core.endpoint.incarnation();
                 if let Some(group) = core.groups.with_id(id).filter(|_| is_own) {
@@ -47,6 +60,40 @@ impl Session {
                 }
             }
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+        }
+    }
+
+    fn merge_choice(&mut self, dated: DatedChoice) {
+        if let Some(choice) = self.devices.choices.merge(&mut self.core, dated) {
+            self.adopt(choice);
+        }
+    }
+
+    /// Takes a decision about a group, which may have another handle here, or none yet.
+    fn merge_group(&mut self, GroupChoice { at, handle, conversation: theirs, order }: GroupChoice) {
+        let core = &mut self.core;
+        let place = order.map(|order| (order, theirs.identity.key));
+        let continues = |later: &Conversation, earlier: &Conversation| {
+            later.predecessor.as_ref().is_some_and(|predecessor| predecessor.is_same(&earlier.identity))
+        };
+        let same = core.find_conversation(|own| own.identity.is_same(&theirs.identity));
+        if let Some(group) = same.or_else(|| core.find_conversation(|own| continues(&theirs, own))) {
+            if !core.is_in_use(group) {
+                core.endpoint.set_public_name(group, theirs.identity.name);
+            }
+            return self.merge_choice(DatedChoice { at, choice: Choice::Group(group, place) });
+        }
+        if let Some(group) = core.find_conversation(|own| continues(own, &theirs)) {
+            // The other computer has not followed yet, but it may have left.
+            if place.is_none() {
+                self.merge_choice(DatedChoice { at, choice: Choice::Group(group, None) });
+            }
+        } else if place.is_some() && !core.phase.is_over() {
+            let is_taken = core.returns_to(handle) || core.groups.get(handle).is_some();
+            let group = if is_taken { core.free_handle(theirs.identity.name) } else { handle };
+            core.assign_handle(group, theirs.identity.name);
+            self.devices.choices.expect(DatedChoice { at, choice: Choice::Group(group, place) });
+            self.adopt(Choice::Group(group, place));
         }
     }
 
@@ -75,15 +122,15 @@ impl Session {
         }
     }
 
-    /// Joins a group. Another one of its name is left first, and the end of that leads here again.
+    /// Joins a group, or follows it to a new founder. An open one of another order is left first, which leads here again.
     fn adopt_group(&mut self, group: GroupName, order: Order, key: Option<GroupKey>) {
         let core = &mut self.core;
         if core.returns_to(group) {
+            let Some(key) = key else { return self.act_on(None, Some(group), GroupAction::Leave) };
+            self.devices.choices.forget_expected(group);
             // The charter decides among its keys.
-            if key.is_some_and(|key| self.facts.is_of_charter(group, key)) {
-                self.devices.choices.forget_expected(group);
-            } else {
-                self.act_on(None, Some(group), GroupAction::Leave);
+            if !self.facts.is_of_charter(group, key) && core.secrets.key(group) != Some(key) {
+                self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
             }
         } else if core.groups.get(group).is_none() {
             core.secrets.set(group, key, order);

@@ -85,6 +85,7 @@ impl Session {
                 core.confirm_stored();
                 self.inbox.handle_stored(core);
                 self.carrier.handle_stored(core);
+                self.renewal.handle_stored(core);
             }
             StoreReply::Waiting(records) => core.journal.release(records),
             StoreReply::History(answer) => self.history.handle_history(core, answer),
@@ -121,6 +122,8 @@ impl Session {
             StoreReply::Backlog(group, to, backlog) => {
                 self.keeper.handle_backlog(core, &mut self.outbox, (group, to), backlog)
             }
+            StoreReply::LastWords(group, words) => self.departures.handle_last_words(core, group, &words),
+            StoreReply::Restored(restored) => self.handle_restored(restored),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

@@ -7,7 +7,8 @@ use crate::model::Chat;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
 use crate::session::Session;
-use crate::session::context::Effect;
+use crate::session::context::{Effect, Label};
+use crate::session::facts::Facts;
 
 impl Session {
     /// Does everything that follows from an input. Each public method that takes input ends with this.
@@ -45,6 +46,7 @@ impl Session {
                 self.receipts.handle_view(core, &self.keeper, group, None);
                 self.holdings.note_change(core.now, group);
                 core.enrol_view(group, None);
+                self.departures.handle_left(core, group);
                 self.devices.look(core);
                 self.sync.look(core);
                 self.reachability.leave(group);
@@ -60,6 +62,9 @@ impl Session {
             }
             Effect::Locate(user) => self.reachability.locate(core, user),
             Effect::Located(user, place) => self.private.handle_located(core, outbox, user, place),
+            Effect::Posted(Label { parcel: Some(parcel), .. }, result) => {
+                self.carrier.handle_posted(core, parcel, result)
+            }
             Effect::Posted(label, result) => match label.group {
                 Some(group) if label.is_note => self.facts.handle_posted(core, group, label.key, result),
                 None if label.is_note => {}
@@ -67,7 +72,18 @@ impl Session {
                 None => self.private.handle_posted(core, outbox, label, result),
             },
             Effect::Receipt(by, id) => self.private.handle_receipt(core, by, id),
-            Effect::GroupLetters => self.group_mail.receive(core, &mut self.inbox),
+            Effect::MailOpened(done) => {
+                if self.inbox.handle_opened(core, &done) {
+                    self.group_mail.receive(core, &mut self.inbox);
+                }
+            }
+            Effect::Announce(name, key, note) => self.carrier.announce_to(core, name, key, &note),
+            Effect::Retired(retirement) => self.handle_retired(*retirement),
+            Effect::Recall(user, key, why) => self.recall(user, key, why),
+            Effect::TellRemoved(group, name, key, left) => {
+                Facts::tell_removed(core, outbox, group, (name, key), left)
+            }
+            Effect::LeaveDue(group) => self.act_on(None, Some(group), GroupAction::Leave),
             Effect::Offer { re, chat: Chat::Group(group), offer } => {
                 self.act_on(re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer)));
             }
@@ -89,6 +105,9 @@ impl Session {
             Effect::Note(from, key, note) => self.handle_note(from, key, *note),
             Effect::ShareFacts => {
                 core.recognise_members();
+                self.key_news.share(core);
+                self.facts.apply_retirements(core, outbox);
+                self.facts.take_due_offers(core);
                 self.devices.look(core);
                 self.facts.show_changes(core);
                 self.facts.share(core);
@@ -97,7 +116,10 @@ impl Session {
                 self.files.handle_peers(core);
                 core.push(Effect::Carry);
             }
-            Effect::Carry => self.carrier.look(core, &self.private.queues.stranded()),
+            Effect::Carry => {
+                self.carrier.look(core, &self.private.queues.stranded());
+                self.carrier.post(core, outbox);
+            }
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
             Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, user, key, &content),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),

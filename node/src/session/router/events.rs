@@ -83,6 +83,8 @@ impl Session {
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
             Event::Private { from, id, sent_at, payload } => {
                 self.handle_payload(from, (id, sent_at), payload);
+                // A note becomes a record only with its effects.
+                self.settle();
                 self.core.journal.accept_when_stored(id);
                 self.core.confirm_stored();
             }
@@ -91,6 +93,7 @@ impl Session {
                 self.private.handle_confirmed(core, to, id);
             }
             Event::Unconfirmed { to, .. } => {
+                self.key_news.handle_unconfirmed(to);
                 self.sync.handle_unconfirmed(core.now, to);
                 self.facts.handle_unconfirmed(core, to);
                 self.carrier.handle_unconfirmed(core, to);
@@ -119,12 +122,15 @@ impl Session {
         // The node has just sent something, so its address is known.
         let node = Correspondent { name: from, incarnation, addresses: Addresses::new() };
         match (Payload::decode(payload), key) {
+            (Ok(Payload::Note(note)), Some(key)) => self.handle_note(from, key, note),
+            _ if core.is_retired_node(incarnation) => {
+                log::info!("dropped a payload from the retired key of {from}")
+            }
             (Ok(Payload::Message(id, text)), _) => {
                 if core.accept_private(Origin::Direct(id_here.sender), from, id, text) {
                     core.note_received(None, id_here, sent_at);
                 }
             }
-            (Ok(Payload::Note(note)), Some(key)) => self.handle_note(from, key, note),
             (Ok(Payload::Sync(note)), Some(_)) => self.sync.handle_note(core, (from, incarnation), note),
             (Ok(Payload::Carrier(note)), Some(key)) => self.carrier.handle_note(core, node, key, note),
             (Ok(Payload::Device(DeviceNote::Pair(secret, number))), Some(_)) => {
@@ -172,7 +178,7 @@ impl Session {
         if self.groups.handle_admitted(&self.core, group) {
             self.note_view(group, &view, &[]);
             let core = &mut self.core;
-            let has_letters = self.group_mail.handle_joined(group, core.secrets.id(group, view.order));
+            let has_letters = self.group_mail.handle_joined(group, core.group_id(group, view.order));
             self.groups.handle_joined(core, group, view.clone());
             self.groups.record_presence(core, group, &view, &[], Cause::Join);
             core.enrol_view(group, Some(&view));

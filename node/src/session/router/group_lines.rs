@@ -74,6 +74,9 @@ impl Session {
                     text: core.invitation(group, order).to_string(),
                 });
             }
+            GroupAction::Send(_) if core.has_shunned_member(group) => {
+                self.waiting.defer(core, waiting(action))
+            }
             GroupAction::Send(payload) => {
                 if let Some(payload) = self.groups.send(core, re, group, payload) {
                     self.waiting.defer(core, waiting(GroupAction::Send(payload)));
@@ -89,7 +92,7 @@ impl Session {
                     Some(Err(obstacle)) => obstacle.report(core, re, group),
                     Some(Ok(())) => {
                         self.devices.choices.choose(core, Choice::Keep(group, is_on));
-                        let wish = is_on.then(|| core.letters.subscription(core.secrets.id(group, order)));
+                        let wish = is_on.then(|| core.letters.subscription(core.group_id(group, order)));
                         self.act_on(
                             re,
                             Some(group),
@@ -106,11 +109,7 @@ impl Session {
             GroupAction::Why => {
                 core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })
             }
-            GroupAction::Leave => {
-                self.keeper.withdraw_subscription(core, group);
-                self.sync.announce_leave(core, group);
-                self.groups.leave_on_request(core, re, group);
-            }
+            GroupAction::Leave => self.depart(re, group),
         }
     }
 }

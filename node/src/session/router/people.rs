@@ -12,7 +12,7 @@ use crate::model::{
     SessionEvent,
 };
 use crate::session::Session;
-use crate::session::context::Part as _;
+use crate::session::context::{BadStatement, Part as _};
 use crate::session::facts::{ReceivedFacts, Request};
 
 impl Session {
@@ -60,7 +60,14 @@ impl Session {
                 self.act_on(re, Some(group), GroupAction::Send(message));
             }
             Management::Remove(user) => facts.remove(core, outbox, &request, user),
-            Management::Admin(user) => facts.appoint(core, &request, user),
+            Management::Admin(user) => {
+                let is_leaving = self.departures.is_asked(group);
+                facts.appoint(core, &request, user, is_leaving);
+                if is_leaving && facts.heirs(core, group).is_empty() {
+                    self.act_on(None, Some(group), GroupAction::Leave);
+                }
+            }
+            Management::Follow(user) => facts.follow(core, re, group, user),
             Management::Secure(without) => facts.secure(core, &request, &without),
             Management::Visitors(is_on) => {
                 core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
@@ -137,6 +144,21 @@ impl Session {
     pub(super) fn handle_note(&mut self, from: UserName, key: UserKey, note: Note) {
         let core = &mut self.core;
         match note {
+            Note::KeyChange(statement) => match core.take_statement(*statement) {
+                Ok(()) | Err(BadStatement::Repeated) => {}
+                Err(why) => {
+                    log::info!("ignored the news from {from} that {} has a new key: {why}", statement.name)
+                }
+            },
+            _ if core.retirements.is_retired(key) => {
+                log::info!("dropped a note from the retired key of {from}")
+            }
+            Note::Farewell(ids, words) => self.handle_farewell(from, key, &ids, &words),
+            Note::Moved(ids, moved) => {
+                if let Some(group) = core.group_with(&ids, key) {
+                    self.facts.handle_moved(core, group, key, moved);
+                }
+            }
             Note::Name(name) if core.known_users.key(from) == Some(key) => {
                 core.note_name(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
             }

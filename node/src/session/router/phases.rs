@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use decury::base::time::Instant;
 use decury::endpoint::Event;
 
+use super::waiting_lines::GroupAction;
 use crate::model::PeopleNotice;
 use crate::session::Session;
 use crate::session::context::{Ending, Part, SessionPhase};
@@ -12,6 +13,9 @@ use crate::session::context::{Ending, Part, SessionPhase};
 impl Session {
     /// Takes the next step that waits for a time, or for other work to end. Returns false if there is none.
     pub(super) fn advance(&mut self) -> bool {
+        if matches!(self.core.phase, SessionPhase::Finishing { .. }) && self.end_questions() {
+            return true;
+        }
         match self.core.phase {
             SessionPhase::Starting { until } if until <= self.core.now => self.start(None),
             _ if self.is_deletion_due() => self.deletion.send(&mut self.core),
@@ -24,6 +28,15 @@ impl Session {
             _ => return false,
         }
         true
+    }
+
+    /// Leaves the groups for which the user has not named a successor. Returns whether there were any.
+    pub(crate) fn end_questions(&mut self) -> bool {
+        let groups = self.departures.take_asked();
+        for &group in &groups {
+            self.act_on(None, Some(group), GroupAction::Leave);
+        }
+        !groups.is_empty()
     }
 
     /// The deletion of the account signs this node out, so all private messages and offers must be sent before.
@@ -42,6 +55,7 @@ impl Session {
     fn has_left(&self) -> bool {
         self.core.groups.is_empty()
             && !self.core.endpoint.has_unconfirmed()
+            && self.departures.is_done()
             && self.core.journal.is_accepted()
             && self.core.journal.is_reviewed()
     }

@@ -10,6 +10,10 @@ impl Session {
                 self.sync.handle_record(&mut self.core, record);
                 match record {
                     JournalRecord::Accepted(accepted) => self.follow_messages(accepted),
+                    &JournalRecord::Renamed { from, to } => {
+                        self.files.rename(&mut self.core, from, to);
+                        self.devices.handle_record(&mut self.core, record);
+                    }
                     _ => self.devices.handle_record(&mut self.core, record),
                 }
             }
@@ -18,8 +22,10 @@ impl Session {
     }
 
     fn follow_messages(&mut self, &Accepted { chat, origin, ref messages, .. }: &Accepted) {
-        let (core, Chat::Group(group)) = (&mut self.core, chat) else { return };
+        let Chat::Group(group) = chat else { return };
         for (message, times) in messages {
+            self.follow_departure(group, message, *times);
+            let core = &mut self.core;
             self.keeper.handle_message(core, (group, origin), message, *times);
             if !matches!(origin, Origin::Live(_)) {
                 self.groups.note_shared(group);

@@ -69,6 +69,7 @@ impl Session {
         self.sleep.handle_timeout(&mut self.core);
         self.groups.handle_signed_in(&mut self.core);
         self.facts.post(&mut self.core, &mut self.outbox);
+        self.carrier.handle_signed_in(&mut self.core);
         self.subscribe_by_default();
     }
 
@@ -92,6 +93,9 @@ impl Session {
             Asker::KeepChecks => self.keep_checks.handle_answer(core, answer),
             Asker::Outbox => self.outbox.handle_answer(core, answer),
             Asker::Inbox => self.inbox.handle_answer(core, answer),
+            Asker::Recall(user, count) => {
+                super::keys::report_recall(core, user, count, answer.result.is_err())
+            }
             Asker::Deletion => self.deletion.handle_answer(core, answer.result),
         }
     }
@@ -102,7 +106,7 @@ impl Session {
             Reply::Joined(joined) if joined.group == group => Ok(joined),
             _ => Err(QuestionFailure::Unavailable),
         });
-        let group = self.core.secrets.named(group);
+        let Some(group) = self.core.tracked_as(group) else { return };
         for contact in joined.iter().flat_map(|joined| &joined.contacts) {
             self.expect_node(group, contact);
         }
@@ -112,24 +116,23 @@ impl Session {
     /// Watches a node that the tracker lists in one of this node's groups.
     fn expect_node(&mut self, group: GroupName, contact: &TrackerContact) {
         self.faults.note_user(contact.incarnation, contact.name);
-        if self.core.groups.get(group).is_some() {
-            self.reachability.expect_node(&self.core, group, contact);
-        }
+        self.reachability.expect_node(&self.core, group, contact);
     }
 
     fn handle_tracker_notice(&mut self, notice: TrackerNotice) {
         let core = &mut self.core;
         match notice {
             TrackerNotice::Contact { group, contact } => {
-                let group = core.secrets.named(group);
                 self.private.look_again(core, |to, _| to == contact.name);
-                self.expect_node(group, &contact);
-                if self.core.groups.get(group).is_some() {
+                if let Some(group) = core.tracked_as(group) {
+                    self.expect_node(group, &contact);
                     self.core.endpoint.add_contacts(self.core.now, group, &[node_contact(&contact)]);
                 }
             }
             TrackerNotice::MemberGone { group, incarnation } => {
-                self.reachability.forget(core.secrets.named(group), incarnation);
+                if let Some(group) = core.tracked_as(group) {
+                    self.reachability.forget(group, incarnation);
+                }
                 core.endpoint.probe(core.now, incarnation);
             }
             TrackerNotice::Sought { contact } => {
@@ -140,8 +143,9 @@ impl Session {
             // The tracker client keeps these apart.
             TrackerNotice::Relayed { .. } => {}
             TrackerNotice::GroupReplaced { group, .. } => {
-                let group = core.secrets.named(group);
-                self.groups.handle_replaced(core, group);
+                if let Some(group) = core.tracked_as(group) {
+                    self.groups.handle_replaced(core, group);
+                }
             }
         }
     }

@@ -46,7 +46,9 @@ impl WaitingLines {
             // A line behind a departure or an invitation is meant for another group of the same name.
             let is_meant =
                 !core.groups.is_leaving(group) && !self.lines.iter().any(|line| line.replaces(group));
-            let Some(state) = core.groups.get(group).filter(|_| is_meant) else { continue };
+            // The store learns the name behind a handle only with the join.
+            let is_named = core.returns_to(group) || core.public_name(group) == group;
+            let Some(state) = core.groups.get(group).filter(|_| is_meant && is_named) else { continue };
             // A pipe that waits for room in the window would write each of its lines twice.
             if !state.is_member() || !core.config.input_can_wait || self.is_saved(group, payload) {
                 let key = core.secrets.key(group);

@@ -19,7 +19,7 @@ use decury::machine::Wakeup;
 use crate::model::journal_record::KNOWN_USERS_MAX;
 use crate::model::payload::sync::{News, Query, Scope, SyncNote};
 use crate::model::sync::Difference;
-use crate::model::{Accepted, Chat, JournalRecord, Notice, Origin};
+use crate::model::{Accepted, Chat, JournalRecord, Origin};
 use crate::session::context::{Core, Effect, Part, SessionPhase};
 use peers::{Due, PAUSE, Peer, PeerId, chat_of, schedule, scope_of};
 use pull::{Pull, PullError, Turn};
@@ -166,11 +166,12 @@ impl StoreSync {
                 if let Some(group) = core.groups.with_id(id)
                     && let Some(key) = core.endpoint.certificate(node).map(|its| its.user)
                 {
-                    let was_expected = core.is_expected(group, user);
-                    core.expect_back(group, key, false);
-                    if was_expected {
-                        core.notice(None, Notice::MemberLeft { group, user });
-                    }
+                    let stay = core
+                        .view(group)
+                        .into_iter()
+                        .flat_map(|view| view.members)
+                        .find(|it| it.id.incarnation == node);
+                    core.note_departure(group, key, stay.map(|member| member.id), core.time_of_day());
                 }
             }
         }

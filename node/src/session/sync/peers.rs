@@ -108,7 +108,8 @@ pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) 
     let key = core.endpoint.certificate(node)?.user;
     let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
     let is_known = core.known_users.key(user) == Some(key) && key != core.me;
-    (is_known && !has_visitor && !core.is_blocked(user, Some(key))).then_some(key)
+    let awaits_trust = user.is_marked() && core.retirements.is_successor(key);
+    (is_known && !has_visitor && !awaits_trust && !core.is_blocked(user, Some(key))).then_some(key)
 }
 
 /// Returns the nodes that share a conversation with this one, and can sync it.

@@ -13,8 +13,10 @@ mod journal;
 mod keep;
 mod known_users;
 mod mailbox;
+mod namesakes;
 mod nearby;
 mod network;
+mod new_key;
 mod peers;
 mod people;
 mod private;
@@ -26,6 +28,7 @@ mod shown;
 mod shutdown;
 mod sleep;
 mod stories;
+mod succession;
 mod sync_limits;
 mod timeline;
 mod tracker_trouble;
@@ -80,7 +83,9 @@ fn post_parts(
 ) {
     let (to, key) = (world.nodes[1].session.core.config.name, world.nodes[1].session.core.me);
     let core = &mut world.nodes[from].session.core;
-    let letter = seal(core, Label { is_note: false, to, key, group: None, id }, envelope, payload).unwrap();
+    let letter =
+        seal(core, Label { is_note: false, parcel: None, to, key, group: None, id }, envelope, payload)
+            .unwrap();
     for part in letter.into_iter().take(parts) {
         core.tracker.ask(world.now, TrackerQuestion::Post { to, part: Box::new(part) });
     }

@@ -25,7 +25,7 @@ enum Route {
 }
 
 /// Returns a world with a tracker, in which Ann, Bob and Cid are in a group. Cid wants its messages while away.
-fn camp() -> SessionWorld {
+pub(super) fn camp() -> SessionWorld {
     let mut world = SessionWorld::deserted();
     world.is_sealed = true;
     world.start_tracker();

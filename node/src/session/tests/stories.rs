@@ -30,11 +30,27 @@ pub(super) fn stored(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<S
     messages.iter().map(|message| message.text.safe().into_owned()).collect()
 }
 
+/// Returns those among them that people have typed.
+pub(super) fn typed(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<String> {
+    let mut texts = stored(world, node, chat);
+    texts.retain(|text| !text.ends_with("these messages while away)"));
+    texts
+}
+
 pub(super) fn write(world: &mut SessionWorld, node: usize, lines: impl IntoIterator<Item = impl AsRef<str>>) {
     for line in lines {
         world.answer(node, line.as_ref());
     }
     world.pass(3 * SECOND);
+}
+
+/// Types a line as a person would, waits for what follows from it, and returns its first answer.
+pub(super) fn run(world: &mut SessionWorld, node: usize, line: &str) -> SessionEvent {
+    let command = crate::ui::input::parse_typed(line, world.nodes[node].session.names()).unwrap();
+    let line = world.submit(node, command);
+    let answer = world.wait(node, |event| event.re() == Some(line));
+    world.pass(10 * SECOND);
+    answer
 }
 
 pub(super) fn numbers(count: u32) -> impl Iterator<Item = String> {

@@ -10,7 +10,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
--- `read_time` are read on another computer.
+-- `read_time` are read on another computer. A group's `name` is its handle, and `public_name` what its members call it, if that
+-- may differ. After the user has left, `facts` only says who has founded the group.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -26,6 +27,7 @@ CREATE TABLE talks (
     read TEXT,
     horizon INTEGER NOT NULL DEFAULT 0,
     read_time INTEGER NOT NULL DEFAULT 0,
+    public_name TEXT,
     UNIQUE (kind, name)
 );
 
@@ -194,6 +196,7 @@ CREATE TABLE roster (
     seen INTEGER NOT NULL,
     has_left INTEGER NOT NULL,
     ticket BLOB,
+    met INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (talk, key)
 ) WITHOUT ROWID;
 
@@ -212,3 +215,6 @@ CREATE TABLE choices (subject TEXT PRIMARY KEY, at INTEGER NOT NULL, choice BLOB
 
 -- The sealed letters that this node carries (`Parcel`, in postcard), and since when.
 CREATE TABLE parcels (number INTEGER PRIMARY KEY, id BLOB NOT NULL UNIQUE, at INTEGER NOT NULL, parcel BLOB NOT NULL);
+
+-- The retired keys (`Retirement`, in postcard). `keys` is the old key and then the new one.
+CREATE TABLE retirements (number INTEGER PRIMARY KEY, keys BLOB NOT NULL UNIQUE, retirement BLOB NOT NULL);

@@ -52,12 +52,25 @@ fn an_invitation_can_take_the_place_of_a_group() {
     let accepted = Command::Accept { invitation: Box::new(invitation.clone()) };
     assert_eq!(parsed(&format!("!j {invitation}")), accepted);
     assert_eq!(parsed(&format!("/join {invitation}").to_uppercase()), accepted);
-    for line in [&format!("!j {invitation}x"), "!j no/name --secret"] {
+    for line in [&format!("!j {invitation}x"), "!j lobby totl --secret"] {
         assert!(matches!(parsed(line), Command::RefuseJoin { .. }), "{line}");
     }
     let (code, text) = refused(&format!("!j {invitation}x").into_bytes());
     assert!(code == ErrorCode::BadCommand && text.contains("copy all of it"), "{text}");
     assert!(refused(format!("!j {invitation} total").as_bytes()).1.contains("unexpected argument: total"));
+}
+
+#[test]
+fn a_name_that_is_no_handle_becomes_the_title() {
+    for (line, title, order) in [
+        ("!j Familie Müller", "Familie Müller", None),
+        ("!j 家族 total", "家族", Some(Order::Total)),
+        ("!j Mum & Dad", "Mum & Dad", None),
+        ("!j \"keep safe\"", "keep safe", None),
+    ] {
+        let (group, title) = crate::model::Title::as_name(title).unwrap();
+        assert_eq!(parsed(line), Command::Titled(title, Box::new(Command::Join { group, order })), "{line}");
+    }
 }
 
 #[test]
@@ -242,10 +255,9 @@ fn an_unknown_command_is_answered_with_a_suggestion() {
 fn a_wrong_argument_is_answered_with_what_was_expected() {
     for (line, code, hint) in [
         ("!j", ErrorCode::BadCommand, "usage: !j GROUP [fifo|causal|total|safe]"),
-        ("!j lobby sorted", ErrorCode::BadCommand, "the order must be fifo, causal, total or safe"),
-        ("!j lobby fifo now", ErrorCode::BadCommand, "unexpected argument: now"),
-        ("!j a/b", ErrorCode::BadName, "1 to 50 letters"),
-        ("!j grüße", ErrorCode::BadName, "1 to 50 letters"),
+        ("!j lobby casual", ErrorCode::BadCommand, "the order must be fifo, causal, total or safe"),
+        ("!j lobby fifo now", ErrorCode::BadCommand, "unexpected argument: fifo"),
+        (&format!("!j {}", "ü".repeat(101)), ErrorCode::BadName, "at most 100 characters"),
         ("!w", ErrorCode::BadCommand, "usage: !w GROUP"),
         ("!g all", ErrorCode::BadCommand, "usage: !g"),
         ("!peer 192.0.2.7", ErrorCode::BadCommand, "invalid address 192.0.2.7: expected HOST:PORT"),

@@ -260,7 +260,10 @@ impl App {
             if let Command::Private { to, .. } = command { Some(Chat::User(to)) } else { self.state.open };
         // The next lines are not meant for this conversation, even if the change fails.
         if command.changes_group() {
-            self.open(opened);
+            // Only the answer says whether the user is in that group already, or in another one of its name.
+            let is_doubtful =
+                command.may_mean_namesake() && opened.is_some_and(|it| self.listed().contains(&it));
+            self.open(if is_doubtful { None } else { opened });
         }
         if let Some(chat) = opened {
             if let Chat::User(user) = chat

@@ -94,6 +94,18 @@ impl App {
                 }
                 return false;
             }
+            (
+                Asked::Change(chat),
+                SessionEvent::Joined { group, .. } | SessionEvent::Current { group: Some(group), .. },
+            ) if self.state.open.is_none_or(|open| open == chat && open != Chat::Group(*group)) => {
+                let draft = self.draft.replace("");
+                self.open(Some(Chat::Group(*group)));
+                if !draft.is_empty() {
+                    self.draft.replace(&draft);
+                }
+                self.state.is_joining = true;
+                return false;
+            }
             (Asked::Search | Asked::Change(_), _) => return false,
             _ => {}
         }

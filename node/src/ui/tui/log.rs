@@ -263,7 +263,7 @@ impl<'a> Log<'a> {
             }
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),
             (_, Some(_)) => String::new(),
-            (FileState::Offered, None) if is_mine => String::new(),
+            (FileState::Offered, None) if is_mine && file.path.is_some() => String::new(),
             (FileState::Offered, None) => format!("  {}Enter: get", if is_chosen { "" } else { "Tab, " }),
             (FileState::Complete, None) => {
                 file.path.as_ref().map_or(String::new(), |path| format!("\nsaved as {path}"))

@@ -100,11 +100,15 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
     let is_mine = message.delivery.is_some();
     let mut items = Vec::new();
     if let Some((number, here)) = message.file.as_ref().and_then(|it| it.number.zip(it.transfers.first())) {
+        // The user's own file may be on another computer.
+        let is_offered_here = is_mine && message.file.as_ref().is_some_and(|file| file.path.is_some());
         items.extend(match here.state {
             FileState::Running => Some(run("Stop getting the file", format!("!cancel {number}"))),
-            FileState::Offered if is_mine => Some(run("Stop offering the file", format!("!cancel {number}"))),
+            FileState::Offered if is_offered_here => {
+                Some(run("Stop offering the file", format!("!cancel {number}")))
+            }
             FileState::Complete => None,
-            _ => (!is_mine).then(|| item("Get the file", Action::Fetch(number))),
+            _ => Some(item("Get the file", Action::Fetch(number))),
         });
     }
     if !message.flags.contains(&Flag::Withdrawn) {

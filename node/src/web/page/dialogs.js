@@ -40,7 +40,7 @@ export async function askToJoin() {
     if (/:|\S{52}/.test(name)) return join(`!j ${name}`);
     // A secret group would be another one than the group that has this name already.
     const isKnown = groupOf(`#${tidy.toLowerCase()}`)?.members.length || ((await query('!g')).groups ?? []).some((known) => known.name === tidy.toLowerCase());
-    if (name) join(isKnown ? `!j ${tidy}` : `!j ${tidy} ${order.value}${access.value === 'open' ? '' : ' --secret'}`);
+    if (name) join(isKnown ? `!j ${tidy}` : `!j "${name}" ${order.value}${access.value === 'open' ? '' : ' --secret'}`);
   };
   joining.showModal();
   const { groups = [] } = await query('!g');

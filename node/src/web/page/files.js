@@ -64,7 +64,9 @@ export function fileParts({ key, at, author }, file) {
   const copy = copies.get(key) ?? { file, number: file.number };
   copies.set(key, copy);
   if (copy.file !== file) Object.assign(copy, { file, number: file.number, isChecked: false });
-  if (author !== me.user) return receivedParts(copy, here);
+  // The user's own file may be on another computer.
+  const isFetched = !me.host && (!file.path || here.state === 'running' || here.state === 'complete');
+  if (author !== me.user || isFetched) return receivedParts(copy, here);
   const receivers = others.map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
   if (here.state === 'cancelled') return [paragraph('No longer offered'), ...receivers];
   if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];

@@ -49,6 +49,8 @@ export function showStanding() {
 function standingNotice({ number, kind, text, chat, user, knock }) {
   // The numbers begin anew when the node starts.
   const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, text };
+  if (kind === 'continued') return { ...common, choices: [['Follow', () => run(`!follow ${chat} ${user}`)]] };
+  if (kind === 'key_retired') return { ...common, choices: [['The codes match', () => run(`!trust ${user}`)]] };
   if (!knock) return common;
   const [name, seat] = knock;
   const again = `${chat}, and has the name of your visitor @${seat}. Admit gives that seat back, with its groups and private messages. Someone else joins as @${user}.`;

@@ -8,7 +8,7 @@ import { icon } from './icons.js';
 
 const SHOWN_S = 12;
 /** Kinds that stay until the user closes them, beside those that the node calls `standing`. */
-const STAYING = /^(link|question|unsent|browser|verify_code|page_address)$/;
+const STAYING = /^(link|question|unsent|browser|verify_code|page_address|key_replaced|recalled|successor_asked|farewell|namesake)$/;
 /** Kinds that only say that all is well. */
 const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits)$/;
 

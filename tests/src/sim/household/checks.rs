@@ -35,10 +35,46 @@ pub(super) fn together(setup: &Setup, diary: &Diary, hosts: &[HostId]) -> Verdic
     require(is_one && views.len() == hosts.len(), "one view", || format!("{hosts:?} do not meet"))
 }
 
-pub(super) fn has_removed(diary: &Diary, user: HostId) -> Verdict {
-    require(diary.users[FOUNDER.0].removed.contains(&user), "removal", || {
-        format!("the founder cannot remove {user}")
+pub(super) fn has_removed(diary: &Diary, admin: HostId, user: HostId) -> Verdict {
+    require(diary.users[admin.0].removed.contains(&user), "removal", || {
+        format!("{admin} cannot remove {user}")
     })
+}
+
+pub(super) fn has_notice(diary: &Diary, host: HostId, kind: &'static str, promise: &'static str) -> Verdict {
+    require(diary.users[host.0].notices.contains(kind), promise, || format!("{host} has no notice {kind}"))
+}
+
+pub(super) fn has_not_followed(diary: &Diary, host: HostId) -> Verdict {
+    require(!diary.users[host.0].notices.contains("followed"), "majority", || {
+        format!("{host} follows a minority")
+    })
+}
+
+/// Checks that no history has both of these texts.
+pub(super) fn are_apart(diary: &Diary, host: HostId, texts: [u64; 2]) -> Verdict {
+    let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };
+    let has =
+        |group, text| disk.messages(Chat::Group(group)).iter().any(|line| serial(&line.text) == Some(text));
+    let shared =
+        disk.restored().conversations.into_keys().find(|group| texts.iter().all(|text| has(*group, *text)));
+    require(shared.is_none(), "namesakes", || format!("{host} has the messages of two groups in {shared:?}"))
+}
+
+/// Checks that a member no longer expects another one back.
+pub(super) fn knows_departure(setup: &Setup, diary: &Diary, member: HostId, leaver: HostId) -> Verdict {
+    let roster =
+        diary.users[member.0].disk.as_ref().and_then(|disk| disk.restored().rosters.remove(&setup.group));
+    let is_expected =
+        roster.iter().flatten().any(|(_, entry)| entry.name == setup.name(leaver) && !entry.has_left);
+    require(!is_expected, "departures", || format!("{member} still expects {leaver}"))
+}
+
+/// Checks that a host has stored the statement about another one's new key.
+pub(super) fn knows_key(diary: &Diary, host: HostId, of: HostId) -> Verdict {
+    let known = diary.users[host.0].disk.iter().flat_map(|disk| disk.restored().retirements);
+    let is_known = known.into_iter().any(|retirement| Some(retirement.new) == diary.users[of.0].new_key);
+    require(is_known, "a new key", || format!("{host} does not hear of the new key of {of}"))
 }
 
 /// Checks that a newcomer has the last messages of the computer that has invited it, however that one has got them.

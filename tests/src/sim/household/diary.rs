@@ -4,10 +4,12 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use decury::base::id::{MessageId, ViewId};
+use decury::base::id::{MessageId, UserName, ViewId};
 use decury::base::limits::STORE_MESSAGES;
+use decury::identity::UserKey;
 use decury_node::model::{
-    Arrival, Change, Chat, Notice, Origin, PeopleNotice, SessionEvent, Text, journal_record::HistoryEntry,
+    Arrival, Change, Chat, KeyNotice, Notice, Origin, PeopleNotice, SessionEvent, Text,
+    journal_record::HistoryEntry,
 };
 
 use super::Verdict;
@@ -43,6 +45,14 @@ pub(super) struct User {
     pub(super) joined: Option<u32>,
     pub(super) is_removed: bool,
     pub(super) invitation: String,
+    /// The answer to the last `!invite`.
+    pub(super) asked_invitation: String,
+    /// The key that `!newkey` has made on this computer.
+    pub(super) new_key: Option<UserKey>,
+    /// Whether this computer knows of a retired key.
+    knows_retirement: bool,
+    /// The kinds of this run's notices.
+    pub(super) notices: BTreeSet<&'static str>,
     pub(super) view: Option<(ViewId, BTreeSet<HostId>)>,
     pub(super) disk: Option<NodeDisk>,
     backup: Option<NodeDisk>,
@@ -100,6 +110,11 @@ pub(super) struct Diary {
     pub(super) untimed: BTreeSet<MessageId>,
     /// For each message, what all those had who delivered it in its view.
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
+    /// The only users who may get each of these texts.
+    pub(super) audiences: BTreeMap<u64, BTreeSet<HostId>>,
+    /// The computer that a thief has, and the texts whose writers knew that its key is retired.
+    pub(super) stolen: Option<HostId>,
+    barred: BTreeSet<u64>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
 }
@@ -127,6 +142,39 @@ impl Diary {
         self.users[newcomer.0].joined = Some(self.evening);
     }
 
+    pub(super) fn steal(&mut self, host: HostId) {
+        self.stolen = Some(host);
+        self.users[host.0].is_removed = true;
+    }
+
+    /// Notes a line that the session takes now.
+    pub(super) fn note_typed(&mut self, host: HostId, line: &[u8]) {
+        let line = String::from_utf8_lossy(line);
+        let text =
+            line.rsplit_once("text").and_then(|(_, rest)| rest.split_once("end")?.0.parse::<u64>().ok());
+        if self.users[host.0].knows_retirement && self.stolen != Some(host) {
+            self.barred.extend(text);
+        }
+    }
+
+    /// Checks that a text reaches no one whom its writer did not mean.
+    fn check_audience(&self, setup: &Setup, host: HostId, text: &Text) -> Verdict {
+        let Some(text) = serial(text) else { return Ok(()) };
+        if self.audiences.get(&text).is_some_and(|audience| !audience.contains(&setup.owner(host))) {
+            return Err((
+                "audience",
+                format!("{host} has got {}, which was written for others", marker(text)),
+            ));
+        }
+        if self.stolen == Some(host) && self.barred.contains(&text) {
+            return Err((
+                "retired keys",
+                format!("{host} has got {}, whose writer knew of the theft", marker(text)),
+            ));
+        }
+        Ok(())
+    }
+
     pub(super) fn note_second_computer(&mut self, owner: HostId, twin: HostId) {
         self.users[twin.0].joined = self.users[owner.0].joined;
     }
@@ -145,6 +193,8 @@ impl Diary {
 
     pub(super) fn begin_run(&mut self, host: HostId, disk: NodeDisk, is_new: bool) {
         let user = &mut self.users[host.0];
+        user.knows_retirement = !disk.restored().retirements.is_empty();
+        user.notices.clear();
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
@@ -159,9 +209,33 @@ impl Diary {
     }
 
     pub(super) fn note_event(&mut self, setup: &Setup, host: HostId, event: &SessionEvent) -> Verdict {
-        let host_of = |user| setup.hosts().find(|other| setup.name(*other) == user);
+        let host_of = |user: UserName| setup.hosts().find(|other| setup.name(*other) == user.unmarked());
+        if let SessionEvent::Message(arrival) = event {
+            self.check_audience(setup, host, &arrival.message.text)?;
+        }
         let user = &mut self.users[host.0];
+        if let SessionEvent::Notice { notice, .. } = event {
+            user.notices.insert(notice.kind());
+            user.knows_retirement |=
+                matches!(notice, Notice::Key(key) if !matches!(key, KeyNotice::Recalled { .. }));
+        }
         match event {
+            SessionEvent::Joined { group, .. }
+            | SessionEvent::View { group, .. }
+            | SessionEvent::Sent { group, .. }
+            | SessionEvent::Left { group, .. }
+                if *group != setup.group => {}
+            SessionEvent::Message(Arrival { chat: Chat::Group(group), message, .. })
+                if *group != setup.group =>
+            {
+                user.texts.extend(serial(&message.text));
+            }
+            SessionEvent::Left { .. } => user.view = None,
+            SessionEvent::Invite { text, .. } => user.asked_invitation.clone_from(text),
+            SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), .. } => {
+                user.new_key = Some(*key);
+                user.view = None;
+            }
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
                 user.view = Some((view.id, view.names().filter_map(host_of).collect()));
                 user.placed = None;

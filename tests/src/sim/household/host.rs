@@ -11,8 +11,9 @@ use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
-use decury::endpoint::Endpoint;
+use decury::endpoint::{Endpoint, Protection};
 use decury::group::HistoryBounds;
+use decury::identity::NodeKeys;
 use decury::machine::{Machine, Wakeup};
 use decury_node::cli::DecuryArgs;
 use decury_node::model::journal_record::SENDERS_MAX;
@@ -79,9 +80,19 @@ impl MemberHost {
         }
         let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
         let epoch = Duration::from_secs((EPOCH + setup.clocks[host.0]).unsigned_abs());
-        let config = SessionConfig { epoch: Some(epoch.as_micros() as u64), ..config(&boot, &setup) };
-        let screens = Screens::new(&config, diary.borrow().ledger.clone());
         let restored = disk.restart();
+        // The user's key may have changed.
+        let random = Rng::from_seed(boot.seed ^ boot.incarnation().0).bits().to_le_bytes().repeat(4);
+        let keys = NodeKeys::new(&restored.user, boot.name, random.try_into().unwrap_or_default());
+        if !restored.retirements.is_empty() {
+            boot.protection = Protection::Sealed(Box::new(keys));
+        }
+        let config = SessionConfig {
+            epoch: Some(epoch.as_micros() as u64),
+            is_unattended: setup.always_on == Some(host),
+            ..config(&boot, &setup)
+        };
+        let screens = Screens::new(&config, diary.borrow().ledger.clone());
         let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
         let mut session = Session::new(config, restored, boot.now);
         if setup.outdated == Some(host) {
@@ -185,7 +196,7 @@ impl HostProgram for MemberHost {
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
         match command {
             UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
-            UserCommand::List => self.screens.compare_soon(),
+            UserCommand::List if self.setup.always_on != Some(self.host) => self.screens.compare_soon(),
             UserCommand::Quit => self.session.quit(context.now),
             _ => {}
         }
@@ -202,9 +213,13 @@ impl HostProgram for MemberHost {
                 trace.line(context.world_now, format_args!("{} TYPES {line:?}", self.host));
             }
             self.lines += 1;
+            self.diary.borrow_mut().note_typed(self.host, &line);
             self.session.submit(context.now, InputLine { re: Some(self.lines), command });
         }
-        self.screens.attend(&mut self.session, &self.disk, &self.writing, context);
+        // No one looks at a computer that is always on.
+        if self.setup.always_on != Some(self.host) {
+            self.screens.attend(&mut self.session, &self.disk, &self.writing, context);
+        }
         self.store(context) || before != (self.reported, self.lines)
     }
 

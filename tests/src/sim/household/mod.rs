@@ -1,11 +1,12 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! `setup` has what the seed decides, and `stories` what takes several evenings. `host` runs a session, `diary` notes what
+//! `setup` has what the seed decides, and `stories` and `endings` what takes several evenings. `host` runs a session, `diary` notes what
 //! each user has typed and got, and `checks` has what must hold once members have met.
 
 mod checks;
 mod diary;
+mod endings;
 mod host;
 mod notifications;
 mod setup;
@@ -101,16 +102,19 @@ impl HouseholdRun<'_> {
             let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
             let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
             let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
-            match (self.rng.below(16), stranger, twin) {
+            match (self.rng.below(18), stranger, twin) {
                 (0 | 1, Some(newcomer), _) => self.invite(newcomer)?,
                 (2, ..) if self.people().len() > 3 => self.remove()?,
                 (3 | 4, ..) if self.setup.has_backups => self.back_up_or_restore(),
                 (5, ..) => self.errand()?,
                 (6, ..) if self.setup.tracker.is_some() => self.mail()?,
                 (7..12, _, Some(twin)) => self.add_computer(twin)?,
+                (12, ..) => self.namesakes()?,
+                (13, ..) if self.people().len() > 3 => self.departure()?,
                 _ => self.evening()?,
             }
         }
+        self.ending()?;
         self.reunion()
     }
 
@@ -250,7 +254,10 @@ impl HouseholdRun<'_> {
                     self.world.add_rule_for(rule, 2 * SUSPECT_AFTER);
                 }
             }
-            for _ in 0..if self.rng.chance(1, 8) { 4 } else { 1 } {
+            // Whether a member takes a thief's message depends on when the news has come, so their histories would differ.
+            let is_silent = self.diary.borrow().stolen == Some(host);
+            let lines = if self.rng.chance(1, 8) { 4 } else { 1 };
+            for _ in 0..if is_silent { 0 } else { lines } {
                 let line = self.line(host);
                 self.type_line(host, line);
             }

@@ -12,7 +12,7 @@ use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
     /// Starts these computers, and waits until they are in step.
-    fn meet(&mut self, hosts: &[HostId]) -> Verdict {
+    pub(super) fn meet(&mut self, hosts: &[HostId]) -> Verdict {
         self.morning(hosts);
         let present = self.present();
         self.wait(|run, diary| checks::together(&run.setup, diary, &present))?;
@@ -21,19 +21,19 @@ impl HouseholdRun<'_> {
     }
 
     /// Lets a user write a new text behind a command, if any. Returns the text's number.
-    fn write(&mut self, host: HostId, command: &str, mention: &str) -> u64 {
+    pub(super) fn write(&mut self, host: HostId, command: &str, mention: &str) -> u64 {
         self.serial += 1;
         self.type_line(host, format!("{command}{}{mention}", marker(self.serial)));
         self.serial
     }
 
     /// Returns the computers of a user that are in the group.
-    fn computers(&self, user: HostId) -> Vec<HostId> {
+    pub(super) fn computers(&self, user: HostId) -> Vec<HostId> {
         self.members().into_iter().filter(|host| self.setup.owner(*host) == user).collect()
     }
 
     /// Returns three members whose programs sync, if there are so many.
-    fn cast(&mut self) -> Option<[HostId; 3]> {
+    pub(super) fn cast(&mut self) -> Option<[HostId; 3]> {
         let mut people = self.people();
         people.retain(|host| Some(*host) != self.setup.outdated);
         while people.len() > 3 {
@@ -79,7 +79,7 @@ impl HouseholdRun<'_> {
         self.morning(&[FOUNDER]);
         self.wait(|run, diary| checks::together(&run.setup, diary, &[FOUNDER]))?;
         self.type_line(FOUNDER, format!("!remove {user}"));
-        self.wait(|_, diary| checks::has_removed(diary, user))?;
+        self.wait(|_, diary| checks::has_removed(diary, FOUNDER, user))?;
         for host in self.setup.hosts().filter(|host| self.setup.owner(*host) == user) {
             self.diary.borrow_mut().users[host.0].is_removed = true;
         }

@@ -28,12 +28,18 @@ pub(crate) struct Ledger {
 
 fn copies_in(user: UserName, task: &StoreTask) -> Vec<MessageCopy> {
     let StoreTask::Append(JournalRecord::Accepted(accepted)) = task else { return Vec::new() };
-    accepted.messages.iter().map(|(message, _)| (user, accepted.chat, message.id)).collect()
+    accepted.messages.iter().map(|(message, _)| (user, without_suffix(accepted.chat), message.id)).collect()
 }
 
 /// Returns the copy that a receiver would have of an author's.
 fn copy_at(receiver: UserName, (author, chat, id): MessageCopy) -> MessageCopy {
-    (receiver, if chat == Chat::User(receiver) { Chat::User(author) } else { chat }, id)
+    (receiver, if chat == Chat::User(receiver) { Chat::User(author) } else { without_suffix(chat) }, id)
+}
+
+/// Returns the name that a group has at all its members. One of them may call it `party-2`.
+fn without_suffix(chat: Chat) -> Chat {
+    let name = chat.group().and_then(|group| group.as_str().strip_suffix("-2")?.parse().ok());
+    name.map_or(chat, Chat::Group)
 }
 
 impl Ledger {

@@ -107,6 +107,8 @@ fn the_largest_frames_fit_and_survive() {
         TrackerRequest::Roster { after: Some((longest(), UserKey([255; 32]))) },
         TrackerRequest::Ban { user: longest() },
         TrackerRequest::Unban { user: longest() },
+        TrackerRequest::MoveAccount(Box::new(KeyChange::signed(name, &user, &user, u64::MAX))),
+        TrackerRequest::Recall { to: longest() },
         TrackerRequest::Relay { to: Incarnation(u64::MAX), datagram: largest_datagram() },
     ] {
         let asked = TrackerRequestFrame { request: u32::MAX, body };

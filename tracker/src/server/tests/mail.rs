@@ -1,6 +1,7 @@
 //! Tests of mailboxes: letters wait for users who are away, and their senders get receipts.
 
 use decury::base::id::{MemberId, MessageId};
+use decury::identity::KeyChange;
 
 use super::accounts::keeping;
 use super::*;
@@ -154,6 +155,41 @@ fn a_deleted_account_has_no_mailbox_and_a_new_one_begins_empty() {
     assert_eq!(world.ask(1, post(2, 0, 1, 10)), Err(TrackerRefusal::NoAccount));
     assert!(world.server.store.entries().iter().all(|(key, _)| !key.starts_with("mail/")));
     assert_eq!(world.returns(5, "bob", 2), None, "a new account begins empty");
+}
+
+#[test]
+fn a_recall_removes_only_the_letters_of_its_sender() {
+    let mut world = with_absent_bob();
+    world.open(4);
+    world.ask(4, keeping("cid", 3)).unwrap();
+    world.ask(1, post(1, 0, 1, 10)).unwrap();
+    world.ask(4, post(2, 0, 1, 10)).unwrap();
+    let recall = TrackerRequest::Recall { to: "bob".parse().unwrap() };
+    world.open(5);
+    assert_eq!(world.ask(5, recall.clone()), Err(TrackerRefusal::NotSignedIn));
+    assert_eq!(world.ask(1, recall), Ok(TrackerAnswer::Done));
+    world.restart();
+    assert_eq!(world.returns(3, "bob", 2), Some(1));
+}
+
+#[test]
+fn the_first_genuine_statement_moves_an_account_without_its_letters() {
+    let mut world = with_absent_bob();
+    world.ask(1, post(1, 0, 1, 10)).unwrap();
+    let secret = |n| UserSecret::from_bytes(&[n; 32]);
+    let signed = |old, new| KeyChange::signed("bob".parse().unwrap(), &secret(old), &secret(new), 1);
+    let mut forged = signed(6, 5);
+    forged.old = secret(2).key();
+    world.open(3);
+    for statement in [forged, signed(6, 5), signed(2, 7), signed(2, 8), signed(2, 7)] {
+        assert_eq!(world.ask(3, TrackerRequest::MoveAccount(Box::new(statement))), Ok(TrackerAnswer::Done));
+    }
+    world.restart();
+    for key in [2, 5, 8] {
+        world.open(10 + key);
+        assert!(world.ask(10 + key, keeping("bob", key)).is_err(), "{key}");
+    }
+    assert_eq!(world.returns(4, "bob", 7), None);
 }
 
 #[test]

@@ -1,0 +1,56 @@
+//! What the application decides about single groups: their names among peers, and the users whom they exclude.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Endpoint;
+use crate::base::id::{GroupName, Incarnation};
+use crate::channel::Channel;
+use crate::identity::UserKey;
+
+/// The rules of the groups that have any. Usually there are none.
+#[derive(Clone, Debug, Default)]
+pub(super) struct GroupRules {
+    public_names: BTreeMap<GroupName, GroupName>,
+    shunned: BTreeMap<GroupName, BTreeSet<UserKey>>,
+}
+
+impl GroupRules {
+    pub(super) fn public_name(&self, group: GroupName) -> GroupName {
+        self.public_names.get(&group).copied().unwrap_or(group)
+    }
+
+    /// Whether a group exchanges no frames with this node.
+    #[inline]
+    pub(super) fn shuns(&self, group: GroupName, channel: &Channel, node: Incarnation) -> bool {
+        let Some(shunned) = self.shunned.get(&group) else { return false };
+        channel.certificate(node).is_some_and(|certificate| shunned.contains(&certificate.user))
+    }
+}
+
+impl Endpoint {
+    /// Sets the name that peers have for a group. The application needs another one if two groups share that name.
+    #[doc(hidden)]
+    pub fn set_public_name(&mut self, group: GroupName, name: GroupName) {
+        if name == group {
+            self.rules.public_names.remove(&group);
+        } else {
+            self.rules.public_names.insert(group, name);
+        }
+    }
+
+    /// Returns the name that peers have for a group.
+    #[doc(hidden)]
+    pub fn public_name(&self, group: GroupName) -> GroupName {
+        self.rules.public_name(group)
+    }
+
+    /// Makes a group neither hear nor answer the nodes of these users. Other members may still bring them into its view.
+    #[doc(hidden)]
+    pub fn shun(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
+        if users.is_empty() {
+            self.rules.shunned.remove(&group);
+        } else {
+            self.rules.shunned.insert(group, users);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Keys that are no longer in use.
+
+use decury::base::id::UserName;
+use decury::identity::{KeyChange, UserKey};
+use serde::{Deserialize, Serialize};
+
+/// The replacement of a user's key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Retirement {
+    /// The user's login name.
+    pub name: UserName,
+    /// The retired key.
+    pub old: UserKey,
+    /// The key that claims its place.
+    pub new: UserKey,
+    /// The old key's messages count up to this time, in microseconds since 1970.
+    pub cutoff: u64,
+    /// The signed statement. There is none if this node's user has decided it alone, with `!trust`.
+    pub statement: Option<KeyChange>,
+    /// Whether this node has drawn all consequences.
+    pub is_handled: bool,
+}
+
+impl Retirement {
+    /// Returns what a statement says.
+    pub fn of(statement: KeyChange) -> Retirement {
+        let KeyChange { name, old, new, at, .. } = statement;
+        Retirement { name, old, new, cutoff: at, statement: Some(statement), is_handled: false }
+    }
+}

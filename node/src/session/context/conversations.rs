@@ -1,0 +1,158 @@
+//! Gives each group a handle of its own, so that two groups of one name share neither a history nor an audience.
+//!
+//! A handle keeps its meaning for as long as the user is in the group. Only the history of a group that the user has left
+//! makes room for another one (`docs/decisions/0073-a-group-is-not-its-name.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::GroupName;
+
+use super::Core;
+use crate::model::charter::Charter;
+use crate::model::conversation::{Conversation, GroupIdentity};
+use crate::model::group_facts::{GroupFacts, StoredFacts};
+use crate::model::invitation::SECRET_NAME_MAX;
+use crate::model::{Chat, JournalRecord, MembershipNotice};
+
+/// The group to which each stored history belongs.
+#[derive(Clone, Debug)]
+pub(crate) struct Conversations(pub(super) BTreeMap<GroupName, Conversation>);
+
+impl Conversations {
+    /// Changes as the store does.
+    pub(super) fn handle_record(&mut self, record: &JournalRecord) {
+        match *record {
+            JournalRecord::Joined { group, key, .. } => {
+                let new = Conversation { identity: GroupIdentity::new(group, key), predecessor: None };
+                self.0.entry(group).or_insert(new).identity.key = key;
+            }
+            JournalRecord::Named { group, name } => self.change(group, |it| it.identity.name = name),
+            JournalRecord::Rekeyed { group, key } => self.change(group, |it| it.identity.key = Some(key)),
+            JournalRecord::Facts { group, ref facts } => self.change(group, |it| {
+                it.identity.charter = facts.facts.charter.as_ref().map(Charter::blank);
+                it.predecessor.clone_from(&facts.predecessor);
+            }),
+            JournalRecord::Renamed { from, to } => {
+                let moved = self.0.remove(&from);
+                self.0.extend(moved.map(|conversation| (to, conversation)));
+            }
+            _ => {}
+        }
+    }
+
+    fn change(&mut self, group: GroupName, change: impl FnOnce(&mut Conversation)) {
+        self.0.entry(group).and_modify(change);
+    }
+
+    fn find(&self, identity: &GroupIdentity) -> Option<GroupName> {
+        self.0.iter().find(|(_, stored)| stored.identity.is_same(identity)).map(|(group, _)| *group)
+    }
+}
+
+impl Core {
+    /// Returns the name that a group has among its members.
+    pub(crate) fn public_name(&self, group: GroupName) -> GroupName {
+        self.endpoint.public_name(group)
+    }
+
+    /// Returns the groups that this node is in and that have this name among their members.
+    pub(crate) fn groups_called(&self, name: GroupName) -> Vec<GroupName> {
+        self.groups.joined().filter(|group| self.public_name(*group) == name).collect()
+    }
+
+    /// Whether a handle stands for a group that this node is in, is joining, or returns to.
+    pub(crate) fn is_in_use(&self, group: GroupName) -> bool {
+        self.returns_to(group) || (self.groups.get(group).is_some() && !self.groups.is_leaving(group))
+    }
+
+    /// Returns what a handle stands for.
+    pub(crate) fn conversation(&self, group: GroupName) -> Option<Conversation> {
+        if self.is_in_use(group) && !self.returns_to(group) {
+            let identity = GroupIdentity::new(self.public_name(group), self.secrets.key(group));
+            return Some(Conversation { identity, predecessor: None });
+        }
+        self.conversations.0.get(&group).cloned()
+    }
+
+    /// Returns the handle of a matching conversation. One that is in use counts before one that the user has left.
+    pub(crate) fn find_conversation(&self, matches: impl Fn(&Conversation) -> bool) -> Option<GroupName> {
+        let handles: BTreeSet<&GroupName> = self.conversations.0.keys().chain(self.groups.0.keys()).collect();
+        let found = handles
+            .into_iter()
+            .copied()
+            .filter(|group| self.conversation(*group).is_some_and(|it| matches(&it)));
+        found.min_by_key(|group| !self.is_in_use(*group))
+    }
+
+    /// Returns the handle that a group has, or else the one that it would get. That is `wanted`, unless another group uses it.
+    pub(crate) fn handle_for(&self, identity: &GroupIdentity, wanted: GroupName) -> GroupName {
+        match self.find_conversation(|known| known.identity.is_same(identity)) {
+            Some(known) if self.is_in_use(known) => known,
+            _ if !self.is_in_use(wanted) => wanted,
+            Some(left) => left,
+            None => self.free_handle(identity.name),
+        }
+    }
+
+    /// Returns the first of `party-2`, `party-3` and so on that means nothing here.
+    pub(crate) fn free_handle(&self, name: GroupName) -> GroupName {
+        let stem = &name.as_str()[..name.as_str().len().min(SECRET_NAME_MAX - 6)];
+        let mut handles = (2..=u32::MAX).filter_map(|number| format!("{stem}-{number}").parse().ok());
+        let is_free = |group: &GroupName| {
+            self.groups.get(*group).is_none() && !self.conversations.0.contains_key(group)
+        };
+        handles.find(is_free).unwrap_or(name)
+    }
+
+    /// Says which name a handle that is not in use stands for from now on.
+    pub(crate) fn assign_handle(&mut self, group: GroupName, name: GroupName) {
+        debug_assert!(!self.is_in_use(group));
+        self.release_handle(group);
+        self.endpoint.set_public_name(group, name);
+        if group != name {
+            self.notice(None, MembershipNotice::Namesake(group, name));
+        }
+    }
+
+    /// Makes a handle mean the open group of that name again.
+    pub(crate) fn release_handle(&mut self, group: GroupName) {
+        self.secrets.forget(group);
+        self.endpoint.set_public_name(group, group);
+    }
+
+    /// Gives a group that this node enters its own history, or an empty one. Call this before the record of the join.
+    pub(crate) fn prepare_history(&mut self, group: GroupName) {
+        let identity = GroupIdentity::new(self.public_name(group), self.secrets.key(group));
+        let occupant = self.conversations.0.get(&group).map(|stored| stored.identity.clone());
+        if let Some(occupant) = occupant {
+            if occupant.is_same(&identity) {
+                return;
+            }
+            let aside = self.free_handle(occupant.name);
+            if self.sort_times.has_messages(Chat::Group(group)) {
+                self.notice(None, MembershipNotice::HistoryRenamed(aside, group));
+            }
+            self.rename_history(group, aside);
+        }
+        if let Some(former) = self.conversations.find(&identity).filter(|former| !self.is_in_use(*former)) {
+            self.rename_history(former, group);
+        }
+    }
+
+    fn rename_history(&mut self, from: GroupName, to: GroupName) {
+        self.sort_times.rename(Chat::Group(from), Chat::Group(to));
+        self.append(JournalRecord::Renamed { from, to });
+    }
+
+    /// Records that the user has left a group. Its founder stays known, in order to recognise a later invitation.
+    pub(crate) fn record_left(&mut self, group: GroupName) {
+        self.append(JournalRecord::Left { group });
+        if let Some(Conversation { identity, predecessor }) = self.conversations.0.get(&group).cloned()
+            && identity.charter.is_some()
+        {
+            let facts = GroupFacts { charter: identity.charter, ..GroupFacts::default() };
+            let facts = Box::new(StoredFacts { facts, predecessor, ..StoredFacts::default() });
+            self.append(JournalRecord::Facts { group, facts });
+        }
+    }
+}

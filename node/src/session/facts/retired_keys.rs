@@ -1,0 +1,101 @@
+//! Shuts retired keys out of groups, and lets in the successors that an admin has accepted (`docs/internals/keys.md`).
+//!
+//! All of this follows from the stored state, so it happens on whichever computer of an admin first knows enough.
+
+use decury::base::id::{GroupName, UserName};
+use decury::identity::UserKey;
+
+use super::{Facts, KnownGroup, Request};
+use crate::model::KeyNotice;
+use crate::model::charter::{Charter, Decision};
+use crate::session::context::{Core, Effect};
+use crate::session::mail::Outbox;
+
+impl KnownGroup {
+    /// Returns the retired keys that have the group's present key, with their login names.
+    fn retired_inside(&self, core: &Core) -> Vec<(UserKey, UserName)> {
+        let entitled = self.entitled();
+        let inside = core.retirements.0.iter().filter(|it| entitled.contains(&it.old) && it.old != core.me);
+        inside.map(|it| (it.old, it.name)).collect()
+    }
+}
+
+/// Whether this node's user can remove that key.
+fn may_expel(core: &Core, charter: &Charter, key: UserKey) -> bool {
+    let has_right = charter.founder() == core.me || (charter.may_remove(core.me) && !charter.may_remove(key));
+    has_right && charter.has_room()
+}
+
+impl Facts {
+    /// Does what the known retirements require in each group.
+    pub(crate) fn apply_retirements(&mut self, core: &mut Core, outbox: &mut Outbox) {
+        if core.retirements.0.is_empty() || core.phase.is_over() {
+            return;
+        }
+        for group in core.groups.joined() {
+            let Some(view) = core.view(group) else { continue };
+            // A thief's computer must not decide for the user.
+            if !core.retirements.is_retired(core.me) {
+                self.manage_keys(core, outbox, &Request { re: None, group, view });
+            }
+            match core.view(group) {
+                // The members need each other's frames in order to part cleanly, so the rule begins with the next stay.
+                Some(_) if core.has_shunned_member(group) => core.push(Effect::StepAside(group)),
+                Some(_) => core.endpoint.shun(group, core.shunned(group)),
+                None => {}
+            }
+        }
+    }
+
+    fn manage_keys(&mut self, core: &mut Core, outbox: &mut Outbox, request: &Request) {
+        let group = request.group;
+        let Some(known) = self.groups.get_mut(&group) else { return };
+        let Some(charter) = known.stored.facts.charter.clone() else { return };
+        if core.retirements.successors(charter.founder()).contains(&core.me) {
+            return self.secure(core, request, &[]);
+        }
+        let inside = known.retired_inside(core);
+        if let Some(&(key, name)) = inside.iter().find(|(key, _)| may_expel(core, &charter, *key)) {
+            return self.remove_key(core, outbox, request, charter, (name, key));
+        }
+        for &(key, name) in inside.iter().filter(|(key, _)| known.asked_about.insert(*key)) {
+            if core.retirements.successors(key).contains(&core.me) {
+                let admins = core
+                    .rosters
+                    .entries(group)
+                    .filter(|(key, entry)| !entry.has_left && charter.may_remove(*key));
+                let admins = admins.map(|(key, entry)| core.name_of(entry.name, key)).collect();
+                core.notice(None, KeyNotice::AdminAwaited(group, admins));
+            } else if key != charter.founder() {
+                core.notice(None, KeyNotice::RekeyAwaited(group, name));
+            }
+        }
+        if inside.is_empty() && charter.may_remove(core.me) {
+            self.let_successors_in(core, outbox, group, charter);
+        }
+    }
+
+    fn let_successors_in(
+        &mut self,
+        core: &mut Core,
+        outbox: &mut Outbox,
+        group: GroupName,
+        mut charter: Charter,
+    ) {
+        let Some(known) = self.groups.get(&group) else { return };
+        let decided = &known.entitled() | &charter.gone();
+        let accepted = core
+            .rosters
+            .entries(group)
+            .find(|(key, _)| !decided.contains(key) && core.is_trusted_successor(*key));
+        let Some((key, entry)) = accepted else { return };
+        core.expect_back(group, key, true);
+        self.let_in(core, None, (group, entry.name, key));
+        let was_admin = charter.admins().any(|(admin, _)| core.retirements.successors(admin).contains(&key));
+        if was_admin && charter.founder() == core.me && charter.has_room() {
+            charter.decide(core.letters.user(), Decision::Admin(key, entry.name));
+            self.adopt(core, (None, group), charter);
+        }
+        self.post(core, outbox);
+    }
+}

@@ -1,0 +1,131 @@
+//! Finds out which group a request to join means, among all that have its name.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::GroupName;
+use decury::order::Order;
+
+use super::waiting_lines::GroupAction;
+use crate::model::conversation::GroupIdentity;
+use crate::model::invitation::SECRET_NAME_MAX;
+use crate::model::{Chat, Command, ErrorCode, Invitation, PeopleNotice};
+use crate::session::Session;
+use crate::session::account::tracker_token;
+
+impl Session {
+    /// Switches to the group with this handle, or else joins the open one with this name.
+    pub(super) fn join(&mut self, re: Option<u64>, name: GroupName, order: Option<Order>) {
+        let core = &mut self.core;
+        // After a failed join the key stays, so that the next attempt does not create an open group.
+        let is_known =
+            core.groups.get(name).is_some() || core.returns_to(name) || core.secrets.contains(name);
+        let group = if is_known { name } else { core.handle_for(&GroupIdentity::new(name, None), name) };
+        if !is_known && !core.is_in_use(group) {
+            core.assign_handle(group, name);
+        }
+        self.act_on(re, Some(group), GroupAction::Join(order));
+    }
+
+    /// Switches to the user's secret group of this name, or else creates one.
+    pub(super) fn create_secret(&mut self, re: Option<u64>, name: GroupName, order: Option<Order>) {
+        let core = &mut self.core;
+        if name.as_str().len() > SECRET_NAME_MAX {
+            let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
+            return core.error(re, ErrorCode::BadName, text);
+        }
+        let own =
+            core.secrets.names().filter(|group| *group == name || core.public_name(*group) == name).min();
+        if let Some(group) = own {
+            return self.act_on(re, Some(group), GroupAction::Join(order));
+        }
+        if self.replaces_twin(re, name, || Command::CreateSecret { group: name, order }) {
+            return;
+        }
+        let core = &mut self.core;
+        let group = if core.is_in_use(name) { core.free_handle(name) } else { name };
+        core.assign_handle(group, name);
+        core.secrets.create(group, order.unwrap_or_default(), core.me);
+        self.act_on(re, Some(group), GroupAction::Join(order));
+    }
+
+    /// Leaves an empty group that has the name of the one that a line means. Returns true if the line waits for that.
+    fn replaces_twin(&mut self, re: Option<u64>, name: GroupName, command: impl FnOnce() -> Command) -> bool {
+        let is_twin =
+            self.groups.is_empty_twin(&self.core, name) && !self.waiting.has_message(Chat::Group(name));
+        if is_twin {
+            self.groups.leave_on_request(&mut self.core, None, name);
+            self.postpone(re, command());
+            self.groups.choose(&mut self.core, re, name);
+        }
+        is_twin
+    }
+
+    /// Joins the group of an invitation through the node that wrote it.
+    pub(super) fn accept(&mut self, re: Option<u64>, invitation: &Invitation) {
+        let &Invitation { inviter, group: name, order, key, .. } = invitation;
+        if let Some((group, by)) = key.and_then(|key| self.facts.find_offer(key)) {
+            self.groups.choose(&mut self.core, re, group);
+            return self.facts.take_offer(&mut self.core, re, group, by);
+        }
+        let group = self.core.handle_for(&GroupIdentity::new(name, key), name);
+        if self.core.groups.is_leaving(group) {
+            return self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
+        }
+        let is_known = self.core.is_in_use(group);
+        if (group == name || !is_known) && self.groups.is_superseded(&self.core, invitation) {
+            return self.replace_invitation(re, invitation);
+        }
+        if !is_known
+            && self.replaces_twin(re, name, || Command::Accept { invitation: Box::new(invitation.clone()) })
+        {
+            return;
+        }
+        let (core, invitation) = (&mut self.core, &Invitation { group, ..invitation.clone() });
+        if !is_known {
+            core.assign_handle(group, name);
+            core.secrets.set(group, key, order);
+        } else if let Some(key) = key.filter(|key| !core.known_ids(group).contains(&key.group(order)))
+            && core.returns_to(group)
+        {
+            // The group has a key that no one has given to this user, who was removed and is invited again.
+            self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
+        }
+        let is_mine = inviter == core.endpoint.incarnation();
+        if !is_mine {
+            self.seek_inviter(invitation);
+        }
+        if is_mine || self.core.groups.get(group).is_some() {
+            return self.act_on(re, Some(group), GroupAction::Join(Some(order)));
+        }
+        self.groups.join_invited(&mut self.core, re, invitation);
+    }
+
+    /// Looks for the node that wrote an invitation, directly and at its tracker.
+    fn seek_inviter(&mut self, invitation: &Invitation) {
+        let (core, group) = (&mut self.core, invitation.group);
+        self.peers.look_for_inviter(core, group, Some(invitation.inviter), &invitation.addresses);
+        tracker_token::accept(core, invitation);
+        if core.groups.is_empty() || self.groups.has_only_pending(core, group) {
+            self.adoption.begin(core, invitation);
+        }
+        self.groups.renew_pending(core, invitation);
+    }
+
+    /// Accepts an invitation in the place of one that no member has answered.
+    fn replace_invitation(&mut self, re: Option<u64>, invitation: &Invitation) {
+        let &Invitation { group, order, key, .. } = invitation;
+        let core = &mut self.core;
+        if let Some(key) = key.filter(|_| self.groups.may_carry_over(core, group, order)) {
+            self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
+            self.seek_inviter(invitation);
+            self.groups.rejoin_invited(&mut self.core, re, invitation);
+        } else {
+            if core.groups.is_member(group) {
+                core.notice(None, PeopleNotice::NotCarriedOver(group));
+                self.groups.leave_on_request(core, None, group);
+            }
+            self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
+        }
+        self.groups.choose(&mut self.core, re, group);
+    }
+}

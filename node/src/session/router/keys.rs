@@ -1,0 +1,177 @@
+//! Draws the consequences of a retired key, of the user's trust in a new one, and of a removal or a block.
+
+use decury::base::id::UserName;
+use decury::endpoint::Protection;
+use decury::identity::{NodeKeys, UserKey};
+use decury_tracker::client::TrackerQuestion;
+
+use crate::model::journal_record::StoreTrouble;
+use crate::model::payload::extra::Extra;
+use crate::model::payload::parcel::ParcelContent;
+use crate::model::retirement::Retirement;
+use crate::model::{Command, ErrorCode, KeyNotice, Notice, Restored};
+use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
+use crate::session::{Session, keys};
+
+impl Session {
+    /// Stops all that is on its way to a retired key, and spreads the news.
+    pub(super) fn handle_retired(&mut self, retirement: Retirement) {
+        let (core, Retirement { name, old, new, .. }) = (&mut self.core, retirement);
+        keys::spread(core, &retirement);
+        core.pass_entries_on(old, new);
+        self.carrier.recall(core, old);
+        // The tracker empties the mailbox when the account moves, and carriers drop their parcels.
+        self.private.queues.forget_copies(name);
+        if core.known_users.key(name) == Some(old) && core.tracker.can_recall() {
+            core.ask(Asker::Recall(name, 0), TrackerQuestion::Recall { to: name });
+        }
+        core.save_retirement(Retirement { is_handled: true, ..retirement });
+        // The members must have the statement before anything that is written after it.
+        self.key_news.share(core);
+        self.facts.apply_retirements(core, &mut self.outbox);
+        core.push(Effect::ShareFacts);
+    }
+
+    /// Shows the code to compare with a user, or checks it.
+    pub(super) fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
+        // The code is about the key that waits for the user's decision.
+        let user = match keys::offered_key(&self.core, user) {
+            Ok(Some(key)) => self.core.name_of(user.unmarked(), key),
+            Ok(None) => user,
+            Err((code, text)) => return self.core.error(re, code, text),
+        };
+        if let Some(marked) = self.core.verify(re, user, code) {
+            self.rename(marked);
+        }
+    }
+
+    /// Accepts a user's new key. If no statement has retired the old one, the user's word does.
+    pub(super) fn trust(&mut self, re: Option<u64>, user: UserName) {
+        let core = &mut self.core;
+        let (user, name) = (core.known_users.current_name(user), user.unmarked());
+        let (old, new) = match (core.known_users.key(name), keys::offered_key(core, user)) {
+            (_, Err((code, text))) => return core.error(re, code, text),
+            (Some(old), Ok(Some(new))) => (old, new),
+            _ => return self.verify(re, user, None),
+        };
+        if !core.retirements.successors(old).contains(&new) {
+            core.notice(re, Notice::VerifyCode { user, code: core.me.safety_code(&new) });
+            core.retire(Retirement {
+                name,
+                old,
+                new,
+                cutoff: core.latest_time(),
+                statement: None,
+                is_handled: false,
+            });
+        }
+        if let Some(marked) = core.trust(re, core.name_of(name, new), new) {
+            self.rename(marked);
+        }
+    }
+
+    /// Passes on that a name has lost its mark.
+    pub(super) fn rename(&mut self, from: UserName) {
+        let (core, to) = (&mut self.core, from.unmarked());
+        self.private.queues.rename(from, to);
+        self.private.look_again(core, |user, _| user == to);
+        self.carrier.renew(core, to);
+        self.groups.show_renamed(core, to);
+        self.inbox.rewind(core);
+        core.push(Effect::ShareFacts);
+    }
+
+    /// Takes back what waits for a user, here, with carriers and in the mailbox.
+    pub(super) fn recall(&mut self, user: UserName, key: UserKey, why: Recall) {
+        let core = &mut self.core;
+        // Another admin's decision ends neither this user's conversations nor other groups.
+        if why == Recall::RemovedByOther && core.rosters.lists(key) {
+            return;
+        }
+        self.carrier.recall(core, key);
+        let deleted =
+            if why == Recall::RemovedByOther { Vec::new() } else { self.private.recall(core, user) };
+        for &id in &deleted {
+            // This takes the place of the parcel with the message, at each carrier that this node meets.
+            let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
+            self.carrier.dispatch(core, user, key, &content);
+        }
+        if why == Recall::Blocked && deleted.is_empty() {
+            return;
+        }
+        if core.tracker.can_recall() && !user.is_marked() {
+            core.ask(Asker::Recall(user, deleted.len()), TrackerQuestion::Recall { to: user });
+            self.private.queues.forget_copies(user);
+        } else {
+            report_recall(core, user, deleted.len(), !core.config.trackers.is_empty());
+        }
+    }
+
+    /// Replaces the user's key, once the groups have delivered what was written with the present one.
+    pub(super) fn renew_key(&mut self, re: Option<u64>) {
+        if self.core.undelivered().next().is_some() || !self.renewal.is_idle(&self.core) {
+            return self.postpone(re, Command::NewKey);
+        }
+        self.renewal.begin(&mut self.core, re);
+    }
+
+    /// Starts afresh with the user's new key. Peers see a crash and a new node, but the front ends see one session.
+    pub(super) fn handle_restored(&mut self, restored: Result<Box<Restored>, StoreTrouble>) {
+        let Some(re) = self.renewal.take() else { return };
+        let mut restored = match restored {
+            Ok(restored) => *restored,
+            Err(trouble) => {
+                let text = format!("your new key is saved, but counts only from the next start: {trouble}");
+                return self.core.error(re, ErrorCode::StoreUnavailable, text);
+            }
+        };
+        let core = &mut self.core;
+        self.lists.give_up(core);
+        self.deletion.give_up(core);
+        let keys = NodeKeys::new(&restored.user, core.config.name, core.secrets.random());
+        let mut config = core.config.clone();
+        config.protection = Protection::Sealed(Box::new(keys));
+        let mut next = Core::new(config, &mut restored, core.now);
+        next.succeed(core);
+        next.notice(re, KeyNotice::KeyReplaced(next.me));
+        // The parts that move over below have all this already.
+        restored.unsent.clear();
+        restored.outbox.clear();
+        restored.files.clear();
+        let former = std::mem::replace(self, Session::with(next, restored));
+        self.take_over(former);
+    }
+
+    /// Keeps the parts that do not depend on the key, and that lines or the driver's tasks still wait for.
+    fn take_over(&mut self, former: Session) {
+        self.groups.succeed(&former.groups);
+        self.waiting = former.waiting;
+        self.private = former.private;
+        self.private.queues.restart();
+        self.shown = former.shown;
+        self.files = former.files;
+        self.faults = former.faults;
+        self.progress = former.progress;
+        self.history = former.history;
+        self.responses = former.responses;
+        self.notifications = former.notifications;
+        self.sign_in = former.sign_in;
+        if let Some(bytes) = former.receive_buffer {
+            self.set_receive_buffer(bytes);
+        }
+    }
+}
+
+/// Tells the user what has become of the messages that waited, if there were any.
+pub(super) fn report_recall(core: &mut Core, user: UserName, count: usize, in_mailbox: bool) {
+    if count == 0 {
+        return;
+    }
+    let mut carriers = Vec::new();
+    for key in core.rosters.expected().into_iter().filter(|key| core.capable_nodes(*key).is_empty()) {
+        carriers.extend(
+            core.rosters.name_of(key).map(|name| core.name_of(name, key)).filter(|name| *name != user),
+        );
+    }
+    core.notice(None, KeyNotice::Recalled { user, count, carriers, in_mailbox });
+}

@@ -1,0 +1,193 @@
+//! A lost computer: new keys, trust, and the recall of what waits.
+
+use decury::identity::{KeyChange, UserSecret};
+
+use super::devices::second;
+use super::invitation::{accept, invite};
+use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, start, stop};
+use super::stories::{has_notice, run, typed};
+use super::world::SessionWorld;
+use super::*;
+use crate::session::context::BadStatement;
+
+/// Returns the name with the mark of a node's present key.
+fn marked(world: &SessionWorld, node: usize) -> String {
+    let core = &world.nodes[node].session.core;
+    core.config.name.marked(core.me.mark()).to_string()
+}
+
+fn is_proven(world: &mut SessionWorld, node: usize, text: &str) -> bool {
+    let SessionEvent::History { messages, .. } = run(world, node, "!h camp") else { panic!() };
+    messages.iter().any(|it| it.text.safe() == text && it.from.as_str() == "bob" && it.proven)
+}
+
+#[test]
+fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() {
+    for mut world in [camp(), super::routes::camp()] {
+        let laptop = second(&mut world, BOB);
+        stop(&mut world, CID);
+        run(&mut world, BOB, "before");
+        assert!(is_notice(&run(&mut world, BOB, "!newkey"), "key_replaced"));
+        assert!(has_notice(&world, laptop, "own_key_retired"));
+        assert_eq!(noticed(&world, ANN, "key_retired"), ["bob"]);
+        run(&mut world, ANN, "meanwhile");
+        run(&mut world, ANN, "!p bob are you there?");
+        run(&mut world, BOB, "waiting");
+        run(&mut world, laptop, "forged");
+        run(&mut world, laptop, "!p ann forged");
+        assert_eq!(typed(&mut world, BOB, "#camp"), ["before", "waiting"]);
+        assert_eq!(typed(&mut world, BOB, "@ann"), [""; 0]);
+
+        run(&mut world, ANN, "!trust bob");
+        let cid = come_back(&mut world, CID, None);
+        run(&mut world, cid, "!trust bob");
+        run(&mut world, BOB, "after");
+        for node in [ANN, BOB, cid] {
+            assert_eq!(typed(&mut world, node, "#camp"), ["before", "meanwhile", "waiting", "after"]);
+            assert!(is_proven(&mut world, node, "before") && is_proven(&mut world, node, "after"));
+        }
+        assert_eq!(typed(&mut world, BOB, "@ann"), ["are you there?"]);
+        assert_eq!(typed(&mut world, ANN, "@bob"), ["are you there?"]);
+        assert_eq!(typed(&mut world, laptop, "#camp"), ["before", "forged"]);
+        assert_eq!(typed(&mut world, laptop, "@ann"), ["forged"]);
+        let has_tracker = world.nodes[ANN].session.core.is_signed_in();
+        assert_eq!(
+            [BOB, laptop].map(|node| world.nodes[node].session.core.is_signed_in()),
+            [has_tracker, false]
+        );
+    }
+}
+
+#[test]
+fn members_shut_the_old_key_out_while_the_admin_is_away() {
+    let mut world = camp();
+    let dee = enter(&mut world, "dee", ANN, None);
+    let laptop = second(&mut world, BOB);
+    stop(&mut world, ANN);
+    stop(&mut world, BOB);
+    world.pass(10 * SECOND);
+    let bob = come_back(&mut world, BOB, None);
+    run(&mut world, bob, "!newkey");
+    run(&mut world, CID, "between us");
+    assert!(has_notice(&world, CID, "rekey_awaited") && has_notice(&world, bob, "admin_awaited"));
+    assert_eq!(typed(&mut world, dee, "#camp"), ["between us"]);
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!([laptop, bob].map(|node| typed(&mut world, node, "#camp").len()), [0, 0]);
+    run(&mut world, ann, "!trust bob");
+    assert_eq!([laptop, bob].map(|node| typed(&mut world, node, "#camp").len()), [0, 1]);
+}
+
+#[test]
+fn a_thief_who_is_first_causes_a_conflict_and_gets_nothing() {
+    let mut world = super::routes::camp();
+    let laptop = second(&mut world, BOB);
+    run(&mut world, laptop, "!newkey");
+    assert!(has_notice(&world, BOB, "own_key_retired"));
+    run(&mut world, BOB, "!newkey");
+    assert_eq!(noticed(&world, ANN, "key_conflict"), ["bob"]);
+    run(&mut world, ANN, "!p bob psst");
+    assert_eq!(code(&run(&mut world, ANN, "!trust bob")), Some(ErrorCode::KeyMismatch));
+    let owner = marked(&world, BOB);
+    run(&mut world, ANN, &format!("!trust {owner}"));
+    run(&mut world, ANN, "safe again");
+    for (node, count) in [(BOB, 1), (laptop, 0)] {
+        assert_eq!(
+            ["#camp", "@ann"].map(|chat| typed(&mut world, node, chat).len()),
+            [count; 2],
+            "{:#?}",
+            world.nodes[ANN]
+                .events
+                .iter()
+                .chain(&world.nodes[BOB].events)
+                .map(|e| format!("{e:?}"))
+                .collect::<Vec<_>>()
+        );
+    }
+}
+
+#[test]
+fn a_founder_with_a_new_key_continues_the_group_and_trust_follows() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    run(&mut world, BOB, "before");
+    run(&mut world, ANN, "!newkey");
+    assert_eq!(code(&run(&mut world, BOB, "!follow")), Some(ErrorCode::KeyMismatch));
+    run(&mut world, laptop, "!remove cid");
+    for node in [BOB, CID] {
+        run(&mut world, node, "!trust ann");
+        assert_eq!(key(&world, node), key(&world, ANN));
+    }
+    run(&mut world, CID, "after");
+    assert_eq!(typed(&mut world, ANN, "#camp"), ["before", "after"]);
+    assert_eq!(typed(&mut world, laptop, "#camp"), ["before"]);
+}
+
+#[test]
+fn a_user_without_any_key_starts_afresh_and_is_trusted_by_the_mark() {
+    let mut world = camp();
+    run(&mut world, BOB, "before");
+    stop(&mut world, BOB);
+    let invitation = invite(&mut world, ANN);
+    let fresh = start(&mut world, "bob", None);
+    accept(&mut world, fresh, &invitation);
+    world.pass(5 * SECOND);
+    let name = marked(&world, fresh);
+    run(&mut world, ANN, &format!("!trust {name}"));
+    let laptop = come_back(&mut world, BOB, None);
+    run(&mut world, ANN, "after");
+    run(&mut world, ANN, "!p bob hello");
+    assert_eq!(typed(&mut world, fresh, "#camp"), ["before", "after"]);
+    assert_eq!(typed(&mut world, fresh, "@ann"), ["hello"]);
+    assert_eq!(typed(&mut world, laptop, "#camp"), ["before"]);
+    assert_eq!(typed(&mut world, laptop, "@ann"), [""; 0]);
+}
+
+#[test]
+fn a_removal_or_a_block_recalls_what_waits_at_a_carrier_or_in_the_mailbox() {
+    for command in ["!remove bob", "!block bob"] {
+        for mut world in [camp(), super::routes::camp()] {
+            stop(&mut world, BOB);
+            run(&mut world, ANN, "!p bob the door code is 1234");
+            run(&mut world, ANN, command);
+            assert_eq!(noticed(&world, ANN, "recalled"), ["bob"]);
+            stop(&mut world, ANN);
+            let laptop = come_back(&mut world, BOB, None);
+            come_back(&mut world, ANN, None);
+            let seen = format!("{:?}", world.nodes[laptop].events);
+            assert!(!seen.contains("door code"), "{command}");
+        }
+    }
+}
+
+#[test]
+fn the_sender_learns_which_absent_members_may_still_carry_a_copy() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    run(&mut world, ANN, "!p bob the door code is 1234");
+    stop(&mut world, CID);
+    world.pass(30 * SECOND);
+    run(&mut world, ANN, "!block bob");
+    let notice = world.wait(ANN, |event| is_notice(event, "recalled"));
+    assert!(format!("{notice:?}").contains("carriers: [cid]"), "{notice:?}");
+}
+
+#[test]
+fn forged_repeated_foreign_and_surplus_statements_change_nothing() {
+    let mut world = camp();
+    let old = world.nodes[BOB].session.core.letters.user().clone();
+    let secret = |n: u8| UserSecret::from_bytes(&[n - 100; 32]);
+    let signed = |name: &str, old: &UserSecret, new| {
+        KeyChange::signed(name.parse().unwrap(), old, &secret(new), EPOCH)
+    };
+    let mut forged = signed("bob", &secret(100), 101);
+    forged.old = old.key();
+    let core = &mut world.nodes[ANN].session.core;
+    assert_eq!(core.take_statement(forged), Err(BadStatement::Forged));
+    assert_eq!(core.take_statement(signed("bob", &secret(100), 101)), Err(BadStatement::Stranger));
+    assert_eq!(core.take_statement(signed("cid", &old, 101)), Err(BadStatement::Stranger));
+    assert!(core.retirements.0.is_empty());
+    let results = [101, 101, 102, 103].map(|new| core.take_statement(signed("bob", &old, new)));
+    assert_eq!(results, [Ok(()), Err(BadStatement::Repeated), Ok(()), Err(BadStatement::TooMany)]);
+    let chain = (102..200).take_while(|&n| core.take_statement(signed("bob", &secret(n), n + 1)).is_ok());
+    assert_eq!(chain.count(), 14);
+}

@@ -1,0 +1,114 @@
+//! Departures, successors, and groups whose founder is gone.
+
+use super::devices::second;
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, stop};
+use super::stories::{away, has_notice, run, typed};
+use super::*;
+
+#[test]
+fn last_words_and_the_departure_reach_those_who_were_off() {
+    let mut world = camp();
+    stop(&mut world, ANN);
+    stop(&mut world, BOB);
+    run(&mut world, CID, "goodbye");
+    run(&mut world, CID, "!e camp");
+    assert!(has_notice(&world, CID, "farewell"));
+    stop(&mut world, CID);
+
+    let cid = come_back(&mut world, CID, None);
+    let bob = come_back(&mut world, BOB, None);
+    stop(&mut world, cid);
+    let ann = come_back(&mut world, ANN, None);
+    for node in [bob, ann] {
+        assert_eq!(typed(&mut world, node, "#camp"), ["goodbye"]);
+        assert_eq!(away(&mut world, node), [""; 0]);
+    }
+}
+
+#[test]
+fn a_departure_counts_although_a_sleeper_still_has_the_member_in_its_view() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    world.nodes[ANN].asleep = true;
+    world.pass(30 * SECOND);
+    run(&mut world, CID, "!e camp");
+    world.nodes[ANN].asleep = false;
+    world.pass(30 * SECOND);
+    assert_eq!(away(&mut world, ANN), ["bob"]);
+}
+
+#[test]
+fn they_also_come_through_the_mailbox() {
+    let mut world = super::routes::camp();
+    stop(&mut world, ANN);
+    stop(&mut world, CID);
+    world.type_line(BOB, "goodbye");
+    world.type_line(BOB, "!e camp");
+    world.nodes[BOB].session.finish(world.now);
+    world.pass(10 * SECOND);
+    world.kill(BOB);
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!(typed(&mut world, ann, "#camp"), ["goodbye"]);
+    assert_eq!(away(&mut world, ann), ["cid"]);
+}
+
+#[test]
+fn a_founder_who_leaves_is_asked_and_the_first_member_takes_over_without_an_answer() {
+    for (answer, heir, other) in [(Some("!admin cid"), CID, "bob"), (None, BOB, "cid")] {
+        let mut world = camp();
+        world.nodes[ANN].session.stop_waiting();
+        assert!(is_notice(&run(&mut world, ANN, "!e"), "successor_asked"));
+        match answer {
+            Some(line) => _ = run(&mut world, ANN, line),
+            None => world.pass(20 * SECOND),
+        }
+        assert!(world.nodes[ANN].session.core.groups.is_empty());
+        run(&mut world, heir, &format!("!remove {other}"));
+        assert_eq!(noticed(&world, heir, "removed"), [other]);
+    }
+}
+
+#[test]
+fn the_office_passes_on_twice_and_to_a_member_who_is_off() {
+    let mut world = camp();
+    let dee = enter(&mut world, "dee", ANN, None);
+    let eve = enter(&mut world, "eve", ANN, None);
+    run(&mut world, ANN, "!e");
+    stop(&mut world, CID);
+    run(&mut world, BOB, "!e");
+    stop(&mut world, BOB);
+    let cid = come_back(&mut world, CID, None);
+    let before = key(&world, eve);
+    run(&mut world, cid, "!remove eve");
+    assert!(key(&world, dee) == key(&world, cid) && key(&world, dee) != before);
+}
+
+#[test]
+fn members_follow_with_their_history_and_an_unattended_node_follows_the_majority() {
+    let mut world = camp();
+    let [pi, eve] = ["pi", "eve"].map(|name| enter(&mut world, name, ANN, None));
+    let laptop = second(&mut world, CID);
+    world.nodes[pi].session.set_unattended();
+    run(&mut world, ANN, "old times");
+    assert_eq!(code(&run(&mut world, BOB, "!secret eve")), Some(ErrorCode::NotAllowed));
+    stop(&mut world, ANN);
+    stop(&mut world, laptop);
+    world.pass(SECOND);
+
+    let old = key(&world, pi);
+    run(&mut world, BOB, "!secret eve");
+    assert_eq!([CID, pi, eve].map(|node| noticed(&world, node, "continued").len()), [1, 1, 0]);
+    assert_eq!([CID, pi].map(|node| key(&world, node)), [old; 2]);
+    assert_eq!(code(&run(&mut world, eve, "!follow")), Some(ErrorCode::BadCommand));
+    run(&mut world, CID, "!follow");
+    run(&mut world, BOB, "new times");
+    let laptop = come_back(&mut world, laptop, None);
+    world.pass(10 * SECOND);
+    for node in [CID, pi, laptop] {
+        assert_eq!(key(&world, node), key(&world, BOB));
+        assert_eq!(typed(&mut world, node, "#camp"), ["old times", "new times"]);
+    }
+    assert_eq!(typed(&mut world, eve, "#camp"), ["old times"]);
+    run(&mut world, BOB, "!remove pi");
+    assert_eq!(noticed(&world, CID, "removed"), ["pi"]);
+}

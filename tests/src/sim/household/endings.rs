@@ -1,0 +1,237 @@
+//! Stories in which a membership, a founder or a key ends, and of groups that share a name.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::setup::FOUNDER;
+use super::{HouseholdRun, Verdict, checks};
+use crate::sim::HostId;
+
+impl HouseholdRun<'_> {
+    /// Returns the members whose programs sync, in the order in which they have joined.
+    fn modern_people(&self) -> Vec<HostId> {
+        let mut people = self.people();
+        people.retain(|host| Some(*host) != self.setup.outdated);
+        people
+    }
+
+    /// Counts all computers of a user out of the group.
+    fn count_out(&mut self, user: HostId) {
+        for host in self.setup.hosts().filter(|host| self.setup.owner(*host) == user) {
+            self.diary.borrow_mut().users[host.0].is_removed = true;
+        }
+    }
+
+    /// Waits until a host has reported a notice of this kind in its present run.
+    fn await_notice(&mut self, host: HostId, kind: &'static str, promise: &'static str) -> Verdict {
+        self.wait(|_, diary| checks::has_notice(diary, host, kind, promise))
+    }
+
+    /// Types a line, and lets it take effect.
+    fn run_line(&mut self, host: HostId, line: String) {
+        self.type_line(host, line);
+        self.world.run_for(Duration::from_secs(4));
+    }
+
+    /// Writes a text that only these users may ever get.
+    fn write_for(&mut self, host: HostId, command: &str, audience: &[HostId]) -> u64 {
+        let text = self.write(host, command, "");
+        self.diary.borrow_mut().audiences.insert(text, BTreeSet::from_iter(audience.iter().copied()));
+        text
+    }
+
+    /// A user gets into two groups of one name: on two computers, or by an invitation.
+    pub(super) fn namesakes(&mut self) -> Verdict {
+        let Some([user, friend, _]) = self.cast() else { return Ok(()) };
+        let (name, computers) = (format!("p{}", self.serial), self.computers(user));
+        self.morning(&[user]);
+        self.run_line(user, format!("!j {name} --secret"));
+        let first = self.write_for(user, "", &[user]);
+        self.world.run_for(Duration::from_secs(1));
+        self.night();
+
+        let other = if let [_, laptop] = computers[..] {
+            self.morning(&[laptop, friend]);
+            self.run_line(friend, format!("!j {name}"));
+            self.run_line(laptop, format!("!j {name}"));
+            self.night();
+            self.morning(&[user, laptop, friend]);
+            self.wait(|_, diary| checks::has_text(diary, laptop, first, "namesakes"))?;
+            let other = self.write(friend, &format!("!p #{name} "), "");
+            // A computer that is always on has told the laptop which group the name means.
+            if self.setup.always_on != Some(user) {
+                self.wait(|_, diary| checks::has_text(diary, user, other, "namesakes"))?;
+            }
+            self.count("namesakes on two computers");
+            other
+        } else {
+            self.morning(&[user, friend]);
+            self.run_line(friend, format!("!j {name} --secret"));
+            self.run_line(friend, "!invite".to_owned());
+            let invitation = self.diary.borrow().users[friend.0].asked_invitation.clone();
+            self.run_line(user, format!("!j {invitation}"));
+            let other = self.write_for(user, "", &[user, friend]);
+            self.wait(|_, diary| checks::has_text(diary, friend, other, "namesakes"))?;
+            self.count("namesakes by invitation");
+            other
+        };
+        self.write_for(user, &format!("!p #{name} "), &[user]);
+        self.world.run_for(Duration::from_secs(3));
+        checks::are_apart(&self.diary.borrow(), user, [first, other])?;
+        for host in [&computers[..], &[friend]].concat() {
+            for line in [format!("!w {}", self.setup.group), format!("!e {name}"), format!("!e {name}-2")] {
+                self.type_line(host, line);
+            }
+        }
+        self.world.run_for(Duration::from_secs(25));
+        self.night();
+        Ok(())
+    }
+
+    /// A user says goodbye and leaves while the reader is off. They meet later, unless a mailbox makes that unnecessary.
+    fn leave(&mut self, leaver: HostId, reader: HostId) -> Verdict {
+        self.meet(&[leaver, reader])?;
+        self.night();
+        self.meet(&[leaver])?;
+        let goodbye = self.write(leaver, "", "");
+        self.count_out(leaver);
+        self.type_line(leaver, format!("!e {}", self.setup.group));
+        self.world.run_for(Duration::from_secs(30));
+        self.night();
+        self.morning(&[reader]);
+        if self.setup.tracker.is_none() {
+            self.morning(&[leaver]);
+        }
+        self.wait(|_, diary| checks::has_text(diary, reader, goodbye, "last words"))?;
+        self.wait(|run, diary| checks::knows_departure(&run.setup, diary, reader, leaver))?;
+        self.night();
+        Ok(())
+    }
+
+    pub(super) fn departure(&mut self) -> Verdict {
+        let people = self.modern_people();
+        let leaver = self.pick(&people[1..]);
+        if Some(leaver) == self.setup.always_on {
+            return Ok(());
+        }
+        self.count("departures");
+        self.leave(leaver, FOUNDER)
+    }
+
+    /// Plays one of the stories after which the founder no longer invites or removes anyone.
+    pub(super) fn ending(&mut self) -> Verdict {
+        let members = self.members();
+        let stolen = self.setup.twin().filter(|twin| members.contains(twin));
+        // A member whose program knows nothing of retired keys passes messages on to them.
+        let stolen = stolen.filter(|_| self.setup.outdated.is_none_or(|host| !members.contains(&host)));
+        match (self.rng.below(6), stolen) {
+            _ if self.modern_people().len() < 2 => return Ok(()),
+            (0..3, Some(laptop)) => self.theft(laptop)?,
+            (0 | 3, _) => self.hand_over()?,
+            (1 | 4, _) => self.continuation()?,
+            _ => return Ok(()),
+        }
+        self.evening()
+    }
+
+    /// The founder leaves without naming anyone, and the member who has joined first can remove others.
+    fn hand_over(&mut self) -> Verdict {
+        let heir = self.modern_people()[1];
+        self.meet(&self.members())?;
+        self.night();
+        self.leave(FOUNDER, heir)?;
+        self.meet(&self.members())?;
+        let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != heir));
+        if others.len() > 1 {
+            let user = self.pick(&others);
+            self.type_line(heir, format!("!remove {user}"));
+            self.wait(|_, diary| {
+                checks::has_removed(diary, heir, user).map_err(|(_, what)| ("succession", what))
+            })?;
+            self.count_out(user);
+        }
+        self.count("successors");
+        self.night();
+        Ok(())
+    }
+
+    /// The founder vanishes. One member continues the group, the others follow one by one, and an unattended node by itself.
+    fn continuation(&mut self) -> Verdict {
+        self.meet(&self.members())?;
+        self.night();
+        for host in self.computers(FOUNDER) {
+            self.world.kill(host);
+            self.diary.borrow_mut().users[host.0].joined = None;
+        }
+        let mut people = self.modern_people();
+        let unattended =
+            people.iter().position(|host| Some(*host) == self.setup.always_on && people.len() > 1);
+        let unattended = unattended.map(|place| people.remove(place));
+        let founder = people[0];
+        self.meet(&[founder])?;
+        self.setup.outdated.into_iter().for_each(|host| self.count_out(host));
+        self.run_line(founder, "!secret".to_owned());
+        for (followers, &member) in (1..).zip(&people[1..]) {
+            if let Some(host) = unattended.filter(|_| 2 * followers <= people.len()) {
+                checks::has_not_followed(&self.diary.borrow(), host)?;
+            }
+            self.night();
+            self.morning(&[founder, member]);
+            self.await_notice(member, "continued", "following")?;
+            self.type_line(member, "!follow".to_owned());
+            self.wait(|run, diary| checks::together(&run.setup, diary, &[founder, member]))?;
+            self.world.run_for(Duration::from_secs(2));
+        }
+        if let Some(host) = unattended {
+            self.await_notice(host, "followed", "following")?;
+            self.count("unattended followers");
+        }
+        self.count("continuations");
+        self.night();
+        Ok(())
+    }
+
+    /// A second computer is stolen, and its thief may be the first to make a new key. It keeps coming to the evenings.
+    fn theft(&mut self, laptop: HostId) -> Verdict {
+        let owner = self.setup.owner(laptop);
+        let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != owner));
+        let witness = self.pick(&others);
+        self.meet(&self.members())?;
+        self.night();
+        self.diary.borrow_mut().steal(laptop);
+        if self.rng.chance(1, 3) {
+            self.morning(&[laptop, witness]);
+            self.type_line(laptop, "!newkey".to_owned());
+            self.wait(|_, diary| checks::knows_key(diary, witness, laptop))?;
+            self.count("thieves with new keys");
+            self.night();
+        }
+        self.morning(&[owner, witness]);
+        if self.rng.chance(1, 2) {
+            self.morning(&[laptop]);
+        }
+        self.world.run_for(self.rng.between(Duration::ZERO, Duration::from_secs(4)));
+        self.type_line(owner, "!newkey".to_owned());
+        self.wait(|_, diary| checks::knows_key(diary, witness, owner))?;
+        let texts = [self.write(witness, "", ""), self.write(witness, &format!("!p {owner} "), "")];
+        self.world.run_for(Duration::from_secs(8));
+        self.night();
+        self.evening()?;
+        self.evening()?;
+
+        self.morning(&[&self.members()[..], &[laptop]].concat());
+        let key = self.diary.borrow().users[owner.0].new_key;
+        for host in self.members().into_iter().filter(|host| *host != owner) {
+            self.wait(|_, diary| checks::knows_key(diary, host, owner))?;
+            let name = self.setup.name(owner).marked(key.map_or(0, |key| key.mark()));
+            self.type_line(host, format!("!trust {name}"));
+        }
+        for text in texts {
+            self.wait(|_, diary| checks::has_text(diary, owner, text, "a new key"))?;
+        }
+        self.meet(&[])?;
+        self.count(if owner == FOUNDER { "founders' new keys" } else { "members' new keys" });
+        self.night();
+        Ok(())
+    }
+}
