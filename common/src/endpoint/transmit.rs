@@ -95,9 +95,7 @@ impl Endpoint {
 
     /// Writes what is due for this peer. Returns true if more is due than fitted.
     fn write(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
-        if let Some(certificate) = self.channel.certificate(node) {
-            self.conversations.check_user(node, self.names.of(certificate.name, Some(certificate.user)));
-        }
+        self.check_conversations(node);
         let round_trip = self.mesh.repeat_after(Duration::ZERO);
         let says_rests = self.mesh.rests() && self.channel.understands(node, QUIET);
         for group in self.groups.values_mut() {

@@ -66,7 +66,12 @@ impl FileReport {
     /// Whether this computer has offered the file. The user's files from other computers are fetched like any other.
     pub fn is_sent_by(&self, me: UserName) -> bool {
         let is_fetched = self.by.is_none() && matches!(self.state, FileState::Running | FileState::Complete);
-        self.from == me && self.path.is_some() && !is_fetched
+        self.from == me && self.path.is_some() && !is_fetched && !self.is_elsewhere()
+    }
+
+    /// Whether the file is on offer, and this computer does not have it.
+    pub fn is_elsewhere(&self) -> bool {
+        self.by.is_none() && self.state == FileState::Offered && self.modified_us.is_none()
     }
 
     /// Returns the user for whom a download waits.

@@ -8,6 +8,7 @@ use decury::membership::KnownSenders;
 use decury::order::Order;
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
+use super::limit::PRIVATE_CHATS_MAX;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
 use super::{comparing, offered_files, receipts, restoring, rows, serving};
@@ -19,8 +20,6 @@ use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
-/// The number of full private conversations that the file has room for. Everyone in reach can begin one.
-pub(super) const PRIVATE_CHATS_MAX: u64 = 16;
 
 /// The rows of conversations as they are in the file, with the changes of this batch.
 #[derive(Debug, Default)]

@@ -2,9 +2,11 @@
 
 use rusqlite::{Connection, Error, OptionalExtension as _};
 
-use super::batch::PRIVATE_CHATS_MAX;
 use super::row::number;
 use crate::model::journal_record::HistoryExcess;
+
+/// The number of full private conversations that the file has room for. Everyone in reach can begin one.
+pub(super) const PRIVATE_CHATS_MAX: u64 = 16;
 
 /// The room for new messages in a run that does not apply its limit yet.
 const GROWTH: u64 = 64 << 20;

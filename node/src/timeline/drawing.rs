@@ -278,7 +278,9 @@ impl Drawing<'_> {
             name: offer.name.clone(),
             bytes: offer.bytes,
             number: here.map(|file| file.number),
-            path: here.filter(|_| is_host).and_then(|file| Some(file.path.as_ref()?.display().to_string())),
+            path: here
+                .filter(|file| is_host && !file.is_elsewhere())
+                .and_then(|file| Some(file.path.as_ref()?.display().to_string())),
             transfers: states.into_iter().flat_map(BTreeMap::values).map(transfer).collect(),
         }
     }

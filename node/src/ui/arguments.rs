@@ -188,6 +188,15 @@ impl<'a> Arguments<'a> {
         Ok(Command::Switch { group: self.spoken_name(&words)?.0 })
     }
 
+    /// Parses a group, or a user with `@`.
+    fn chat(&mut self) -> Result<Chat, CommandError> {
+        if bare(self.peek()).starts_with('@') {
+            Ok(Chat::User(self.user()?))
+        } else {
+            Ok(Chat::Group(self.group()?))
+        }
+    }
+
     /// Parses the receivers that a name may mean, and the whole text after it as the file's path.
     pub(super) fn send_file(&mut self) -> Result<Command, CommandError> {
         let (name, rest) = split_word(self.take_rest());
@@ -230,11 +239,11 @@ impl<'a> Arguments<'a> {
         }
         let begins_with_chat =
             bare(self.peek()).parse::<Alerts>().is_err() && self.rest.split_whitespace().count() > 1;
-        let mut chat = if begins_with_chat { self.switch()?.destination() } else { None };
+        let mut chat = if begins_with_chat { Some(self.chat()?) } else { None };
         let word = bare(self.word().unwrap_or_default());
         let of = word.parse().map_err(|bad: BadAlerts| self.wrong(&bad.to_string()))?;
         if chat.is_none() && !self.peek().is_empty() {
-            chat = self.switch()?.destination();
+            chat = Some(self.chat()?);
         }
         Ok(Command::Notify { of, chat })
     }

@@ -156,7 +156,11 @@ mod tests {
             (Chat::User("bob".parse().unwrap()), "by bob "),
             (Chat::Group("bob".parse().unwrap()), "by #bob "),
         ] {
-            let file = FileReport { path: Some("a.pdf".into()), ..FileReport::new(1, me, to, offer.clone()) };
+            let file = FileReport {
+                path: Some("a.pdf".into()),
+                modified_us: Some(1),
+                ..FileReport::new(1, me, to, offer.clone())
+            };
             let line = FileLines::default().line(0, Some(me), &Names::default(), &file).unwrap();
             assert!(line.contains(named), "{line}");
         }

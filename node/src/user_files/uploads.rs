@@ -22,7 +22,6 @@ pub(crate) fn open_uploads(uploads: &Path, files: &mut [FileReport]) {
         find_copy(uploads, file);
         // The user may have moved to this computer. The file can then be fetched like one from another.
         if file.state == FileState::Offered && file.path.as_deref().is_some_and(|path| !path.exists()) {
-            file.path = None;
             file.modified_us = None;
         }
     }
@@ -183,7 +182,10 @@ mod tests {
         assert_eq!(files[2].path.as_deref(), part.parent());
         assert!(other.exists() && part.exists());
         for lost in &files[3..] {
-            assert_eq!((lost.state, &lost.path), (FileState::Offered, &None), "another member may have it");
+            assert!(
+                lost.is_elsewhere() && lost.path.is_some(),
+                "a member may have it, and its disk may come back"
+            );
         }
     }
 

@@ -10,8 +10,8 @@ fn an_invalid_line_gets_an_error_with_its_line_number() {
     for (line, (typed, code)) in (1..).zip([
         ("!jion lobby", "bad_command"),
         ("!j", "bad_command"),
-        ("!j a/b", "bad_name"),
-        ("!j lobby fast", "bad_command"),
+        ("!lm a/b", "bad_name"),
+        ("!j lobby casual", "bad_command"),
         ("hello?", "no_current_group"),
         ("!lm", "no_current_group"),
         ("!w lobby", "no_such_group"),

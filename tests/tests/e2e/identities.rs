@@ -85,6 +85,9 @@ fn a_secret_group_and_an_open_one_of_its_name_stay_apart_on_two_computers() {
     eve.sees("party", &["ann", "eve"]);
 
     let mut desk = household.start("desk", "ann");
+    // A tracker does not introduce a user's computers to each other.
+    let ready = laptop.event("ready", |event| event["event"] == "ready");
+    desk.types(&format!("!peer {}", ready["udp"].as_str().unwrap()));
     assert_eq!(desk.notice("namesake")["group"], "party-2");
     desk.types("!p #party a surprise again");
     assert_eq!(gets(&laptop, "a surprise again")["group"], "party-2");
@@ -103,7 +106,7 @@ fn an_invitation_replaces_an_empty_twin_and_any_name_is_a_title() {
         let joined = ask(&mut bob, &format!("!j {}", invitation(&mut ann)));
         assert_eq!((&joined["event"], &joined["group"]), (&"joined".into(), &group));
         ann.sees(group.as_str().unwrap(), &["ann", "bob"]);
-        ann.event(title, |event| event["group"] == group && event["title"] == title);
+        ann.event(title, |event| event["group"] == group && event["text"] == title);
     }
 }
 
@@ -132,7 +135,7 @@ fn the_first_member_succeeds_a_founder_who_leaves() {
     assert_eq!(bob.notice("admin")["user"], "bob");
     bob.sees("camp", &["bob", "cid"]);
     bob.types("!remove cid");
-    cid.notice("expelled");
+    assert_eq!(cid.notice("removed")["user"], "cid");
 }
 
 #[test]
@@ -156,13 +159,13 @@ fn a_removal_recalls_a_private_message_that_waits() {
     let [mut ann, bob, cid] = household.camp();
     quit(bob);
     ann.types("!p bob the door code is 1234");
-    ann.event("stored", |event| event["event"] == "stored");
+    ann.event("stored", |event| event["state"] == "stored");
     ann.types("!remove bob");
     ann.notice("recalled");
     quit(ann);
     quit(cid);
     let thief = household.start("bob", "bob");
-    thief.notice("expelled");
+    thief.notice("removed");
     never_got(thief, "door code");
 }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::Conversation;
-use crate::base::id::{GroupName, MemberId, MessageId, UserName};
+use crate::base::id::{GroupName, Incarnation, MemberId, MessageId, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Endpoint, SendError};
 
@@ -33,9 +33,18 @@ impl Endpoint {
         to: &Correspondent,
         payload: Bytes,
     ) -> Result<MessageId, SendError> {
+        // The node's name may have changed. Its confirmations must come under the new one.
+        self.check_conversations(to.incarnation);
         let id = self.conversations.send(now, &mut self.mesh, to, &mut self.joins, payload)?;
         self.schedule.handle_command(now);
         Ok(id)
+    }
+
+    /// Ends the conversations with a node that are meant for another user than its own.
+    pub(in crate::endpoint) fn check_conversations(&mut self, node: Incarnation) {
+        if let Some(certificate) = self.channel.certificate(node) {
+            self.conversations.check_user(node, self.names.of(certificate.name, Some(certificate.user)));
+        }
     }
 
     /// Accepts this private message, and all before it in the same conversation, for good.

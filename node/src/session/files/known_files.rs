@@ -79,7 +79,7 @@ impl KnownFiles {
     /// A member may be outside of this node's view for a moment, and an unknown file may be on another computer of the user.
     pub(super) fn is_lacking(&self, core: &Core, hash: FileHash, is_cached: bool) -> bool {
         let is_elsewhere = |file: &FileReport| {
-            file.from == core.config.name && file.path.is_none() && !core.devices.is_empty()
+            file.from == core.config.name && file.is_elsewhere() && !core.devices.is_empty()
         };
         let mut files = self.iter().filter(|file| file.offer.hash == hash && !is_elsewhere(file)).peekable();
         (files.peek().is_some() || core.devices.is_empty())

@@ -380,9 +380,11 @@ impl Files {
     fn handle_changed(&mut self, core: &mut Core, number: u32, to: Incarnation, request: PieceRequest) {
         self.outgoing.end_read();
         if let Some(file) = self.known.get_mut(number)
-            && file.modified_us.take().is_some()
+            && file.modified_us.is_some()
         {
-            if file.is_sent_by(core.config.name) {
+            let is_own = file.is_sent_by(core.config.name);
+            file.modified_us = None;
+            if is_own {
                 file.why = Some("it is gone or has changed; send it again".to_owned());
                 set_state(core, None, file, FileState::Failed);
             } else {

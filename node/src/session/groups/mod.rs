@@ -274,7 +274,10 @@ impl Groups {
     /// Handles the end of this node's membership in a group.
     pub(crate) fn handle_end(&mut self, core: &mut Core, group: GroupName, clean: bool) {
         self.unreported.remove(&group);
-        if !clean && !matches!(core.groups.get(group), Some(GroupState::Leaving(Leave::GivenUp))) {
+        // A node that returns at once syncs what the others lack.
+        let is_final =
+            !matches!(core.groups.get(group), Some(GroupState::Leaving(Leave::GivenUp | Leave::Retry(_))));
+        if !clean && is_final {
             core.notice(None, Notice::LeftUnheard { group });
         }
         self.handle_left(core, group)

@@ -91,17 +91,7 @@ fn a_thief_who_is_first_causes_a_conflict_and_gets_nothing() {
     run(&mut world, ANN, &format!("!trust {owner}"));
     run(&mut world, ANN, "safe again");
     for (node, count) in [(BOB, 1), (laptop, 0)] {
-        assert_eq!(
-            ["#camp", "@ann"].map(|chat| typed(&mut world, node, chat).len()),
-            [count; 2],
-            "{:#?}",
-            world.nodes[ANN]
-                .events
-                .iter()
-                .chain(&world.nodes[BOB].events)
-                .map(|e| format!("{e:?}"))
-                .collect::<Vec<_>>()
-        );
+        assert_eq!(["#camp", "@ann"].map(|chat| typed(&mut world, node, chat).len()), [count; 2]);
     }
 }
 

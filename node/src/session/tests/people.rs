@@ -266,7 +266,7 @@ fn a_new_invitation_replaces_one_that_a_removal_has_ended_and_brings_what_was_wr
     world.pass(5 * SECOND);
     assert_eq!(world.nodes[ANN].texts(), ["anyone?"]);
     assert!(world.nodes[dan].restored().pending.is_empty());
-    assert_eq!(code(&accept(&mut world, dan, &old)), Some(ErrorCode::AlreadyJoined));
+    assert!(matches!(accept(&mut world, dan, &old), SessionEvent::Current { .. }), "it is the same group");
 }
 
 #[test]

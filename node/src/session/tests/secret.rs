@@ -74,9 +74,9 @@ fn two_groups_of_one_name_are_not_mixed_up() {
     create(&mut world, 0, "lobby");
     let invitation = invite(&mut world, 0);
     world.join(1, "!j lobby");
-    for refused in [create(&mut world, 1, "lobby"), accept(&mut world, 1, &invitation)] {
-        assert_eq!(code(&refused), Some(ErrorCode::AlreadyJoined));
-    }
+    world.answer(1, "hello");
+    let SessionEvent::Joined { group, view, .. } = accept(&mut world, 1, &invitation) else { panic!() };
+    assert_eq!((group.as_str(), view.members.len()), ("lobby-2", 2));
     assert!(matches!(create(&mut world, 0, "lobby"), SessionEvent::Current { .. }), "it exists already");
     let too_long = create(&mut world, 0, &"x".repeat(41));
     assert_eq!(code(&too_long), Some(ErrorCode::BadName));
@@ -98,13 +98,6 @@ fn text_for_a_secret_group_never_goes_to_the_open_one_of_that_name() {
     let invitation = invite(&mut world, 0);
     (1..=2).for_each(|node| world.join(node, "!j lobby"));
     accept(&mut world, 1, &invitation);
-    assert_eq!(code(&world.answer(1, "psst")), Some(ErrorCode::NoCurrentGroup));
-    world.answer(1, "!w lobby");
-    create(&mut world, 1, "lobby");
-    assert_eq!(code(&world.answer(1, "psst")), Some(ErrorCode::NoCurrentGroup));
-    // A script follows the error's advice, and does not wait for the leave.
-    world.type_line(1, "!e lobby");
-    assert_eq!(first_view(&accept(&mut world, 1, &invitation)).1, 2);
     world.type_line(1, "psst");
     world.pass(SECOND);
     assert_eq!([0, 2].map(|node| world.nodes[node].texts().len()), [1, 0]);

@@ -46,8 +46,7 @@ pub(super) fn write(world: &mut SessionWorld, node: usize, lines: impl IntoItera
 
 /// Types a line as a person would, waits for what follows from it, and returns its first answer.
 pub(super) fn run(world: &mut SessionWorld, node: usize, line: &str) -> SessionEvent {
-    let command = crate::ui::input::parse_typed(line, world.nodes[node].session.names()).unwrap();
-    let line = world.submit(node, command);
+    let line = world.type_line(node, line);
     let answer = world.wait(node, |event| event.re() == Some(line));
     world.pass(10 * SECOND);
     answer

@@ -20,8 +20,8 @@ use super::answered;
 use crate::model::Origin;
 use crate::model::sample::in_group;
 use crate::model::{
-    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, MessageRef, Restored,
-    SessionEvent, StoreReply, StoreTask,
+    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, Management, MessageRef,
+    PeopleCommand, Restored, SessionEvent, StoreReply, StoreTask, Title,
 };
 use crate::session::{Session, SessionConfig, TrackerChoice};
 use crate::store::Database;
@@ -113,9 +113,40 @@ fn command(line: &str) -> Command {
     let mut words = line.split(' ');
     let first = words.next();
     let named = words.next().and_then(|name| name.parse().ok());
+    let user = || line.rsplit(' ').next().unwrap().parse().unwrap();
+    let manage = |change| Command::People(PeopleCommand::Manage(None, change));
     match (first, named) {
-        (Some("!j"), Some(group)) => {
+        (Some("!j"), Some(group)) if line.ends_with("--secret") => {
+            Command::CreateSecret { group, order: None }
+        }
+        (Some("!j"), Some(group)) if words.clone().all(|word| word.parse::<decury::Order>().is_ok()) => {
             Command::Join { group, order: words.next().map(|order| order.parse().unwrap()) }
+        }
+        (Some("!j"), _) => match line[3..].parse() {
+            Ok(invitation) => Command::Accept { invitation: Box::new(invitation) },
+            Err(_) => {
+                let (group, title) = Title::as_name(&line[3..]).unwrap();
+                Command::Titled(title, Box::new(Command::Join { group, order: None }))
+            }
+        },
+        (Some("!block"), _) => Command::People(PeopleCommand::Block(user(), true)),
+        (Some("!topic"), _) => manage(Management::Title(Some(line[7..].parse().unwrap()))),
+        (Some("!files"), _) => Command::Files,
+        (Some("!accept"), _) => {
+            let (number, path) = line[8..].split_once(' ').unwrap();
+            Command::AcceptFile { number: number.parse().ok(), path: Some(path.into()) }
+        }
+        (Some("!p"), None) if line.starts_with("!p #") => {
+            let (group, text) = line[4..].split_once(' ').unwrap();
+            Command::Send { group: group.parse().ok(), text: Bytes::copy_from_slice(text.as_bytes()) }
+        }
+        (Some("!newkey"), _) => Command::NewKey,
+        (Some("!trust"), _) => Command::Trust { user: user() },
+        (Some("!remove"), _) => manage(Management::Remove(user())),
+        (Some("!admin"), _) => manage(Management::Admin(user())),
+        (Some("!follow"), _) => manage(Management::Follow(words.next().map(|user| user.parse().unwrap()))),
+        (Some("!secret"), _) => {
+            manage(Management::Secure(line.split(' ').skip(1).map(|user| user.parse().unwrap()).collect()))
         }
         (Some("!w"), Some(group)) => Command::Switch { group },
         (Some("!e"), group) => Command::Leave { group },

@@ -268,7 +268,6 @@ fn a_wrong_argument_is_answered_with_what_was_expected() {
         ("!u ann bob", ErrorCode::BadCommand, "unexpected argument: bob; usage: !u [PATTERN]"),
         ("!delete", ErrorCode::BadCommand, "no user given; usage: !delete NAME [NAME]"),
         ("!delete ann bob", ErrorCode::BadCommand, "the two names differ"),
-        ("!j my team", ErrorCode::BadCommand, "a group's name has no spaces"),
         ("!p 李 hi", ErrorCode::BadName, "no one here is called 李; !lm lists the members"),
         ("!p José hi", ErrorCode::BadName, "did you mean jose?"),
         ("!re José hi", ErrorCode::BadCommand, "did you mean jose?"),

@@ -54,7 +54,8 @@ fn a_script_means_the_same_however_it_is_saved() {
 
 #[test]
 fn a_line_that_is_not_meant_for_the_group_does_not_reach_it() {
-    assert_eq!(outcome(b"!j my team\nfor my team only\n"), ["1 bad_command", "2 no_current_group"]);
+    assert_eq!(outcome(b"!j my team\nfor my team only\n"), ["#my-team for my team only"]);
+    assert_eq!(outcome(b"!j team totl\nfor my team only\n"), ["1 bad_command", "2 no_current_group"]);
     assert_eq!(outcome(b"\xef\xbb\xbf!p bob psst\n"), ["1 no_such_user"]);
     assert_eq!(outcome(b" !p bob psst\n  hello\n"), ["1 looks_like_command", "#lobby   hello"]);
 }
